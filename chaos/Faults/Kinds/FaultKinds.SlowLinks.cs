@@ -82,7 +82,7 @@ public static partial class FaultKinds
         Does = "packets of the node are lost (`loss PERCENT`, 5 if nothing is said), sent twice "
             + "(`duplicate PERCENT`) or overtake others (`reorder PERCENT`)",
         Means = "the kernel's netem, through `tc`; with processes in a network namespace of their own",
-        Evidence = "packets that the kernel dropped and reordered",
+        Evidence = "share of packets that the kernel dropped and reordered, beside what was asked for",
         Undo = "netem removed",
         Word = "with lossy links",
         Fate = NodeFate.Answers,

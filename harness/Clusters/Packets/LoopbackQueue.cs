@@ -35,7 +35,7 @@ internal sealed class LoopbackQueue(Func<int, IEnumerable<int>> portsOf) : IPack
             }
 
             _bands[node] = band;
-            await RunAsync($"qdisc add dev lo parent {Class(band)} handle {Handle(band)} netem {netem}")
+            await RunAsync($"qdisc replace dev lo parent {Class(band)} handle {Handle(band)} netem {netem}")
                 .ConfigureAwait(false);
             foreach (var port in portsOf(node))
             {

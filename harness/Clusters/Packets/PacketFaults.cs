@@ -51,7 +51,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
                 var counts = await Queue.CountAsync(node, cancel).ConfigureAwait(false);
                 if (Shows(fault, counts))
                 {
-                    return $"{Words(counts)}; netem {netem}";
+                    return $"{Words(counts)}; asked for: {netem}";
                 }
 
                 if (Stopwatch.GetElapsedTime(begun) > Limit)
@@ -65,8 +65,10 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         }
         catch
         {
-            // Its executor will not undo a fault that was not applied.
-            await Queue.EndAsync(node, CancellationToken.None).ConfigureAwait(false);
+            // Its executor will not undo a fault that was not applied. The kernel may refuse to remove what
+            // it never had; that must not hide why it never had it.
+            await Queue.EndAsync(node, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
@@ -75,7 +77,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     {
         var counts = await Queue.CountAsync(node, cancel).ConfigureAwait(false);
         await Queue.EndAsync(node, cancel).ConfigureAwait(false);
-        return "netem removed; " + Words(counts);
+        return $"netem removed; {Words(counts)}; asked for: {NetemOf(fault)}";
     }
 
     private static bool Shows(PlannedFault fault, PacketCounts counts) =>
@@ -84,6 +86,13 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         && (fault[FaultKinds.Duplicate] == 0
             || counts.Passed * fault[FaultKinds.Duplicate] / Hundred >= EnoughTwice);
 
-    private static string Words(PacketCounts counts) => string.Create(CultureInfo.InvariantCulture,
-        $"{counts.Passed} packets passed, {counts.Dropped} were lost, {counts.Reordered} overtook others");
+    private static string Words(PacketCounts counts)
+    {
+        var all = counts.Passed + counts.Dropped;
+        return string.Create(CultureInfo.InvariantCulture,
+            $"of {all} packets {Part(counts.Dropped)} were lost, {Part(counts.Reordered)} overtook others");
+
+        string Part(long some) => some == 0 ? "0"
+            : string.Create(CultureInfo.InvariantCulture, $"{some} ({Hundred * some / all:0.0} %)");
+    }
 }

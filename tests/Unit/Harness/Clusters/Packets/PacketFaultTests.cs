@@ -39,14 +39,14 @@ public sealed class PacketFaultTests
     [Fact]
     public async Task A_fault_is_applied_once_a_packet_was_lost_and_undone_with_what_became_of_them()
     {
-        var queue = new FakeQueue([default, new(12, 0, 0), new(30, 2, 0), new(100, 6, 0)]);
+        var queue = new FakeQueue([default, new(12, 0, 0), new(31, 2, 0), new(100, 6, 0)]);
         var (fault, means) = (PlanOf("lossy-link:1@1s").Faults[0], new PacketFaults(() => queue).Means);
         Assert.Equal(
-            "30 packets passed, 2 were lost, 0 overtook others; netem loss 5%",
+            "of 33 packets 2 (6.1 %) were lost, 0 overtook others; asked for: loss 5%",
             await means.Inflict(fault, 1, Cancel));
         Assert.Equal("loss 5%", queue.Netem);
         Assert.Equal(
-            "netem removed; 100 packets passed, 6 were lost, 0 overtook others",
+            "netem removed; of 106 packets 6 (5.7 %) were lost, 0 overtook others; asked for: loss 5%",
             await means.Relieve(fault, 1, Cancel));
         Assert.Null(queue.Netem);
     }
@@ -62,6 +62,15 @@ public sealed class PacketFaultTests
         Assert.Equal(
             "the kernel's netem cannot be used: tc says RTNETLINK answers: Operation not permitted",
             TrafficControl.Refusal("RTNETLINK answers: Operation not permitted\n").Message);
+    }
+
+    [Fact]
+    public async Task Why_the_kernel_refused_is_not_hidden_by_its_refusal_to_clear_away()
+    {
+        var queue = new FakeQueue([]) { RefusesEnd = true };
+        var refusal = await Assert.ThrowsAsync<NodeControlException>(
+            () => new PacketFaults(() => queue).Means.Inflict(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
+        Assert.EndsWith("tc says no", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -103,6 +112,8 @@ public sealed class PacketFaultTests
 
         public string? Netem { get; private set; }
 
+        public bool RefusesEnd { get; init; }
+
         public Task BeginAsync(int node, string netem, CancellationToken cancel)
         {
             Netem = netem;
@@ -116,7 +127,8 @@ public sealed class PacketFaultTests
         public Task EndAsync(int node, CancellationToken cancel)
         {
             Netem = null;
-            return Task.CompletedTask;
+            return RefusesEnd
+                ? Task.FromException(TrafficControl.Refusal("there is no such filter")) : Task.CompletedTask;
         }
     }
 }
