@@ -110,8 +110,12 @@ public sealed class LoadGenerator
     /// </summary>
     /// <param name="attempts">Attempts per key; null: those of the options.</param>
     /// <param name="cancel">Ends it early.</param>
-    public Task<LoadReport> ReadAllAsync(int? attempts, CancellationToken cancel) =>
-        RunPhaseAsync(() => CreateFinalReadPhase(attempts), cancel);
+    public async Task<LoadReport> ReadAllAsync(int? attempts, CancellationToken cancel)
+    {
+        var phase = CreateFinalReadPhase(attempts);
+        var report = await RunPhaseAsync(() => phase, cancel).ConfigureAwait(false);
+        return report with { Unfinished = phase.Unanswered };
+    }
 
     internal LoadPhase CreateInsertPhase() => new InsertPhase(
         _engine, new LoadStream(_spec, _options.Seed), _loadConcurrency,
@@ -127,7 +131,7 @@ public sealed class LoadGenerator
         new ClosedLoopPhase(
             _engine, _stream, _clients, _options.FailurePauseMicros, durationNanos, budget ?? new());
 
-    internal LoadPhase CreateFinalReadPhase(int? attempts = null) => new FinalReadPhase(
+    internal FinalReadPhase CreateFinalReadPhase(int? attempts = null) => new(
         _engine, _loadConcurrency, _options.RetryPauseMicros, attempts ?? _options.FinalReadAttempts);
 
     private async Task<LoadReport> RunPhaseAsync(Func<LoadPhase> create, CancellationToken cancel)

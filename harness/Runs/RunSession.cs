@@ -29,7 +29,6 @@ internal sealed class RunSession(
     IRunView view)
 {
     private static readonly TimeSpan CatchUpLimit = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan FinalReadLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RestartLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(15);
 
@@ -491,14 +490,13 @@ internal sealed class RunSession(
         _catchUpEnd.CancelAfter(CatchUpLimit);
         await watch.WaitAsync().WaitAsync(cancel).ConfigureAwait(false);
         view.Detail("every key is read, so that no lost write can hide");
-        using var limit = EndOrStop(cancel);
-        limit.CancelAfter(FinalReadLimit);
+        using var end = EndOrStop(cancel);
         await meter.BeginAsync(cancel).ConfigureAwait(false);
 
         // A cluster that is LOST refuses for good, and one with too many nodes that ended by themselves gives
         // no answer: asking again and again would only take time.
         var isInVain = watch.IsLost || _crashes.TooMany.IsCancellationRequested;
-        var final = await generator.ReadAllAsync(isInVain ? 1 : null, limit.Token).ConfigureAwait(false);
+        var final = await generator.ReadAllAsync(isInVain ? 1 : null, end.Token).ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
         if (!faults.AreIn(FaultPhase.Drain))
         {

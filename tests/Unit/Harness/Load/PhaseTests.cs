@@ -245,6 +245,32 @@ public sealed class PhaseTests
         Assert.Equal(6, bench.Counters.Attempted);
     }
 
+    [Theory]
+    [InlineData(0, 100)]
+    [InlineData(1, 5)]
+    [InlineData(100, 0)]
+    public void The_final_read_takes_its_time_while_all_keys_answer_and_else_counts_those_it_never_asked_for(
+        int silentKeys, int answered)
+    {
+        var bench = new Bench("a", Options with { LoadConcurrency = 1 });
+        bench.LoadAll();
+        var silent = Enumerable.Range(0, silentKeys).Select(key => bench.Spec.CreateKeyFormat().Text(key))
+            .ToHashSet();
+        bench.Client.Script = o =>
+            silent.Contains(System.Text.Encoding.ASCII.GetString(o.Key.Span)) ? Outcome.Failed : null;
+        bench.Client.Manual = true;
+        var phase = bench.Begin(bench.Generator.CreateFinalReadPhase(attempts: 1));
+        while (bench.Client.Pending.Count > 0)
+        {
+            bench.Clock.Nanos += 11_000_000_000;
+            bench.Client.EndOne();
+        }
+
+        Assert.True(bench.Engine.IsQuiet());
+        Assert.Equal(answered, bench.Counters.ByOutcome[(int)Outcome.Ok]);
+        Assert.Equal(100 - answered, phase.Unanswered);
+    }
+
     [Fact]
     public void What_the_client_never_ends_is_unknown_and_a_late_end_changes_nothing()
     {
