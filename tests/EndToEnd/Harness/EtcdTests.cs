@@ -1,5 +1,6 @@
 using Testbed.Harness.Systems.Foreign;
 using Testbed.Tests.EndToEnd.Clients;
+using Testbed.Tests.EndToEnd.Docker;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 
@@ -45,6 +46,25 @@ public sealed class EtcdTests
         Assert.Contains("etcd", manifest.ClusterFacts["version"], StringComparison.Ordinal);
         Assert.True(File.Exists(results.Run.In("system.json")));
         Assert.Empty(results.Orphans());
+    }
+
+    [Fact]
+    public async Task In_containers_it_runs_from_an_image_that_is_made_of_the_installed_program()
+    {
+        RequireEtcd();
+        DockerEngine.Require();
+        using var results = new ResultsFolder();
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+        [
+            "run", .. Usual, "--cluster", "docker", "--nodes", "3", "--duration", "6s", "--no-report",
+            "--fault", "kill:leader@1s for 3s", "--results", results.Root,
+        ]);
+
+        Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
+        Assert.StartsWith("VALID", output, StringComparison.Ordinal);
+        Assert.Contains("exit code 137", results.Run.ReadFaults()[0].Evidence, StringComparison.Ordinal);
+        Assert.All(results.Run.ReadSummary()!.Nodes, node => Assert.True(
+            node is { CaughtUp: true, CpuSeconds: > 0, MaxRssBytes: > 0 }, node.ToString()));
     }
 
     [Theory]

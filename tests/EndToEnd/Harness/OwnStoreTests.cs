@@ -1,0 +1,35 @@
+using Testbed.Tests.EndToEnd.Clients;
+
+namespace Testbed.Tests.EndToEnd.Harness;
+
+/// <summary>The first run of docs/SYSTEMS.md: a store that is nothing but a client program.</summary>
+public sealed class OwnStoreTests
+{
+    [Theory]
+    [InlineData("", 0, "valid")]
+    [InlineData(", \"--stale\"", 2, "invalid")]
+    public async Task The_dictionary_that_comes_with_the_harness_is_valid_unless_it_reads_stale_values(
+        string arguments, int expected, string verdict)
+    {
+        Assert.SkipUnless(RealStore.IsInstalled("python3"), "python3 is not installed");
+        const string program = "\"{here}/dictionary.py\"";
+        using var results = new ResultsFolder();
+        foreach (var name in (string[])["dictionary.json", "dictionary.py"])
+        {
+            var (_, text, _) = await HarnessProcess.RunAsync("systems", "show", name);
+            await File.WriteAllTextAsync(
+                Path.Combine(results.Root, name),
+                text.Replace(program, program + arguments, StringComparison.Ordinal),
+                TestContext.Current.CancellationToken);
+        }
+
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            "run", "--system", Path.Combine(results.Root, "dictionary.json"), "--workload", "a", "--records", "20",
+            "--rate", "500", "--warmup", "200ms", "--duration", "3s", "--max-lag", "10s", "--results", results.Root);
+
+        Assert.True(exitCode == expected, $"exit {exitCode}\n{output}\n{error}");
+        var summary = results.Run.ReadSummary()!;
+        Assert.Equal((verdict, expected != 0), (summary.Verdict, summary.Check.StaleReads > 0));
+        Assert.Empty(results.Orphans());
+    }
+}
