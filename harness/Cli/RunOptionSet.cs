@@ -4,6 +4,7 @@ using Testbed.Harness.Cli.Chaos;
 using Testbed.Harness.Cli.Kube;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Gate;
+using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Comparing;
 using Testbed.Harness.Runs.Planning;
@@ -108,6 +109,10 @@ internal sealed class RunOptionSet
 
     private readonly Option<int?> _clients =
         Values.Number("--clients", "Logical clients. [default: 64]", 1, 65_536);
+    private readonly Option<int?> _connections = Values.Number(
+        "--connections",
+        "Clients of the store that share the load and know nothing of each other, such as who leads; so "
+            + "many in each generator. [default: 1]", 1, Connections.Most);
     private readonly Option<int?> _generators = Values.Number(
         "--generators",
         "Processes, or Pods on Kubernetes, that share the load, each with records of its own. [default: the harness "
@@ -194,7 +199,8 @@ internal sealed class RunOptionSet
             .. withStrategy ? [_tls.Certificates] : Array.Empty<Option>()]);
         verb.With("Kubernetes", _kube.All);
         verb.With("Workload", _workload, _properties, _records, withStrategy ? _valueSize : _valueSizes);
-        verb.With("Load", _rate, _arrival, _clients, _generators, _duration, _warmup, _timeout, _maxLag, _seed);
+        verb.With("Load", _rate, _arrival, _clients, _connections, _generators, _duration, _warmup, _timeout,
+            _maxLag, _seed);
         if (withStrategy)
         {
             verb.With("Chaos", _chaos.Option);
@@ -380,6 +386,7 @@ internal sealed class RunOptionSet
             RatePerSecond = rate is { } r && double.IsInfinity(r) ? null : rate,
             Arrival = parse.GetValue(_arrival) ?? "poisson",
             Clients = parse.GetValue(_clients) ?? defaults.Clients,
+            Connections = parse.GetValue(_connections) ?? defaults.Connections,
             Generators = parse.GetValue(_generators) ?? defaults.Generators,
             DurationNanos = parse.GetValue(_duration) ?? defaults.DurationNanos,
             WarmupNanos = parse.GetValue(_warmup) ?? defaults.WarmupNanos,
@@ -465,7 +472,7 @@ internal sealed class RunOptionSet
         _nodeDisk, _nodeAccess, _nodeImage, .. _kube.All,
         _workload, _properties, _records, _valueSize, _valueSizes,
         _rate, _arrival,
-        _clients, _generators, _duration,
+        _clients, _connections, _generators, _duration,
         _warmup, _timeout, _maxLag, _seed, _kill, _killRole, _killAt, _restartAt, _noRestart, _pause,
         _pauseAt, _resumeAt, _faults, _chaos.Option,
         _allowOutage, _lying, _plant,

@@ -77,8 +77,7 @@ internal sealed class GeneratorGroup(
 
     /// <summary>Counters of the harness's client with those of theirs, once they have ended.</summary>
     public IReadOnlyDictionary<string, long> WithCounters(IReadOnlyDictionary<string, long> own) =>
-        own.Concat(_counters).GroupBy(counter => counter.Key, StringComparer.Ordinal)
-            .ToDictionary(each => each.Key, each => each.Sum(counter => counter.Value));
+        Connections.Sum(own.Concat(_counters));
 
     /// <summary>Where the harness reports what it loads and reads back itself.</summary>
     public IOperationSink Over(IOperationSink sink) => new OwnSink(sink, _trails);

@@ -23,6 +23,9 @@ internal sealed record GeneratorJob
     /// <summary>How it reaches the cluster, as whom.</summary>
     public required KvClientOptions Client { get; init; }
 
+    /// <summary>How many such clients share its load.</summary>
+    public int Connections { get; init; } = 1;
+
     /// <summary>Further ports of the nodes.</summary>
     public required IReadOnlyDictionary<string, IReadOnlyList<string>> Further { get; init; }
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Text.Json;
 using Testbed.Client;
-using Testbed.Clients;
 using Testbed.Harness.Load;
 
 namespace Testbed.Harness.Generators;
@@ -31,7 +30,7 @@ internal sealed class GeneratorSession(
     private const int MostPractice = 500;
     private static readonly TimeSpan s_practice = TimeSpan.FromSeconds(2);
 
-    private IKvClient? _client;
+    private Connections? _client;
     private LoadGenerator? _generator;
     private SendingSink? _sink;
     private long _sentBytes;
@@ -94,7 +93,7 @@ internal sealed class GeneratorSession(
             }
 
             var workload = job.ReadWorkload();
-            _client = connect(job);
+            _client = new Connections(job.Connections, job.Client, one => connect(job with { Client = one }));
             _sink = new SendingSink(stream);
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);
             await PractiseAsync(_client).ConfigureAwait(false);
@@ -159,7 +158,7 @@ internal sealed class GeneratorSession(
 
         await end.CancelAsync().ConfigureAwait(false);
         await sending.ConfigureAwait(false);
-        await EndAsync(report, problem ?? ForeignClients.FaultOf(_client!)).ConfigureAwait(false);
+        await EndAsync(report, problem ?? _client!.Fault).ConfigureAwait(false);
     }
 
     private Task EndAsync(LoadReport? report, string? problem) => stream.SendAsync(

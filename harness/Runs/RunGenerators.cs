@@ -33,6 +33,7 @@ internal static class RunGenerators
             Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
                 .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
             Client = client,
+            Connections = options.Connections,
             Further = cluster.FurtherAddresses,
             Workload = workload.Name,
             Properties = GeneratorJob.PropertiesOf(workload),

@@ -68,6 +68,7 @@ internal static class RunManifest
         ["arrival"] = o.Arrival,
         ["fail_fast"] = o.FailFast ? "true" : "false",
         ["clients"] = Text(o.Clients),
+        ["connections"] = Text(o.Connections),
         ["generators"] = Text(o.Generators),
         ["duration_ns"] = Text(o.DurationNanos),
         ["operation_count"] = o.OperationCount?.ToString(CultureInfo.InvariantCulture) ?? "",

@@ -52,6 +52,9 @@ public sealed record RunOptions
     /// <summary>Logical clients.</summary>
     public int Clients { get; init; } = 64;
 
+    /// <summary>Clients of the store in each process that makes load; they share its operations.</summary>
+    public int Connections { get; init; } = 1;
+
     /// <summary>Most generators of a run.</summary>
     public const int MostGenerators = 100;
 

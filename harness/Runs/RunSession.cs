@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Client;
-using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Packets;
@@ -189,8 +188,8 @@ internal sealed class RunSession(
         await using var group = RunGenerators.Of(
             options, cluster, folder, _certificates, _clock, recorder, history);
         _found.Generators = group;
-        await using var client = options.System.Connect(
-            ClientOptionsOf(cluster), options.Settings, cluster.FurtherAddresses);
+        await using var client = new Connections(options.Connections, ClientOptionsOf(cluster),
+            one => options.System.Connect(one, options.Settings, cluster.FurtherAddresses));
         var generator = new LoadGenerator(client, workload, LoadOptionsOf(), group?.Over(sink) ?? sink);
         using var sampling = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var live = new LiveStatusFeed(
@@ -226,7 +225,7 @@ internal sealed class RunSession(
             await watch.WaitAsync().ConfigureAwait(false);
             _found.ClientCounters = group?.WithCounters(client.Counters()) ?? client.Counters();
             _found.VoidReasons.AddRange(group?.Problems ?? []);
-            _found.VoidReasons.AddRange(ForeignClients.FaultOf(client) is { } fault ? [fault] : []);
+            _found.VoidReasons.AddRange(client.Fault is { } fault ? [fault] : []);
             (_found.ClusterNotes, _found.Losses) = (cluster.Notes, cluster.Losses);
             await sampling.CancelAsync().ConfigureAwait(false);
             await samples.ConfigureAwait(false);
@@ -271,7 +270,7 @@ internal sealed class RunSession(
 
     /// <summary>False: the records could not be loaded, and the run is void.</summary>
     private async Task<bool> LoadAsync(
-        LoadGenerator generator, IKvClient client, PhaseFaults faults, TrafficMeter meter,
+        LoadGenerator generator, Connections client, PhaseFaults faults, TrafficMeter meter,
         CancellationToken cancel)
     {
         view.Phase(PhaseNames.Load);
@@ -282,7 +281,7 @@ internal sealed class RunSession(
             if (!answers)
             {
                 cancel.ThrowIfCancellationRequested();
-                if (ForeignClients.FaultOf(client) is null && !_crashes.TooMany.IsCancellationRequested)
+                if (client.Fault is null && !_crashes.TooMany.IsCancellationRequested)
                 {
                     _found.VoidReasons.Add("the cluster started but answered no read within "
                         + FirstAnswerLimit.TotalSeconds.ToString(CultureInfo.InvariantCulture) + " s"
@@ -323,10 +322,10 @@ internal sealed class RunSession(
 
     /// <summary>Whether it answers a read, and if not, what the last one failed with.</summary>
     private static async Task<(bool Answers, string? Why)> AnswersAsync(
-        IKvClient client, CancellationToken cancel)
+        Connections client, CancellationToken cancel)
     {
         string? why = null;
-        while (!cancel.IsCancellationRequested && ForeignClients.FaultOf(client) is null)
+        while (!cancel.IsCancellationRequested && client.Fault is null)
         {
             var result = await client.GetAsync("readiness"u8.ToArray()).ConfigureAwait(false);
             if (result.Outcome is Outcome.Ok or Outcome.NotFound)

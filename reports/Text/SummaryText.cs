@@ -59,8 +59,12 @@ public static class SummaryText
 
         return $"{code}, {Tolerance(m)}; {WorkloadTitle.Of(m)}; durability {m.Durability}; "
             + $"{(m.Options.GetValueOrDefault("reads") == "lease" ? "reads by lease; " : "")}{m.Cluster} cluster; "
-            + $"{(m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}; " : "")}seed {m.Seed}";
+            + $"{(m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}; " : "")}"
+            + $"{(Connections(m) is var count and not "1" ? count + " connections; " : "")}seed {m.Seed}";
     }
+
+    /// <summary>How many clients shared the load of each generator; the first release had one.</summary>
+    internal static string Connections(Manifest m) => m.Options.GetValueOrDefault("connections") ?? "1";
 
     /// <summary>How many nodes it had; a store may be a client alone, or run elsewhere.</summary>
     internal static string NodeCount(Manifest m) => m.Nodes switch
@@ -188,7 +192,8 @@ public static class SummaryText
     internal static string Checked(Summary summary)
     {
         CheckFigures check = summary.Check;
-        return $"{Units.Count(check.Operations)} operations on {Units.Count(check.Keys)} keys in "
+        return $"{Units.Count(check.Operations)} operations on {Units.Count(check.Keys)} "
+            + $"{(check.Keys == 1 ? "key" : "keys")} in "
             + $"{Units.Seconds(check.CheckSeconds)}: "
             + (summary.Verdict == "found" ? "not linearizable" : check.Result);
     }

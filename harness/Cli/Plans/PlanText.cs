@@ -26,7 +26,8 @@ internal static class PlanText
         yield return ("load", (o.RatePerSecond is { } rate ? Text($"{rate:#,0.##} operations/s, {o.Arrival}")
                 : "as fast as the clients can")
             + (o.Generators == 0 ? "" : Text($", from {o.Generators} generator{(o.Generators == 1 ? "" : "s")}"))
-            + Text($"; {o.Clients} clients; given up after {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
+            + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
+            + Text($"; given up after {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
             + (o.SeedGiven ? "" : Text($", drawn now: --seed {o.Seed} keeps it")));
         yield return ("phases", string.Join(", ",
             PlannedPhases.Of(run.Plan, o.WarmupNanos, o.DurationNanos, o.UpgradeAtNanos)

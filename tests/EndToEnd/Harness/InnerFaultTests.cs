@@ -36,6 +36,29 @@ public sealed class InnerFaultTests
         Assert.Empty(results.Orphans());
     }
 
+    [Theory]
+    [InlineData("lease", 2, "invalid")]
+    [InlineData("index", 0, "valid")]
+    public async Task A_leader_that_is_cut_off_while_its_clock_is_slow_gives_stale_reads_only_by_lease(
+        string reads, int expected, string verdict)
+    {
+        using var results = new ResultsFolder();
+
+        // An election can take longer than the lease lasts; so there are several chances.
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+        [
+            "run", "--strategy", "raft", "--reads", reads, "--workload", "a", "--records", "1", "--rate", "200",
+            "--connections", "64", "--warmup", "200ms", "--duration", "13s", "--max-lag", "10s", "--no-report",
+            "--fail-fast", "--results", results.Root,
+            "--fault", "clock:leader@0s for 2500ms every 3s drift -50%",
+            "--fault", "partition:leader@1s for 1500ms every 3s",
+        ]);
+
+        Assert.True(exitCode == expected, $"exit {exitCode}\n{output}\n{error}");
+        var summary = results.Run.ReadSummary()!;
+        Assert.Equal((verdict, reads == "lease"), (summary.Verdict, summary.Check.StaleReads > 0));
+    }
+
     private static string EvidenceOf(string kind) => kind switch
     {
         "slow-disk" => @"^a write takes \d+\.\d ms, \d+ a second; before: .* ms; asked for: 20 ms a sync$",

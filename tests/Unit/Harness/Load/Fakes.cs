@@ -123,7 +123,8 @@ internal sealed class MemoryClient : IKvClient
         }
     }
 
-    public IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();
+    public IReadOnlyDictionary<string, long> Counters() =>
+        new Dictionary<string, long> { ["submitted"] = Submitted.Count };
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

@@ -1,0 +1,54 @@
+using Testbed.Client;
+using Testbed.Harness.Generators;
+using Testbed.Harness.Load;
+
+namespace Testbed.Tests.Unit.Load;
+
+/// <summary>Several clients of a store behind the interface of one.</summary>
+public sealed class ConnectionsTests
+{
+    private static readonly KvClientOptions s_options = new() { Strategy = "any", Nodes = [], Seed = 7 };
+
+    [Fact]
+    public async Task Operations_go_to_the_clients_in_turn_and_their_counters_add_up()
+    {
+        List<MemoryClient> clients = [];
+        await using var connections = new Connections(3, s_options, _ =>
+        {
+            clients.Add(new MemoryClient());
+            return clients[^1];
+        });
+
+        for (var i = 0; i < 12; i++)
+        {
+            await connections.GetAsync("key"u8.ToArray());
+        }
+
+        Assert.Equal([4, 4, 4], clients.Select(client => client.Submitted.Count));
+        Assert.Equal(12, connections.Counters()["submitted"]);
+    }
+
+    [Fact]
+    public async Task No_two_clients_of_a_run_have_the_same_identity_whichever_generator_has_them()
+    {
+        var job = new GeneratorJob
+        {
+            SystemName = "any", Settings = new Dictionary<string, string>(), Client = s_options,
+            Further = new Dictionary<string, IReadOnlyList<string>>(), Workload = "a", Properties = [],
+            KeyPrefix = "", Load = new LoadOptions { Seed = 7 },
+        };
+        List<ulong> seeds = [];
+        foreach (var first in Enumerable.Range(0, 100).Select(part => job.PartOf(part, 100).Client)
+            .Prepend(s_options))
+        {
+            await using var connections = new Connections(Connections.Most, first, one =>
+            {
+                seeds.Add(one.Seed);
+                return new MemoryClient();
+            });
+        }
+
+        Assert.Equal(s_options.Seed, seeds[0]);
+        Assert.Equal(101 * Connections.Most, seeds.Distinct().Count());
+    }
+}
