@@ -98,8 +98,18 @@ public sealed class ReedSolomon
             EncodeElement(value, i, elements[i].Span);
         }
 
-        // From the value: what was just copied would have to reach the cache before it can be read.
-        EncodeParity(value, elements[DataElements..]);
+        // The copies are whole, which saves a padded value its second pass. But they must reach the cache
+        // before they can be read, and with short elements that takes longer.
+        var elementBytes = elements[0].Length;
+        if (elementBytes > 2 * MatrixProduct.MostVectorBytes && Padding(elementBytes, value.Length) > 0)
+        {
+            var outputs = new BufferRows(elements[DataElements..], elementBytes);
+            _parity.Run(new BufferRows(elements, elementBytes), outputs, 0, elementBytes);
+        }
+        else
+        {
+            EncodeParity(value, elements[DataElements..]);
+        }
     }
 
     /// <summary>
