@@ -24,9 +24,9 @@ internal static class RatePage
                 + "offered in full has none. Where a rate was tried more than once, the line goes through the middle one.",
             "Latency counts from the intended start of an operation and covers all that were offered: one without an "
                 + "answer takes for ever.",
-            "Single runs lead to the highest rate that keeps the limits and to the lowest that does not, which are "
-                + "at most 5 % apart. Then the one was met by two runs, and the other missed by three before two "
-                + "met it.",
+            "Two runs kept the limits at the rate that was found, or above it. Other work on the machine makes "
+                + "runs worse, never better; so the search went on until a rate 9 % higher was unlikely. Misses "
+                + "below the rate that was found show how often that happened here: leave room for it.",
             "Run it again: " + search.Again,
         ]);
         Provenance.Run(html, new RunData { Manifest = m, Summary = search.Runs[0].Summary },

@@ -17,7 +17,7 @@ internal static class RateText
         {
             (double met, double missed) =>
                 $"{Units.Rate(met)} is the highest rate that keeps {limits}; {TooHigh(search, missed)}",
-            (double met, null) => $"{Units.Rate(met)} keeps {limits}, and no higher rate was tried",
+            (double met, null) => $"{Units.Rate(met)} keeps {limits}, and none was too high",
             (null, double missed) => $"no rate was found that keeps {limits}; {TooHigh(search, missed)}",
             _ => $"nothing is known of {limits}",
         };

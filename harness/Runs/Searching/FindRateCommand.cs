@@ -36,7 +36,7 @@ internal static class FindRateCommand
             if (ResultOf(summary, options) is { } found)
             {
                 runs.Add(new RateRun(rate, found, summary));
-                search.Add(rate, found == RateResult.Met);
+                search.Add(found == RateResult.Met);
                 view.Note($"{found.ToString().ToLowerInvariant()}: {summary.VerdictReason}");
             }
             else if (summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted

@@ -3,68 +3,89 @@ using System.Globalization;
 namespace Testbed.Harness.Runs.Searching;
 
 /// <summary>
-/// Finds the highest rate that keeps some limits: doubles it until one is missed, then halves what lies
-/// between. A single run steers. But other work on the machine makes a run worse, never better. So a rate
-/// that missed once is tried again as soon as two runs below it were good, instead of climbing towards it in
-/// ever smaller steps. What is found in the end, the highest rate that keeps the limits and the lowest that
-/// does not, is tried again too: a rate is too high once three runs missed there before two kept them. Pure.
+/// Finds the highest rate that keeps some limits. It doubles the rate until one is missed. Then each run
+/// halves what is still likely (<see cref="RateOdds"/>), until hardly a chance is left that the cluster could
+/// keep much more. In the end a second run confirms what was found. Pure.
 /// </summary>
 /// <param name="first">Operations per second to begin with.</param>
 internal sealed class RateSearch(double first)
 {
-    /// <summary>What is found and the lowest rate that misses lie no further apart than this ratio.</summary>
-    public const double Precision = 1.05;
-
+    private const int Doubling = RateOdds.StepsPerDoubling;
     private const double Most = 10_000_000;
-    private const int EnoughKept = 2;
-    private const int EnoughMissed = 3;
 
-    /// <summary>So many good runs on the way up to a rate make a single miss there doubtful.</summary>
-    private const int Climb = 2;
+    /// <summary>It ends with this chance that no rate two steps (9 %) above the best can be kept.</summary>
+    private const double Sure = 0.97;
 
-    private readonly SortedDictionary<double, Answers> _answers = [];
+    /// <summary>Below the middle, since a run that keeps the limits tells more than a miss.</summary>
+    private const double Aim = 0.4;
+
+    /// <summary>So often the lowest rate misses before the search says that there is none.</summary>
+    private const int MissesForNone = 3;
+
+    /// <summary>So often a rate misses before the next lower one is tried for a confirmation.</summary>
+    private const int MissesForLower = 2;
+
+    private readonly List<RateTry> _tries = [];
     private readonly double _least = Math.Min(first, 10);
-    private int _keptInARow;
+    private int? _next = 0;
 
-    /// <summary>The highest rate that keeps the limits so far; null: none.</summary>
-    public double? Met => _answers.Where(a => a.Value.IsMet).Select(a => (double?)a.Key).LastOrDefault();
+    /// <summary>
+    /// The highest rate that keeps the limits so far; null: none. One run alone may have been lucky, so it is
+    /// the second highest of those that kept them.
+    /// </summary>
+    public double? Met => RateOf(Kept.Take(2).Cast<int?>().LastOrDefault());
 
-    /// <summary>The lowest rate that misses one so far; null: none.</summary>
-    public double? Missed => _answers.Where(a => !a.Value.IsMet).Select(a => (double?)a.Key).FirstOrDefault();
+    /// <summary>The lowest rate that missed one, above all that kept them; null: none.</summary>
+    public double? Missed => RateOf(_tries.Where(run => !run.IsMet && Kept.All(kept => kept < run.Step))
+        .Min(run => (int?)run.Step));
 
     /// <summary>The rate to try next; null: the search is done.</summary>
-    public double? Next => (Met, Missed) switch
-    {
-        (null, null) => first,
-        (null, { } missed) => missed / 2 >= _least ? Rounded(missed / 2) : Again(missed),
-        ({ } met, null) => met * 2 <= Most ? Rounded(met * 2) : Again(met),
-        ({ } met, { } missed) =>
-            missed / met <= Precision ? Again(missed) ?? Again(met)
-            : _keptInARow >= Climb && _answers[missed].Missed == 1 ? missed
-            : Rounded(Math.Sqrt(met * missed)),
-    };
+    public double? Next => RateOf(_next);
 
-    /// <summary>Takes what a run at a rate said.</summary>
-    public void Add(double rate, bool isMet)
+    /// <summary>The step of each run that kept the limits, highest first.</summary>
+    private IEnumerable<int> Kept => _tries.Where(run => run.IsMet).Select(run => run.Step).OrderDescending();
+
+    /// <summary>Takes what a run at the rate <see cref="Next"/> said.</summary>
+    public void Add(bool isMet)
     {
-        _keptInARow = isMet ? _keptInARow + 1 : 0;
-        var before = _answers.GetValueOrDefault(rate);
-        _answers[rate] = isMet
-            ? before with { Met = before.Met + 1 } : before with { Missed = before.Missed + 1 };
+        _tries.Add(new RateTry(_next ?? throw new InvalidOperationException("the search is done"), isMet));
+        _next = Kept.Any() ? Above(Kept.First()) ?? Confirming() : Below(_tries.Min(run => run.Step));
     }
 
-    /// <summary>The rate once more, unless enough runs agree on it.</summary>
-    private double? Again(double rate) => _answers[rate].IsSure ? null : rate;
+    private int? Below(int lowest) => RateOf(lowest - Doubling) >= _least ? lowest - Doubling
+        : MissesAt(lowest) < MissesForNone ? lowest : null;
+
+    /// <summary>Null: nothing higher is worth a run.</summary>
+    private int? Above(int best)
+    {
+        if (Missed is null)
+        {
+            return RateOf(best + Doubling) <= Most ? best + Doubling : null;
+        }
+
+        var odds = new RateOdds(_tries, best);
+        return odds.Within(1) >= Sure && MissesAt(best + 1) > 0
+            ? null : best + Math.Max(1, odds.StepsFor(Aim));
+    }
+
+    /// <summary>Null: a second run has kept the limits as close to the best as one will.</summary>
+    private int? Confirming()
+    {
+        var best = Kept.First();
+        var second = Kept.Skip(1).FirstOrDefault(best - Doubling);
+        return Enumerable.Range(second + 1, best - second).Cast<int?>()
+            .LastOrDefault(step => MissesAt(step) < MissesForLower);
+    }
+
+    private int MissesAt(int? step) => _tries.Count(run => !run.IsMet && run.Step == step);
 
     /// <summary>Three digits: no more can be measured, and people can read them.</summary>
-    private static double Rounded(double rate) =>
-        double.Parse(rate.ToString("G3", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
-
-    /// <summary>How often a rate kept the limits, and how often it missed one.</summary>
-    private readonly record struct Answers(int Met, int Missed)
+    private double? RateOf(int? step) => step switch
     {
-        public bool IsMet => Met > 0 && Missed < EnoughMissed;
-
-        public bool IsSure => Met >= EnoughKept || Missed >= EnoughMissed;
-    }
+        null => null,
+        0 => first,
+        { } steps => double.Parse(
+            (first * Math.Pow(2, (double)steps / Doubling)).ToString("G3", CultureInfo.InvariantCulture),
+            CultureInfo.InvariantCulture),
+    };
 }

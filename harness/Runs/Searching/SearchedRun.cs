@@ -11,7 +11,7 @@ namespace Testbed.Harness.Runs.Searching;
 internal static class SearchedRun
 {
     /// <summary>So many runs a search takes, more or less.</summary>
-    public const int UsualCount = 12;
+    public const int UsualCount = 20;
 
     /// <summary>
     /// What a run takes when nothing else is said: long enough for a p99 of each phase, and killed nodes stay

@@ -66,8 +66,8 @@ public sealed class DryRunTests
         Assert.Null(cli.Captured);
         Assert.Contains(
             "limits    read.p99 < 10ms in steady, read.p99 < 10ms in degraded, ", cli.Out, StringComparison.Ordinal);
-        Assert.Contains("runs      about 12; ", cli.Out, StringComparison.Ordinal);
-        Assert.Contains("takes     about 4 minutes\n", cli.Out, StringComparison.Ordinal);
+        Assert.Contains("runs      about 20; ", cli.Out, StringComparison.Ordinal);
+        Assert.Contains("takes     about 7 minutes\n", cli.Out, StringComparison.Ordinal);
         Assert.Empty(Directory.EnumerateFileSystemEntries(cli.Folder));
     }
 

@@ -34,7 +34,7 @@ public sealed class FindRateTests : IDisposable
     {
         Assert.Equal(ExitCodes.Ok, await FindAsync());
 
-        const string answer = "2,490/s is the highest rate that keeps reads.p99 < 10ms; 2,600/s does not";
+        const string answer = "2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s does not";
         Assert.Equal(answer, Said[0]);
         var folder = Said[1];
         Assert.Equal(["find-rate.csv", "find-rate.png", "find-rate.txt", "index.html"],
@@ -59,7 +59,7 @@ public sealed class FindRateTests : IDisposable
         {
             Verdict = "void", ExitCode = ExitCodes.Void, ScheduleLagP99Ns = 1_000_000_000,
         }));
-        Assert.Equal("2,490/s is the highest rate that keeps reads.p99 < 10ms; 2,600/s could not be offered in full",
+        Assert.Equal("2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s could not be offered in full",
             Said[0]);
         Assert.Contains(
             CsvRows.Read<RateRow>(Path.Combine(Said[1], "find-rate.csv")), row => row.Result == "overloaded");
@@ -81,7 +81,7 @@ public sealed class FindRateTests : IDisposable
         }));
         Assert.Equal(2, _made.Count);
         Assert.Equal("not done, for run r2 is INVALID: a stale read; so far: 1,000/s keeps reads.p99 < 10ms, "
-            + "and no higher rate was tried", Said[0]);
+            + "and none was too high", Said[0]);
 
         _made.Clear();
         _said.GetStringBuilder().Clear();
@@ -100,7 +100,7 @@ public sealed class FindRateTests : IDisposable
         var file = Path.Combine(_temporary.FullPath, "file");
         await File.WriteAllTextAsync(file, "where the folder should be", Cancel);
         await Assert.ThrowsAsync<ResultsException>(() => FindAsync(root: file));
-        Assert.Equal(["2,490/s is the highest rate that keeps reads.p99 < 10ms; 2,600/s does not"], Said);
+        Assert.Equal(["2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s does not"], Said);
     }
 
     [Fact]

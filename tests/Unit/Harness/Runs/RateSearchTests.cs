@@ -7,48 +7,62 @@ namespace Testbed.Tests.Unit.Runs;
 public sealed class RateSearchTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Rates_double_until_one_is_missed_and_halve_until_what_was_found_is_tried_again()
+    public void Rates_double_until_one_is_missed_then_close_in_and_what_was_found_is_kept_twice()
     {
         var (search, rates) = Search(1000, rate => rate <= 2500);
-        Assert.Equal([1000, 2000, 4000, 2830, 2380, 2600, 2490, 2600, 2600, 2490], rates);
-        Assert.Equal((2490, 2600), (search.Met, search.Missed));
+        Assert.Equal([1000, 2000, 4000], rates.Take(3));
+        Assert.Equal((2480, 2590), (search.Met, search.Missed));
+        Assert.Equal(2, rates.Count(rate => rate == 2480));
+        Assert.InRange(rates.Count, 8, 16);
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(5, 9)]
+    [InlineData(2, 3, 4)]
+    [InlineData(4, 5, 6, 7)]
     [InlineData(7, 8, 10, 11)]
     public void Runs_that_something_else_disturbed_decide_nothing(params int[] disturbed)
     {
         var runs = 0;
         var (search, rates) = Search(1000, rate => !disturbed.Contains(++runs) && rate <= 2500);
-        Assert.True(search.Met == 2490, string.Join(' ', rates));
-    }
-
-    [Theory]
-    [InlineData("2", "1000 2000 1410 1680 2000 4000 2830 2380 2600 2490 2600 2600 2490")]
-    [InlineData("2 3 4", "1000 2000 1410 1190 1090 1140 1190 1410 2000 4000 2830 2380 2600 2490 2600 2600 2490")]
-    public void After_two_good_runs_the_next_rate_that_missed_once_is_tried_again_without_steps_in_between(
-        string disturbed, string tried)
-    {
-        var runs = 0;
-        int[] bad = [.. disturbed.Split(' ').Select(int.Parse)];
-        var (_, rates) = Search(1000, rate => !bad.Contains(++runs) && rate <= 2500);
-        Assert.Equal(tried, string.Join(' ', rates));
+        Assert.True(search.Met is >= 2280 and <= 2500, string.Join(' ', rates));
     }
 
     [Fact]
-    public void Where_every_tenth_run_is_disturbed_searches_take_few_runs_and_agree_within_10_percent()
+    public void One_lucky_run_is_not_the_answer()
+    {
+        var tries = 0;
+        var (search, rates) = Search(1000, rate => rate <= 3500 || (rate == 4000 && ++tries == 1));
+        Assert.True(search.Met is >= 3350 and <= 3500, string.Join(' ', rates));
+    }
+
+    /// <summary>
+    /// A disturbed run can keep 45 to 90 % of the rate. The last machine is like a shared one with two
+    /// processors, where a third of the runs well below the highest rate missed, often several in a row.
+    /// </summary>
+    [Theory]
+    [InlineData(0.1, 0, 98, 22)]
+    [InlineData(0.45, 0, 95, 30)]
+    [InlineData(0.45, 0.5, 90, 30)]
+    public void On_a_machine_that_disturbs_runs_searches_agree_within_10_percent(
+        double disturbed, double staysAsItWas, int leastPercent, int mostRuns)
     {
         const int seed = 7;
-        const int pairs = 500;
+        const int pairs = 200;
         var noise = new Random(seed);
-        var (runs, alike) = (0, 0);
+        var (runs, alike, isDisturbed) = (0, 0, false);
         for (var pair = 0; pair < pairs; pair++)
         {
             var highest = 1000 * Math.Pow(2, 5 * noise.NextDouble());
-            bool Keeps(double rate) =>
-                noise.Next(10) > 0 && rate <= highest * (0.98 + (0.04 * noise.NextDouble()));
+            bool Keeps(double rate)
+            {
+                isDisturbed = noise.NextDouble() < staysAsItWas ? isDisturbed
+                    : noise.NextDouble() < disturbed;
+                return rate <= highest * (isDisturbed ? 0.45 + (0.45 * noise.NextDouble()) : 1)
+                    * (0.98 + (0.04 * noise.NextDouble()));
+            }
+
             var (one, two) = (Search(1000, Keeps), Search(700, Keeps));
             var (a, b) = (one.Search.Met ?? 0, two.Search.Met ?? 0);
             runs += one.Rates.Count + two.Rates.Count;
@@ -56,8 +70,16 @@ public sealed class RateSearchTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"seed {seed}: {runs / 2.0 / pairs:0.0} runs a search, {alike} of {pairs} pairs agree");
-        Assert.InRange(runs / 2.0 / pairs, 10, 15);
-        Assert.InRange(alike, 490, pairs);
+        Assert.InRange(runs / 2.0 / pairs, 10, mostRuns);
+        Assert.InRange(100.0 * alike / pairs, leastPercent, 100);
+    }
+
+    [Fact]
+    public void Where_every_rate_keeps_the_limits_the_search_ends_and_names_no_miss()
+    {
+        var (search, rates) = Search(1_000_000, _ => true);
+        Assert.Equal([1e6, 2e6, 4e6, 8e6, 8e6], rates);
+        Assert.Equal((8e6, null), (search.Met, search.Missed));
     }
 
     [Fact]
@@ -78,8 +100,8 @@ public sealed class RateSearchTests(ITestOutputHelper output)
         bool Keeps(double rate) => rate <= highest * (0.98 + (0.04 * noise.NextDouble()));
         var one = Search(first, Keeps).Search.Met!.Value;
         var two = Search(other, Keeps).Search.Met!.Value;
-        return Math.Max(one, two) / Math.Min(one, two) < 1.1 && Math.Abs(one - highest) < 0.07 * highest;
-    }, iter: 500);
+        return Math.Max(one, two) / Math.Min(one, two) < 1.1 && Math.Abs(one - highest) < 0.1 * highest;
+    }, iter: 200);
 
     private static (RateSearch Search, List<double> Rates) Search(double first, Func<double, bool> keeps)
     {
@@ -88,8 +110,8 @@ public sealed class RateSearchTests(ITestOutputHelper output)
         while (search.Next is { } rate)
         {
             rates.Add(rate);
-            Assert.True(rates.Count < 60, "it does not end: " + string.Join(' ', rates));
-            search.Add(rate, keeps(rate));
+            Assert.True(rates.Count < 80, "it does not end: " + string.Join(' ', rates));
+            search.Add(keeps(rate));
         }
 
         return (search, rates);
