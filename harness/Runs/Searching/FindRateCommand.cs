@@ -10,6 +10,9 @@ internal static class FindRateCommand
     /// <summary>So many runs may prove nothing before the search proves nothing.</summary>
     private const int MostVoid = 3;
 
+    /// <summary>A search that needs more runs follows a drifting machine, and may never end.</summary>
+    private const int MostRuns = 40;
+
     /// <summary>Searches; returns the exit code.</summary>
     public static Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, view, RunCommand.MakeAsync, cancel);
@@ -38,6 +41,11 @@ internal static class FindRateCommand
                 runs.Add(new RateRun(rate, found, summary));
                 search.Add(found == RateResult.Met);
                 view.Note($"{found.ToString().ToLowerInvariant()}: {summary.VerdictReason}");
+                if (runs.Count == MostRuns && search.Next is not null)
+                {
+                    exitCode = ExitCodes.Undecided;
+                    ended = $"{MostRuns} runs disagree, as on a machine whose speed drifts";
+                }
             }
             else if (summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted
                 || ++proveNothing > MostVoid)

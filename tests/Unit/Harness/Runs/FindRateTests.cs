@@ -73,6 +73,19 @@ public sealed class FindRateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_search_on_a_machine_that_gets_ever_faster_ends_undecided_with_what_it_has()
+    {
+        Assert.Equal(ExitCodes.Undecided, await FindAsync(run => run with
+        {
+            ExitCode = _made[^1].RatePerSecond <= 1000 * Math.Pow(1.02, _made.Count)
+                ? ExitCodes.Ok : ExitCodes.Missed,
+        }));
+        Assert.Equal(40, _made.Count);
+        Assert.StartsWith("not done, for 40 runs disagree, as on a machine whose speed drifts; so far: ",
+            Said[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Wrong_answers_end_the_search_at_once_and_runs_that_prove_nothing_after_some()
     {
         Assert.Equal(ExitCodes.Invalid, await FindAsync(run => _made.Count == 1 ? run : run with
