@@ -13,17 +13,19 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
     private const int MostBytes = 64 << 20;
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
-    private readonly object _gate = new();
+    private readonly Lock _gate = new();
     private EventBatch _filling = new();
     private EventBatch _sending = new();
     private bool _isBroken;
+
+    /// <inheritdoc/>
+    public bool IsFull => Volatile.Read(ref _filling).Length > MostBytes;
 
     /// <inheritdoc/>
     public void Completed(in CompletedOperation op)
     {
         lock (_gate)
         {
-            WaitForRoom();
             _filling.Add(op);
         }
     }
@@ -33,7 +35,6 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
     {
         lock (_gate)
         {
-            WaitForRoom();
             _filling.Add(invocation);
         }
     }
@@ -50,7 +51,6 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
             lock (_gate)
             {
                 (_filling, _sending) = (_sending, _filling);
-                Monitor.PulseAll(_gate);
             }
 
             if (_sending.Length > 0 && !_isBroken)
@@ -72,14 +72,6 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
             {
                 await Task.Delay(s_pause, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-        }
-    }
-
-    private void WaitForRoom()
-    {
-        while (_filling.Length > MostBytes)
-        {
-            Monitor.Wait(_gate);
         }
     }
 }

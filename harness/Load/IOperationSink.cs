@@ -6,10 +6,13 @@ namespace Testbed.Harness.Load;
 /// <summary>
 /// Where the load generator reports what happened. One call at a time (from changing threads, each call after
 /// the one before it), so an implementation needs no locks. It must not block: the next operation waits for
-/// it.
+/// it, and so may all sockets of the process.
 /// </summary>
 public interface IOperationSink
 {
+    /// <summary>True while the load is to stand still, since too much of what it reported waits.</summary>
+    bool IsFull => false;
+
     /// <summary>An operation of the workload ended, or was shed.</summary>
     void Completed(in CompletedOperation op);
 

@@ -15,6 +15,7 @@ namespace Testbed.Harness.Load;
 internal sealed class LoadEngine
 {
     private readonly IKvClient _client;
+    private readonly IOperationSink _sink;
     private readonly OperationReporter _reporter;
     private readonly LoadOptions _options;
     private readonly KeyTable _keys;
@@ -37,6 +38,7 @@ internal sealed class LoadEngine
         int slots)
     {
         _client = client;
+        _sink = sink;
         _reporter = new OperationReporter(sink);
         _options = options;
         Clock = clock;
@@ -77,7 +79,10 @@ internal sealed class LoadEngine
         Volatile.Write(ref _phase, phase);
     }
 
-    /// <summary>Does what there is to do, unless another thread is at it and will.</summary>
+    /// <summary>
+    /// Does what there is to do, unless another thread is at it and will. While the sink is full all is left
+    /// for a later call.
+    /// </summary>
     public void Pump()
     {
         while (Volatile.Read(ref _owner) == 0 && Interlocked.CompareExchange(ref _owner, 1, 0) == 0)
@@ -87,7 +92,7 @@ internal sealed class LoadEngine
 
             // A slot that finished after the last look and before the release found an owner and left: look
             // again.
-            if (Volatile.Read(ref _finished) is null)
+            if (Volatile.Read(ref _finished) is null || _sink.IsFull)
             {
                 return;
             }
@@ -222,7 +227,7 @@ internal sealed class LoadEngine
     private void RunOwned()
     {
         var busy = true;
-        while (busy)
+        while (busy && !_sink.IsFull)
         {
             busy = TakeFinished();
             if (_abandon)

@@ -30,6 +30,8 @@ internal sealed class RecordingSink : IOperationSink
 
     public bool Overlapped { get; private set; }
 
+    public bool IsFull { get; set; }
+
     public void Invoked(in HistoryEvent invocation)
     {
         Overlapped |= Interlocked.Exchange(ref _inside, 1) != 0;

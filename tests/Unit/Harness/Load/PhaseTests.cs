@@ -44,6 +44,24 @@ public sealed class PhaseTests
         Assert.Equal(4, bench.Counters.MaxInFlight);
     }
 
+    [Fact]
+    public void While_the_sink_is_full_the_load_stands_still_and_no_thread_waits()
+    {
+        var bench = new Bench("a", Options);
+        bench.Client.Manual = true;
+        bench.Begin(bench.Generator.CreateInsertPhase());
+        bench.Sink.IsFull = true;
+        bench.Client.EndAll();
+        bench.Pass(1_000);
+        Assert.Equal((4, 0), (bench.Client.Submitted.Count, bench.Sink.Entries.Count));
+        Assert.False(bench.Engine.IsQuiet());
+
+        bench.Sink.IsFull = false;
+        bench.Pass(1_000);
+        Assert.Equal((8, 4), (bench.Client.Submitted.Count, bench.Sink.Entries.Count));
+        Assert.All(bench.Sink.Operations, ended => Assert.Equal(ended.StartNanos, ended.EndNanos));
+    }
+
     [Theory]
     [InlineData(Outcome.Failed, Outcome.Failed)]
     [InlineData(Outcome.Unknown, Outcome.Unknown)]
