@@ -32,10 +32,18 @@ internal static class BareOpening
     /// closes the connection.
     /// </summary>
     public static async Task<AsyncDuplexStreamingCall<StreamFrame, StreamFrame>?> OpenAsync(
-        DnsEndPoint node, string cluster, ByteCounters network, CancellationToken end)
+        DnsEndPoint node, SharedCertificate? certificate, string cluster, ByteCounters network,
+        CancellationToken end)
     {
-        var connection = await CountingStream.ConnectAsync(node, network, end).ConfigureAwait(false);
+        var connection = await CountingStream.ConnectAsync(node, network, onEventThread: true, end)
+            .ConfigureAwait(false);
         end.UnsafeRegister(static ended => ((Stream)ended!).Dispose(), connection);
+        if (certificate is not null)
+        {
+            connection = await certificate.SecureAsync(connection, end).ConfigureAwait(false);
+            end.UnsafeRegister(static ended => ((Stream)ended!).Dispose(), connection);
+        }
+
         var input = PipeReader.Create(connection, new StreamPipeReaderOptions(bufferSize: BufferBytes));
         var output = PipeWriter.Create(
             connection, new StreamPipeWriterOptions(minimumBufferSize: BufferBytes));

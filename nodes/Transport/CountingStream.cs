@@ -43,14 +43,24 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters) : Str
         ConnectAsync(context.DnsEndPoint, new ByteCounters(), cancel);
 
     /// <summary>Connects without Nagle's delay.</summary>
+    public static ValueTask<Stream> ConnectAsync(
+        DnsEndPoint endpoint, ByteCounters counters, CancellationToken cancel) =>
+        ConnectAsync(endpoint, counters, onEventThread: false, cancel);
+
+    /// <summary>The same, if so wished for a reader that runs on the <see cref="EventThread"/>.</summary>
     public static async ValueTask<Stream> ConnectAsync(
-        DnsEndPoint endpoint, ByteCounters counters, CancellationToken cancel)
+        DnsEndPoint endpoint, ByteCounters counters, bool onEventThread, CancellationToken cancel)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             await socket.ConnectAsync(endpoint, cancel).ConfigureAwait(false);
             RefuseItself(socket, endpoint.Port);
+            if (onEventThread)
+            {
+                EventThread.Serves(socket);
+            }
+
             return new CountingStream(socket, counters);
         }
         catch

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -72,6 +73,28 @@ internal sealed class SharedCertificate
         CertificateChainPolicy = Alone(),
         RemoteCertificateValidationCallback = (_, shown, _, _) => IsShownBy(shown),
     };
+
+    /// <summary>
+    /// Speaks TLS over a connection to a node. Throws <see cref="AuthenticationException"/> for a stranger.
+    /// </summary>
+    public async Task<Stream> SecureAsync(Stream connection, CancellationToken cancel)
+    {
+        var options = ToClient();
+
+        // The port is gRPC's, too: a node that speaks nothing else says so only to who has offered HTTP/2.
+        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        var secured = new SslStream(connection);
+        try
+        {
+            await secured.AuthenticateAsClientAsync(options, cancel).ConfigureAwait(false);
+            return secured;
+        }
+        catch
+        {
+            await secured.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
 
     /// <summary>How to take connections of the others, and of nobody else.</summary>
     public SslServerAuthenticationOptions ToServer() => new()

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -191,7 +192,8 @@ internal sealed class StreamLink : IDisposable
             return (refused.Status.Detail, outbox is not null);
         }
         catch (Exception broken) when (broken is OperationCanceledException or IOException or SocketException
-                                           or HttpRequestException or InvalidOperationException)
+                                           or HttpRequestException or InvalidOperationException
+                                           or AuthenticationException)
         {
             return ("stream broken", outbox is not null);
         }
@@ -206,13 +208,12 @@ internal sealed class StreamLink : IDisposable
         }
     }
 
-    // gRPC carries the stream where there is a certificate, and where the node understands nothing else.
+    // gRPC carries the stream where the node understands nothing else.
     private async Task<AsyncDuplexStreamingCall<StreamFrame, StreamFrame>> OpenAsync(CancellationToken end)
     {
-        var bare = _settings.Certificate is null
-            ? await BareOpening.OpenAsync(_address, _settings.Cluster ?? "", _settings.Network, end)
-                .ConfigureAwait(false)
-            : null;
+        var bare = await BareOpening.OpenAsync(
+            _address, _settings.Certificate, _settings.Cluster ?? "", _settings.Network, end)
+            .ConfigureAwait(false);
         return bare ?? _invoker.AsyncDuplexStreamingCall(
             StreamFrame.Method, null, new CallOptions(Headers(), cancellationToken: end));
     }

@@ -27,9 +27,14 @@ internal static class GrpcServer
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, node));
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(node.Sockets);
 
-        // What comes is handled by the thread that reads it.
-        builder.Services.Configure<SocketTransportOptions>(
-            sockets => sockets.UnsafePreferInlineScheduling = true);
+        builder.Services.Configure<SocketTransportOptions>(sockets =>
+        {
+            // What comes is handled by the thread that reads it.
+            sockets.UnsafePreferInlineScheduling = true;
+
+            // That would save a block of memory for each connection, and cost a system call for each read.
+            sockets.WaitForDataBeforeAllocatingBuffer = false;
+        });
         builder.Logging.AddConsole(console => console.FormatterName = LogFormatter.FormatterName);
         builder.Services.AddSingleton<ConsoleFormatter, LogFormatter>();
         builder.Logging.SetMinimumLevel(LogLevel.Warning)
@@ -99,10 +104,8 @@ internal static class GrpcServer
                     OnConnection = _ => ValueTask.FromResult(certificate.ToServer()),
                 });
             }
-            else
-            {
-                new BareStreams(node).TakeFrom(listen);
-            }
+
+            new BareStreams(node).TakeFrom(listen);
         });
         if (node.Options.Metrics is { } metrics)
         {

@@ -93,7 +93,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         leaving.Register(channel.Dispose);
         var call = isBare
             ? await BareOpening.OpenAsync(
-                new DnsEndPoint(url.Host, url.Port), "", new ByteCounters(), leaving)
+                new DnsEndPoint(url.Host, url.Port), null, "", new ByteCounters(), leaving)
             : channel.CreateCallInvoker().AsyncDuplexStreamingCall(
                 StreamFrame.Method, null, new CallOptions(cancellationToken: leaving));
         Assert.NotNull(call);

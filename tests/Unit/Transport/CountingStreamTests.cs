@@ -18,4 +18,33 @@ public sealed class CountingStreamTests
         var refused = Assert.Throws<SocketException>(() => CountingStream.RefuseItself(socket, own.Port));
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_reader_goes_on_without_a_worker_of_the_pool_where_that_is_asked_for(bool isAsked)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "there workers see the events");
+        var cancel = TestContext.Current.CancellationToken;
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = new DnsEndPoint("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
+        await using var stream = await CountingStream.ConnectAsync(
+            address, new ByteCounters(), onEventThread: isAsked, cancel);
+        using var other = await listener.AcceptSocketAsync(cancel);
+
+        var isWorker = IsReadByWorkerAsync(stream, cancel);
+        await other.SendAsync(new byte[1], cancel);
+        Assert.Equal(!isAsked, await isWorker);
+    }
+
+    private static async Task<bool> IsReadByWorkerAsync(Stream stream, CancellationToken cancel)
+    {
+        await stream.ReadExactlyAsync(new byte[1], cancel).ConfigureAwait(false);
+        var isWorker = Thread.CurrentThread.IsThreadPoolThread;
+
+        // Other tests' sockets need this thread.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return isWorker;
+    }
 }

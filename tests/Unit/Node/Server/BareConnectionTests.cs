@@ -1,11 +1,13 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Testbed.Client;
 using Testbed.Node.Server;
@@ -16,20 +18,28 @@ using Testbed.Wire;
 namespace Testbed.Tests.Unit.Node;
 
 /// <summary>Clients reach nodes that take streams without HTTP, and those that speak gRPC alone.</summary>
-public sealed class BareConnectionTests
+public sealed class BareConnectionTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
+    private readonly string _folder = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_client_reaches_a_node_whether_it_knows_streams_without_HTTP_or_not(bool isKnown)
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public async Task A_client_reaches_a_node_whether_it_knows_streams_without_HTTP_or_not(
+        bool isKnown, bool hasTls)
     {
+        var certificates = hasTls ? Certificates("own") : null;
         using var node = new LiveNode(1);
-        await using var server = await ServeAsync(node, isKnown);
-        using (var call = await OpenAsync(server, ""))
+        await using var server = await ServeAsync(node, isKnown, certificates);
+        using (var call = await OpenAsync(server, "", certificates))
         {
             Assert.Equal(isKnown, call is not null);
         }
@@ -37,10 +47,27 @@ public sealed class BareConnectionTests
         await using var client = KvClients.Connect(new KvClientOptions
         {
             Strategy = "raft", Nodes = [new Uri(server.Urls.Single()).Authority], Seed = 7,
+            Certificates = certificates,
         });
         Assert.Equal(
             Outcome.Ok, (await client.PutAsync("k"u8.ToArray(), "v"u8.ToArray(), Patience)).Outcome);
         Assert.Equal("v"u8.ToArray(), (await client.GetAsync("k"u8.ToArray(), Patience)).Value.ToArray());
+    }
+
+    [Fact]
+    public async Task No_stream_is_opened_over_TLS_without_the_certificate_of_the_node()
+    {
+        using var node = new LiveNode(1);
+        await using var server = await ServeAsync(node, isKnown: true, Certificates("own"));
+        await Assert.ThrowsAsync<AuthenticationException>(() => OpenAsync(server, "", Certificates("other")));
+        try
+        {
+            Assert.Null(await OpenAsync(server, ""));
+        }
+        catch (IOException)
+        {
+            // The node may close the connection without a word.
+        }
     }
 
     [Fact]
@@ -83,20 +110,37 @@ public sealed class BareConnectionTests
     }
 
     private static Task<AsyncDuplexStreamingCall<StreamFrame, StreamFrame>?> OpenAsync(
-        WebApplication server, string cluster)
+        WebApplication server, string cluster, string? certificates = null)
     {
         var address = new Uri(server.Urls.Single());
         return BareOpening.OpenAsync(
-            new DnsEndPoint(address.Host, address.Port), cluster, new ByteCounters(), Cancel);
+            new DnsEndPoint(address.Host, address.Port), SharedCertificate.Load(certificates), cluster,
+            new ByteCounters(), Cancel);
     }
 
-    private static async Task<WebApplication> ServeAsync(LiveNode node, bool isKnown)
+    private string Certificates(string name)
+    {
+        var folder = Path.Combine(_folder, name);
+        ClusterCertificate.Make(folder);
+        return folder;
+    }
+
+    private static async Task<WebApplication> ServeAsync(
+        LiveNode node, bool isKnown, string? certificates = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(kestrel => kestrel.ConfigureEndpointDefaults(listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
+                if (SharedCertificate.Load(certificates) is { } certificate)
+                {
+                    listen.UseHttps(new TlsHandshakeCallbackOptions
+                    {
+                        OnConnection = _ => ValueTask.FromResult(certificate.ToServer()),
+                    });
+                }
+
                 if (isKnown)
                 {
                     new BareStreams(node.Runtime).TakeFrom(listen);
