@@ -1,25 +1,40 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The 95th percentile of the last 64 response times of one node, brought up to date every 16 samples.
+/// The 95th percentile of the last 64 response times of one node. Of answers that come within a millisecond
+/// the slowest counts: under load one frame would fill the window, and with its youngest operations. Most
+/// reads would seem late then, and ask all nodes just when these have too much to do.
 /// </summary>
 internal sealed class LatencyWindow(long initialMicros)
 {
     private const int Size = 64;
+    private const int SamplesPerUpdate = 16;
+    private const long GrainMicros = 1_000;
+
     private readonly long[] _samples = new long[Size];
     private readonly long[] _sorted = new long[Size];
     private int _count;
-    private int _next;
+    private int _last = -1;
+    private long _lastBegunAt;
 
     internal long P95Micros { get; private set; } = initialMicros;
 
     /// <summary>True when the percentile was brought up to date.</summary>
-    internal bool Add(long micros)
+    internal bool Add(long micros, long now)
     {
-        _samples[_next] = micros;
-        _next = (_next + 1) % Size;
+        var isFull = _count == Size;
+        if (isFull && now - _lastBegunAt < GrainMicros)
+        {
+            _samples[_last] = Math.Max(_samples[_last], micros);
+            return false;
+        }
+
+        // A rise is followed at once: until then reads hedge in vain.
+        var hasRisen = isFull && _samples[_last] > P95Micros;
+        (_last, _lastBegunAt) = ((_last + 1) % Size, now);
+        _samples[_last] = micros;
         _count = Math.Min(_count + 1, Size);
-        if (_next % 16 != 0)
+        if (!hasRisen && (_last + 1) % SamplesPerUpdate != 0)
         {
             return false;
         }

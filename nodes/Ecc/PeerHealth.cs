@@ -88,10 +88,10 @@ internal sealed class PeerHealth
     /// <summary>
     /// An answer came after that time. Late ones move the percentile but do not clear suspicion.
     /// </summary>
-    internal void Answered(int node, long micros, bool write)
+    internal void Answered(int node, long micros, bool write, long now)
     {
         var window = write ? _writes[node] : _reads[node];
-        _stale |= window.Add(micros);
+        _stale |= window.Add(micros, now);
         if (micros <= (write ? WriteHedgeMicros : ReadHedgeMicros))
         {
             InTime(node, write);

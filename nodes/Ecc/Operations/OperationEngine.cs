@@ -211,7 +211,7 @@ internal sealed class OperationEngine
         var bit = 1u << node;
         if (write is { } isWrite && (slot.Answered & slot.Targets & bit) == 0)
         {
-            Health.Answered(node, NowMicros - slot.SentAtMicros, isWrite);
+            Health.Answered(node, NowMicros - slot.SentAtMicros, isWrite, NowMicros);
         }
 
         slot.Answered |= bit;

@@ -115,7 +115,8 @@ internal sealed class OperationMachines
         {
             Puts.OnHedge(slot);
         }
-        else if (slot.Phase is OperationPhase.Read or OperationPhase.ReadFinalize)
+        else if (slot.Phase == OperationPhase.ReadFinalize
+            || (slot.Phase == OperationPhase.Read && CanDoWithout(late)))
         {
             Gets.OnHedge(slot);
         }
@@ -124,6 +125,9 @@ internal sealed class OperationMachines
             Scans.OnHedge(slot);
         }
     }
+
+    // Where too many are late, all are busy, or this client is. To ask more would only add to that.
+    private bool CanDoWithout(uint late) => BitOperations.PopCount(Health.Up & ~late) >= _rounds.Needs.Votes;
 
     /// <summary>
     /// Nodes whose answer to what is asked now is still missing, or was no vote where one is needed.
