@@ -69,7 +69,7 @@ internal static class Program
         }
 
         if (verb is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
-            or "containers"
+            or "containers" or "idle"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "machine")
             || args.Length > MostArguments(verb)
             || (verb == "store" && !TryNumber(args, StoreKeys, MostStoreKeys, out _))
@@ -182,6 +182,9 @@ internal static class Program
             case "unary":
                 await UnaryVerb.RunAsync(Console.Out, new UnaryOptions(), cancel).ConfigureAwait(false);
                 break;
+            case "idle":
+                await IdleVerb.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                break;
             case "machine":
                 Console.Out.WriteLine(Machine.InOneLine());
                 break;
@@ -229,6 +232,7 @@ internal static class Program
               recovery        MB/s with which real Raft nodes come back by their log, and by a snapshot under puts
               load            operations/s and cost per operation of the load generator without a cluster
               checker         seconds to the verdict on histories of 1 and 10 million operations, and the most memory
+              idle            processor time of nodes that nobody asks
               stream [BYTES]  gets/s between one client and one node process, of values of 1,024 bytes or so many
               links           what the link proxy costs a get: the same node with and without it
               gateway         unary calls to a node that carries operations out against the client's own streams

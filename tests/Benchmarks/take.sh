@@ -133,6 +133,7 @@ take isal benchmark isal
 take store benchmark store
 take log benchmark log
 take recovery benchmark recovery
+take idle benchmark idle
 take stream benchmark stream
 take cluster benchmark cluster
 take gateway benchmark gateway

@@ -22,9 +22,6 @@ public sealed class RaftNodeCore : INodeCore
     /// <summary>Version of the snapshots in it, see <see cref="SnapshotFormat"/>.</summary>
     public const int SnapshotVersion = 1;
 
-    // A node that was not ticked for a heartbeat's time believes that it stood still.
-    private const long TickSlackMicros = 6_000;
-
     private readonly RaftOptions _options;
     private readonly RaftProtocol _raft;
     private readonly StateMachine _machine;
@@ -128,8 +125,7 @@ public sealed class RaftNodeCore : INodeCore
         (_raft.Term, _raft.Leader == RaftProtocol.None ? default(NodeId?) : new NodeId((byte)_raft.Leader));
 
     /// <inheritdoc/>
-    public long DueMicros => long.Min(
-        _raft.NextDueMicros, _raft.NowMicros + _options.HeartbeatMicros - TickSlackMicros);
+    public long DueMicros => _raft.NextDueMicros;
 
     /// <inheritdoc/>
     public bool HasWorkLeft => _checkpoints.IsUnderWay || _sender.IsBusy || _raft.Applied < _raft.Commit

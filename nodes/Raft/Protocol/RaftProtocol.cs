@@ -23,6 +23,9 @@ internal sealed class RaftProtocol
     /// <summary>Election timeouts after which a promise that others contradict is forgotten.</summary>
     private const int FoundingPatience = 2;
 
+    /// <summary>A tick that comes no later than this is the timer's lateness, not a stall.</summary>
+    private const long TickSlackMicros = 6_000;
+
     private readonly RaftOptions _options;
     private readonly ProtocolTime _time = new();
     private readonly MemberTracker _members;
@@ -166,10 +169,11 @@ internal sealed class RaftProtocol
 
     /// <summary>
     /// Before this time a tick changes nothing, whatever else comes; check-quorum apart, which is looked at
-    /// with the heartbeats at the latest.
+    /// with the heartbeats at the latest. A longer rest than a heartbeat would look like a stall.
     /// </summary>
-    public long NextDueMicros => Election.Leads ? Replication.DueMicros
-        : Incarnation == 0 ? _joining.DueMicros : Election.DueMicros;
+    public long NextDueMicros => long.Min(
+        _time.Now + _options.HeartbeatMicros,
+        Election.Leads ? Replication.DueMicros : Incarnation == 0 ? _joining.DueMicros : Election.DueMicros);
 
     /// <summary>What is known of a member's log; for reports and tests.</summary>
     public ref readonly ReplicaProgress Progress(int slot) => ref _members[slot];
@@ -435,7 +439,7 @@ internal sealed class RaftProtocol
     /// </summary>
     private void ForgiveStall(long gapMicros)
     {
-        if (gapMicros > _options.HeartbeatMicros)
+        if (gapMicros > _options.HeartbeatMicros + TickSlackMicros)
         {
             // One heartbeat of every gap counts: otherwise a process that only runs in short slices would
             // never start an election.

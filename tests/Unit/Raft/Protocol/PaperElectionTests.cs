@@ -277,6 +277,21 @@ public sealed class PaperElectionTests
     }
 
     [Fact]
+    public void A_leader_that_rests_until_it_is_due_wakes_once_a_heartbeat_and_notices_silence_in_time()
+    {
+        var leader = new TestNode(0, 3);
+        leader.Elect();
+        var rests = 0;
+        for (; leader.Raft.Role == RaftRole.Leader && rests < 100; rests++)
+        {
+            // A timer is always a little late.
+            leader.Jump(leader.Raft.NextDueMicros - leader.Raft.NowMicros + 1_000);
+        }
+
+        Assert.InRange(rests, 10, 11);
+    }
+
+    [Fact]
     public void A_failed_election_costs_a_process_that_runs_four_times_a_second_two_seconds_at_most()
     {
         for (var self = 0; self < 20; self++)
