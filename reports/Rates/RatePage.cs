@@ -25,7 +25,7 @@ internal static class RatePage
             "Latency counts from the intended start of an operation and covers all that were offered: one without an "
                 + "answer takes for ever.",
             "Two runs kept the limits at the rate that was found, or above it. Other work on the machine makes "
-                + "runs worse, never better; so the search went on until a rate 9 % higher was unlikely. Misses "
+                + "runs worse, never better; so a search is done when a rate 9 % higher is unlikely. Misses "
                 + "below the rate that was found show how often that happened here: leave room for it.",
             "Run it again: " + search.Again,
         ]);

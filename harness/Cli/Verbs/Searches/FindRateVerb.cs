@@ -13,7 +13,7 @@ internal static class FindRateVerb
             "find-rate",
             "Finds the highest rate that keeps every --limit, with nodes down too where --kill says so, and draws "
                 + "latency over rate. Takes some 20 runs, of 10s after 2s unless told otherwise. Exit code 1: no "
-                + "rate keeps them.",
+                + "rate keeps them; 3: the runs disagree.",
             "harness find-rate --limit \"read.p99 < 10ms\" --kill 1",
             "harness find-rate --strategy raft --workload a --rate 5000 --limit \"write.p99 < 20ms\"")
         {
