@@ -56,25 +56,11 @@ public static class ClusterCertificate
     /// <param name="cancel">Gives up.</param>
     public static async Task<Stream> ConnectAsync(string address, string? folder, CancellationToken cancel)
     {
+        var certificate = SharedCertificate.Load(folder);
         var socket = await DialAsync(address, cancel).ConfigureAwait(false);
         var plain = new NetworkStream(socket, ownsSocket: true);
-        if (folder is null)
-        {
-            return plain;
-        }
-
-        var secured = new SslStream(plain);
-        try
-        {
-            await secured.AuthenticateAsClientAsync(SharedCertificate.Load(folder)!.ToClient(), cancel)
-                .ConfigureAwait(false);
-            return secured;
-        }
-        catch
-        {
-            await secured.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        return certificate is null
+            ? plain : await certificate.SecureAsync(plain, cancel).ConfigureAwait(false);
     }
 
     /// <summary>

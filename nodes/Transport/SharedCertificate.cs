@@ -75,13 +75,14 @@ internal sealed class SharedCertificate
     };
 
     /// <summary>
-    /// Speaks TLS over a connection to a node. Throws <see cref="AuthenticationException"/> for a stranger.
+    /// Speaks TLS over a connection that this side has made, and closes it where that fails. Throws
+    /// <see cref="AuthenticationException"/> for a stranger.
     /// </summary>
     public async Task<Stream> SecureAsync(Stream connection, CancellationToken cancel)
     {
         var options = ToClient();
 
-        // The port is gRPC's, too: a node that speaks nothing else says so only to who has offered HTTP/2.
+        // A node's port is gRPC's, too. One that speaks nothing else says so only after this offer.
         options.ApplicationProtocols = [SslApplicationProtocol.Http2];
         var secured = new SslStream(connection);
         try
