@@ -11,7 +11,9 @@ namespace Testbed.Harness.Generators;
 internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
 {
     private const int MostBytes = 64 << 20;
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
+
+    // Each sending wakes threads here and in the harness, which take a processor from the load for a while.
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private EventBatch _filling = new();
@@ -42,7 +44,7 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
     /// <inheritdoc/>
     public void History(in HistoryOperation op) => Invoked(HistoryEvent.Completion(op));
 
-    /// <summary>Sends what there is every few milliseconds, and the rest once told to end.</summary>
+    /// <summary>Sends what there is ten times a second, and the rest once told to end.</summary>
     public async Task RunAsync(CancellationToken end)
     {
         for (var isLast = false; !isLast;)

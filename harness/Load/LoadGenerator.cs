@@ -12,7 +12,7 @@ namespace Testbed.Harness.Load;
 public sealed class LoadGenerator
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan PacedTick = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PacedTick = TimeSpan.FromMilliseconds(100);
     private readonly LoadOptions _options;
     private readonly WorkloadSpec _spec;
     private readonly LoadEngine _engine;
