@@ -17,6 +17,9 @@ internal sealed partial class RaftChecks
     /// <summary>The members in force at each node, as it was seen last.</summary>
     private readonly Roster?[] _inForce;
 
+    /// <summary>Those with which it would come back from a crash; operators wait for them.</summary>
+    private readonly Roster?[] _durable;
+
     /// <summary>
     /// Changes of the members that some log holds and that were not committed when they were seen.
     /// </summary>
@@ -53,8 +56,7 @@ internal sealed partial class RaftChecks
         {
             var voter = _truth.Members[slot];
             if (!all && voter.Node.Index != node && Remembers(voter)
-                && _inForce[voter.Node.Index] is { Configuration.Members.IsEmpty: false } known
-                && !Remain(known, node, all))
+                && (Needs(_inForce[voter.Node.Index]) || Needs(_durable[voter.Node.Index])))
             {
                 return false;
             }
@@ -74,6 +76,9 @@ internal sealed partial class RaftChecks
         }
 
         return true;
+
+        bool Needs(Roster? known) =>
+            known is { Configuration.Members.IsEmpty: false } && !Remain(known, node, all);
     }
 
     /// <summary>
@@ -274,6 +279,11 @@ internal sealed partial class RaftChecks
 
         SeeFounding(node.Index, raft);
         _inForce[node.Index] = raft.Roster;
+        if (raft.Changes.IsDurable || _cluster.Shape.Volatile)
+        {
+            _durable[node.Index] = raft.Roster;
+        }
+
         var me = new MemberId(new NodeId((byte)node.Index), raft.Incarnation);
         if (!_users.TryAdd(me, node.Memory) && _users[me] != node.Memory)
         {

@@ -142,7 +142,7 @@ internal sealed class NodeReport(
         sink.Text("voters", Names(configuration.Incoming));
         sink.Text("voters_outgoing", Names(configuration.Outgoing));
         sink.Text("learners", Names(configuration.Learners | configuration.LearnersNext));
-        sink.Gauge("membership_changing", raft.Changes.IsUnderWay ? 1 : 0);
+        sink.Gauge("membership_changing", raft.Changes.IsUnderWay || !raft.Changes.IsDurable ? 1 : 0);
         sink.Counter("members_replaced", raft.Changes.Replacements);
         sink.Counter("leader_transfers", raft.Election.Transfers);
         sink.Counter("stuck_disks", raft.Replication.StuckDisks);

@@ -298,6 +298,7 @@ internal sealed class RaftProtocol
     public void Written(LogSequence sequence)
     {
         Election.Written(sequence);
+        Changes.Written(sequence);
         _log.Written(sequence);
     }
 
@@ -307,6 +308,7 @@ internal sealed class RaftProtocol
     public void StorageDone(LogSequence upTo)
     {
         _log.StorageDone(upTo);
+        Changes.StorageDone(upTo);
         if (Election.StorageDone(upTo))
         {
             BeginReign();

@@ -11,6 +11,8 @@ internal sealed class Reconfiguration(
     RaftOptions options, MemberTracker members, ReplicaLog log, Election election, Contacts contacts,
     ReadRounds rounds, LeaderTransfer transfer, Replication replication)
 {
+    private const long NotWritten = long.MaxValue;
+
     /// <summary>
     /// No change is proposed before this entry is applied: it may be an earlier one (R11). Leader only.
     /// </summary>
@@ -18,6 +20,12 @@ internal sealed class Reconfiguration(
 
     /// <summary>The read round that ends our leadership after we were removed; 0: none.</summary>
     private ulong _leaveRound;
+
+    /// <summary>
+    /// The record which says that the last change is committed: 0 once it is durable, and
+    /// <see cref="NotWritten"/> before it has a sequence.
+    /// </summary>
+    private long _record;
 
     /// <summary>What the log says of nodes besides.</summary>
     public MemberBook Book { get; private set; } = new(options.Nodes);
@@ -30,6 +38,18 @@ internal sealed class Reconfiguration(
 
     /// <summary>True when a change of the members is under way.</summary>
     public bool IsUnderWay => members.Roster.Configuration.IsJoint || _pending > log.Applied;
+
+    /// <summary>
+    /// False while this node would come back from a crash with former members. It would need their votes
+    /// then, so nobody who was removed may be thrown away yet.
+    /// </summary>
+    public bool IsDurable => _record == 0;
+
+    /// <summary>Everything not yet written was handed to the disk under this sequence.</summary>
+    public void Written(LogSequence sequence) => _record = _record == NotWritten ? sequence.Value : _record;
+
+    /// <summary>Records up to this sequence are durable.</summary>
+    public void StorageDone(LogSequence upTo) => _record = _record <= upTo.Value ? 0 : _record;
 
     /// <summary>
     /// Begins to lead: whatever earlier leaders changed may not be applied yet; until then nothing is changed
@@ -90,6 +110,7 @@ internal sealed class Reconfiguration(
 
         // That it is committed outlives us: who was removed may be gone when we ask for votes next.
         election.MarkDirty();
+        _record = NotWritten;
         if (!IsNoteOnly(entry) && ConfigurationChanger.Apply(members.Roster, entry.Change, out var next)
             == ChangeError.None)
         {

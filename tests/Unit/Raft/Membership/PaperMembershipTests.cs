@@ -299,6 +299,36 @@ public sealed class PaperMembershipTests
     }
 
     [Fact]
+    public void A_removal_is_said_to_be_done_only_when_a_crash_would_not_bring_the_member_back()
+    {
+        var leader = new TestNode(0, 2);
+        leader.Elect();
+        AcknowledgeAll();
+        Assert.Equal(KvStatus.Ok, leader.Admin(RaftAdminKind.Remove, 1).Status);
+        AcknowledgeAll();
+        Assert.Equal(("n0.1", "1"), (leader.Figure("voters"), leader.Figure("membership_changing")));
+        Assert.Equal("n0.1 n1.1", VotersAfterCrash());
+
+        leader.Advance(leader.Options.HeartbeatMicros);
+        leader.Sync();
+        Assert.Equal("0", leader.Figure("membership_changing"));
+        Assert.Equal("n0.1", VotersAfterCrash());
+
+        string VotersAfterCrash() =>
+            new TestNode(0, 2, leader.Records.SkipLast(leader.Unsynced)).Figure("voters");
+
+        void AcknowledgeAll()
+        {
+            leader.Sync();
+            leader.Receive(1, new RaftMessage
+            {
+                Kind = RaftMessageKind.AppendReply, Term = leader.Raft.Term, IsAccepted = true,
+                Index = leader.Raft.Log.LastIndex,
+            });
+        }
+    }
+
+    [Fact]
     public void The_last_voter_cannot_be_removed_and_a_change_that_was_made_is_ok_again()
     {
         var cluster = new TestCluster(1, isVolatile: false).Ready();
