@@ -62,6 +62,11 @@ internal sealed partial class SimNode
             return;
         }
 
+        if (_handedRelease > 0)
+        {
+            Cluster.Checks.Released(Index, (ulong)_handedRelease);
+        }
+
         try
         {
             Disk.Released = ulong.Max(Disk.Released, (ulong)_handedRelease);

@@ -17,6 +17,12 @@ internal interface IClusterChecks
     /// <summary>A record on a node's disk is durable at the level of the run.</summary>
     void Durable(int node, byte type, ReadOnlyMemory<byte> payload);
 
+    /// <summary>A node's log may drop the records up to this one.</summary>
+    void Released(int node, ulong upTo)
+    {
+        // Where nothing is checked here, the next recovery shows what is missing.
+    }
+
     /// <summary>A node's disk was replaced by an empty one.</summary>
     void Wiped(int node)
     {

@@ -13,6 +13,14 @@ internal sealed class LogView
     /// <summary>Index and next number of the snapshot whose pieces are arriving.</summary>
     private (ulong Index, ulong Term, uint Next) _pieces;
 
+    private ulong _firstPieceRecord;
+
+    /// <summary>The sequence of the disk's last record.</summary>
+    public ulong Record { get; set; }
+
+    /// <summary>The record with which the last whole snapshot begins; 0: there is none.</summary>
+    public ulong SnapshotRecord { get; private set; }
+
     /// <summary>Which life; 0 until it is known.</summary>
     public uint Incarnation { get; set; }
 
@@ -33,7 +41,7 @@ internal sealed class LogView
     {
         _entries.Clear();
         Votes.Clear();
-        (Base, IsAnchored, _pieces) = (0, true, default);
+        (Base, IsAnchored, _pieces, SnapshotRecord) = (0, true, default, 0);
     }
 
     /// <summary>The term of an entry that is held one by one.</summary>
@@ -76,7 +84,7 @@ internal sealed class LogView
     {
         if (number == 0)
         {
-            _pieces = (index, term, 0);
+            (_pieces, _firstPieceRecord) = ((index, term, 0), Record);
         }
 
         if (_pieces != (index, term, number))
@@ -88,7 +96,7 @@ internal sealed class LogView
         _pieces.Next++;
         if (isFoot)
         {
-            _pieces = default;
+            (_pieces, SnapshotRecord) = (default, _firstPieceRecord);
             TakeSnapshot(index, term);
         }
     }

@@ -45,12 +45,27 @@ internal sealed partial class RaftChecks : IClusterChecks
         }
     }
 
-    public void Forget(int node, ulong firstSequence) => _views[node].Clear();
+    public void Forget(int node, ulong firstSequence)
+    {
+        _views[node].Clear();
+        _views[node].Record = firstSequence - 1;
+    }
+
+    // At once: only a crash before the snapshot's end would show the gap, and few seeds have one.
+    public void Released(int node, ulong upTo)
+    {
+        if (upTo >= _views[node].SnapshotRecord)
+        {
+            throw new SimulationViolation(
+                $"R3: n{node} releases records up to {upTo}, but no whole snapshot follows them");
+        }
+    }
 
     public void Wiped(int node) => _views[node] = new LogView();
 
     public void Durable(int node, byte type, ReadOnlyMemory<byte> payload)
     {
+        _views[node].Record++;
         switch (type)
         {
             case RaftRecords.HardState:
