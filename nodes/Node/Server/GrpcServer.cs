@@ -32,7 +32,7 @@ internal static class GrpcServer
             // What comes is handled by the thread that reads it.
             sockets.UnsafePreferInlineScheduling = true;
 
-            // That would save a block of memory for each connection, and cost a system call for each read.
+            // To wait for data first costs a system call for each read, and saves only a block of memory.
             sockets.WaitForDataBeforeAllocatingBuffer = false;
         });
         builder.Logging.AddConsole(console => console.FormatterName = LogFormatter.FormatterName);
