@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using Grpc.Core;
@@ -13,9 +11,6 @@ namespace Testbed.Transport;
 internal static class BareOpening
 {
     private const int MostLineBytes = 1024;
-
-    // A whole frame is one write, and one read.
-    private const int BufferBytes = 64 * 1024;
 
     // Seconds. A frozen or unplugged node keeps its connection.
     private const int Patience = 3;
@@ -44,55 +39,40 @@ internal static class BareOpening
             end.UnsafeRegister(static ended => ((Stream)ended!).Dispose(), connection);
         }
 
-        var input = PipeReader.Create(connection, new StreamPipeReaderOptions(bufferSize: BufferBytes));
-        var output = PipeWriter.Create(
-            connection, new StreamPipeWriterOptions(minimumBufferSize: BufferBytes));
-        await output.WriteAsync(Line(cluster), end).ConfigureAwait(false);
-        if (await ReadAsync(input, end).ConfigureAwait(false) is null)
+        await connection.WriteAsync(Line(cluster), end).ConfigureAwait(false);
+        if (await ReadAsync(connection, end).ConfigureAwait(false) is (null, _))
         {
             await connection.DisposeAsync().ConfigureAwait(false);
             return null;
         }
 
-        var stream = new BareStream(input, output, Patience, connection.Dispose);
+        var stream = new BareStream(connection, connection, Patience, connection.Dispose);
         return new AsyncDuplexStreamingCall<StreamFrame, StreamFrame>(
             stream, stream, Task.FromResult(new Metadata()), () => Status.DefaultSuccess,
             () => new Metadata(), stream.Dispose);
     }
 
     /// <summary>
-    /// Reads the line and returns the name in it, empty if there is none. Null if something else comes: then
-    /// nothing is taken.
+    /// Reads the line and returns the name in it, empty if there is none, or null as soon as something else
+    /// comes; and all that was read. Byte by byte, since what follows is somebody else's.
     /// </summary>
-    public static async Task<string?> ReadAsync(PipeReader input, CancellationToken cancel)
+    public static async Task<(string? Cluster, byte[] Said)> ReadAsync(Stream input, CancellationToken cancel)
     {
-        var looked = 0L;
-        while (true)
+        var said = new byte[MostLineBytes];
+        for (var at = 0; at < said.Length; at++)
         {
-            var read = await input.ReadAsync(cancel).ConfigureAwait(false);
-            var said = read.Buffer;
-            var start = said.Slice(0, Math.Min(said.Length, s_line.Length)).ToArray();
-            var isOurs = start.AsSpan().SequenceEqual(s_line.AsSpan(0, start.Length));
-            if (isOurs && said.PositionOf((byte)'\n') is { } end)
+            await input.ReadExactlyAsync(said.AsMemory(at, 1), cancel).ConfigureAwait(false);
+            if (at < s_line.Length && said[at] != s_line[at])
             {
-                var cluster = Encoding.UTF8.GetString(said.Slice(s_line.Length, end));
-                input.AdvanceTo(said.GetPosition(1, end));
-                return cluster;
+                return (null, said[..(at + 1)]);
             }
 
-            if (isOurs && (read.IsCompleted || said.Length > MostLineBytes))
+            if (said[at] == '\n')
             {
-                throw new IOException("the first line does not end");
+                return (Encoding.UTF8.GetString(said.AsSpan(s_line.Length..at)), said[..(at + 1)]);
             }
-
-            // Who reads next gets all of it at once. What was looked at before cannot be taken back.
-            input.AdvanceTo(said.Start, isOurs ? said.End : said.GetPosition(looked));
-            if (!isOurs)
-            {
-                return null;
-            }
-
-            looked = said.Length;
         }
+
+        throw new IOException("the first line does not end");
     }
 }

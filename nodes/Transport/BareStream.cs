@@ -1,9 +1,6 @@
-using System.Buffers;
 using System.Buffers.Binary;
-using System.IO.Pipelines;
 using System.Text;
 using Grpc.Core;
-using Testbed.Wire;
 
 namespace Testbed.Transport;
 
@@ -23,13 +20,12 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
     // costs more than a message.
     private const int MostInPlace = 256;
 
-    private const int LengthBytes = sizeof(int);
-    private const int MostReasonBytes = 64 * 1024;
-
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
-    private readonly PipeReader _input;
-    private readonly PipeWriter _output;
+    private readonly Stream _input;
+    private readonly Stream _output;
+    private readonly BareFrames _frames = new();
+    private readonly byte[] _sending = GC.AllocateUninitializedArray<byte>(BareFrames.BufferBytes, pinned: true);
     private readonly int _patience;
     private readonly Action _abort;
     private readonly SemaphoreSlim _turn = new(1, 1);
@@ -45,7 +41,7 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
     /// <param name="output">What goes.</param>
     /// <param name="patience">For how many seconds the other end may be silent.</param>
     /// <param name="abort">Ends the connection at once. Any thread; more than once.</param>
-    public BareStream(PipeReader input, PipeWriter output, int patience, Action abort)
+    public BareStream(Stream input, Stream output, int patience, Action abort)
     {
         (_input, _output, _patience, _abort) = (input, output, patience, abort);
         _looks = new Timer(static stream => ((BareStream)stream!).Look(), this, LookEvery, LookEvery);
@@ -58,7 +54,8 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
     /// <summary>Reads on; throws the status with which the other end has ended the stream.</summary>
     public async Task<bool> MoveNext(CancellationToken cancellationToken)
     {
-        while (true)
+        StreamFrame? frame;
+        while ((frame = _frames.Take()) is null)
         {
             if (++_readsInPlace == MostInPlace)
             {
@@ -67,26 +64,18 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
             }
 
             Volatile.Write(ref _silentLooks, 0);
-            var read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
+            var bytes = await _input.ReadAsync(_frames.Room, cancellationToken).ConfigureAwait(false);
             Volatile.Write(ref _silentLooks, int.MinValue);
-            var waiting = read.Buffer;
-
-            // The handshake, which comes first, has a frame of its own.
-            var frame = Take(ref waiting, Current.Payload.IsEmpty ? 0 : Limits.FrameTargetBytes);
-
-            // Behind a frame that is refused nothing is read.
-            _input.AdvanceTo(waiting.Start, frame is { Refusal: null } ? waiting.Start : waiting.End);
-            if (frame is not null)
-            {
-                Current = frame;
-                return true;
-            }
-
-            if (read.IsCompleted)
+            if (bytes == 0)
             {
                 return false;
             }
+
+            _frames.Came(bytes);
         }
+
+        Current = frame;
+        return true;
     }
 
     public Task WriteAsync(StreamFrame message) => WriteAsync(message, CancellationToken.None);
@@ -95,7 +84,7 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
         WriteAsync(message, message.Bytes, cancellationToken);
 
     /// <summary>Ends the connection behind what was written.</summary>
-    public Task CompleteAsync() => _output.CompleteAsync().AsTask();
+    public Task CompleteAsync() => _output.DisposeAsync().AsTask();
 
     /// <summary>Says why this end ends the stream, behind the last message.</summary>
     public Task EndAsync(Status status, CancellationToken cancel)
@@ -111,10 +100,7 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
         _abort();
     }
 
-    /// <summary>
-    /// Ends the connection at once, and waits until nothing more is written to its buffers: they may serve
-    /// another one then.
-    /// </summary>
+    /// <summary>Ends the connection at once, and waits until nothing more is written to it.</summary>
     public async ValueTask DisposeAsync()
     {
         _abort();
@@ -138,88 +124,31 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
 
     private async Task WriteAsync(StreamFrame message, int length, CancellationToken cancel)
     {
-        var isLarge = message.Bytes > MostAtOnceBytes;
         await _turn.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            // Before all that takes time: the frame's buffers are free then, and one copy waits, not two.
-            BinaryPrimitives.WriteInt32LittleEndian(_output.GetSpan(LengthBytes), length);
-            _output.Advance(LengthBytes);
-            message.CopyTo(_output);
+            BinaryPrimitives.WriteInt32LittleEndian(_sending, length);
+            var bytes = BareFrames.LengthBytes;
+            var isCopied = message.TryCopyTo(_sending.AsSpan(bytes));
+            var isLarge = message.Bytes > MostAtOnceBytes;
+            bytes += isCopied ? message.Bytes : 0;
             if (isLarge)
             {
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
 
-            var sent = await _output.FlushAsync(cancel).ConfigureAwait(false);
-            if (sent.IsCompleted)
+            await _output.WriteAsync(_sending.AsMemory(0, bytes), cancel).ConfigureAwait(false);
+            if (!isCopied)
             {
-                throw new IOException("the other end is gone");
+                foreach (var part in message.Parts)
+                {
+                    await _output.WriteAsync(part.Buffer.AsMemory(0, part.Length), cancel).ConfigureAwait(false);
+                }
             }
         }
         finally
         {
             _turn.Release();
         }
-    }
-
-    /// <summary>
-    /// Takes what has come whole: signs of life, and one frame, or more up to a size. Null where there is no
-    /// frame; none waits for the rest of the next one.
-    /// </summary>
-    private static StreamFrame? Take(ref ReadOnlySequence<byte> waiting, int mostBytes)
-    {
-        var reader = new SequenceReader<byte>(waiting);
-        var bytes = 0;
-        var taken = 0L;
-        int length;
-        while (reader.TryReadLittleEndian(out length) && length >= 0 && length <= reader.Remaining
-            && (bytes == 0 || bytes + length <= mostBytes))
-        {
-            reader.Advance(length);
-            bytes += length;
-            taken = reader.Consumed;
-        }
-
-        var frame = bytes > 0 ? Joined(waiting, bytes) : null;
-        waiting = waiting.Slice(taken);
-        if (frame is not null)
-        {
-            return frame;
-        }
-
-        if (length is < -MostReasonBytes or > Limits.FrameBytes)
-        {
-            return new StreamFrame { Refusal = "frame larger than the limit" };
-        }
-
-        if (length < 0 && -length <= reader.Remaining)
-        {
-            var reason = reader.UnreadSequence.Slice(0, -length).ToArray();
-            throw new RpcException(
-                new Status((StatusCode)reason[0], Encoding.UTF8.GetString(reason.AsSpan(1))));
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// The first frames, so many bytes without the lengths before them, end to end: that is one frame again.
-    /// </summary>
-    private static StreamFrame Joined(in ReadOnlySequence<byte> waiting, int bytes)
-    {
-        // An array of exactly the size: cores keep slices of it for as long as they like.
-        var payload = GC.AllocateUninitializedArray<byte>(bytes);
-        var reader = new SequenceReader<byte>(waiting);
-        var copied = 0;
-        while (copied < bytes)
-        {
-            reader.TryReadLittleEndian(out int length);
-            reader.TryCopyTo(payload.AsSpan(copied, length));
-            reader.Advance(length);
-            copied += length;
-        }
-
-        return StreamFrame.Received(payload);
     }
 }

@@ -78,23 +78,22 @@ internal sealed class SharedCertificate
     /// Speaks TLS over a connection that this side has made, and closes it where that fails. Throws
     /// <see cref="AuthenticationException"/> for a stranger.
     /// </summary>
-    public async Task<Stream> SecureAsync(Stream connection, CancellationToken cancel)
+    public Task<Stream> SecureAsync(Stream connection, CancellationToken cancel)
     {
         var options = ToClient();
 
         // A node's port is gRPC's, too. One that speaks nothing else says so only after this offer.
         options.ApplicationProtocols = [SslApplicationProtocol.Http2];
-        var secured = new SslStream(connection);
-        try
-        {
-            await secured.AuthenticateAsClientAsync(options, cancel).ConfigureAwait(false);
-            return secured;
-        }
-        catch
-        {
-            await secured.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        return ShakeHandsAsync(connection, secured => secured.AuthenticateAsClientAsync(options, cancel));
+    }
+
+    /// <summary>The same for a connection that has come to a node's port.</summary>
+    public Task<Stream> AcceptAsync(Stream connection, CancellationToken cancel)
+    {
+        var options = ToServer();
+        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        options.AllowRenegotiation = false;
+        return ShakeHandsAsync(connection, secured => secured.AuthenticateAsServerAsync(options, cancel));
     }
 
     /// <summary>How to take connections of the others, and of nobody else.</summary>
@@ -107,6 +106,21 @@ internal sealed class SharedCertificate
         // Who comes back shows the certificate again.
         AllowTlsResume = false,
     };
+
+    private static async Task<Stream> ShakeHandsAsync(Stream connection, Func<SslStream, Task> handshake)
+    {
+        var secured = new SslStream(connection);
+        try
+        {
+            await handshake(secured).ConfigureAwait(false);
+            return secured;
+        }
+        catch
+        {
+            await secured.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
 
     /// <summary>Nothing is looked up elsewhere: the certificate itself is what counts.</summary>
     private X509ChainPolicy Alone()

@@ -67,15 +67,21 @@ internal sealed class StreamFrame
         _bytes += part.Length;
     }
 
-    /// <summary>Copies the parts into the transport's buffer: then they are needed no more.</summary>
-    public void CopyTo(IBufferWriter<byte> writer)
+    /// <summary>Copies the parts into the transport's buffer, if they fit.</summary>
+    public bool TryCopyTo(Span<byte> buffer)
     {
-        foreach (var part in _parts)
+        if (_bytes > buffer.Length)
         {
-            writer.Write(part.Buffer.AsSpan(0, part.Length));
+            return false;
         }
 
-        _isCopied = true;
+        foreach (var part in _parts)
+        {
+            part.Buffer.AsSpan(0, part.Length).CopyTo(buffer);
+            buffer = buffer[part.Length..];
+        }
+
+        return true;
     }
 
     /// <summary>Empties the frame and gives its buffers back.</summary>
@@ -106,7 +112,12 @@ internal sealed class StreamFrame
         context.SetPayloadLength(headerBytes + frame._bytes);
         var writer = context.GetBufferWriter();
         writer.Write(header[..headerBytes]);
-        frame.CopyTo(writer);
+        foreach (var part in frame._parts)
+        {
+            writer.Write(part.Buffer.AsSpan(0, part.Length));
+        }
+
+        frame._isCopied = true;
         context.Complete();
     }
 

@@ -1,7 +1,10 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Testbed.Transport;
 
@@ -9,23 +12,30 @@ namespace Testbed.Node.Server;
 
 /// <summary>
 /// Streams that come without HTTP, on the same port. HTTP/2 and gRPC would take longer over a message than
-/// the store does. Connections that begin otherwise are left to them.
+/// the store does. Connections that begin otherwise are left to them. With a certificate, both lie inside TLS.
 /// </summary>
-internal sealed class BareStreams(NodeRuntime node)
+internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certificate)
 {
     // Seconds. A client whose machine is gone closes nothing.
     private const int Patience = 30;
+
+    private static readonly TimeSpan TlsPatience = TimeSpan.FromSeconds(10);
 
     // Who is told why the stream ends closes the connection within this time, or does not read.
     private static readonly TimeSpan HearingPatience = TimeSpan.FromSeconds(1);
 
     private readonly KvStoreService _service = new(node);
 
-    /// <summary>Takes them out of what comes to an address of the server.</summary>
-    public void TakeFrom(ListenOptions listen) => listen.Use(next => connection =>
-        ServeAsync(connection, next, listen.KestrelServerOptions.Limits.KeepAliveTimeout));
+    /// <summary>Takes them out of what comes to an address of <see cref="DirectSockets"/>.</summary>
+    public void TakeFrom(ListenOptions listen)
+    {
+        // The server does not know of the TLS around its calls.
+        listen.KestrelServerOptions.AllowAlternateSchemes = certificate is not null;
+        listen.Use(next => connection =>
+            ServeAsync(connection, next, listen.KestrelServerOptions.Limits.KeepAliveTimeout));
+    }
 
-    /// <summary>Carries a connection's stream to its end, or hands the connection on as it is.</summary>
+    /// <summary>Carries a connection's stream to its end, or hands the connection on.</summary>
     /// <param name="connection">Of which nothing was read.</param>
     /// <param name="next">Who takes what is no such stream.</param>
     /// <param name="patience">For how long it may say nothing.</param>
@@ -33,63 +43,84 @@ internal sealed class BareStreams(NodeRuntime node)
     {
         try
         {
-            if (await OpenedByAsync(connection, patience).ConfigureAwait(false) is { } cluster)
-            {
-                await CarryAsync(connection, cluster).ConfigureAwait(false);
-                return;
-            }
+            var bytes = await SecuredAsync(connection.Features.GetRequiredFeature<Stream>())
+                .ConfigureAwait(false);
+            await using var owned = bytes.ConfigureAwait(false);
+            var (cluster, said) = await OpeningAsync(bytes, patience).ConfigureAwait(false);
+            await (cluster is null
+                ? HandOnAsync(connection, bytes, said, next)
+                : CarryAsync(connection, bytes, cluster)).ConfigureAwait(false);
         }
-        catch (Exception broken) when (broken is OperationCanceledException or IOException
-                                           or SocketException or InvalidOperationException)
+        catch (Exception broken) when (IsOfConnection(broken))
         {
-            // Nobody is left who could be told. A network that is gone has an exception of its own.
-            return;
+            // Nobody is left who could be told.
         }
+    }
 
+    // A network that is gone has an exception of its own.
+    private static bool IsOfConnection(Exception broken) => broken is OperationCanceledException
+        or IOException or SocketException or InvalidOperationException or AuthenticationException;
+
+    private async Task HandOnAsync(
+        ConnectionContext connection, Stream bytes, byte[] said, ConnectionDelegate next)
+    {
         // HTTP/2 does so much for a call that the thread which sees the socket's events would hold up all
         // others: behind a pipe of its own workers do it.
-        var input = connection.Transport.Input;
         var read = new Pipe(new PipeOptions(
             readerScheduler: PipeScheduler.ThreadPool, writerScheduler: PipeScheduler.Inline,
-            useSynchronizationContext: false));
-        connection.Transport = new HttpPipes(read.Reader, connection.Transport.Output);
-        var reading = FillAsync(input, read.Writer);
+            minimumSegmentSize: BareFrames.BufferBytes / 4, useSynchronizationContext: false));
+        var written = PipeWriter.Create(
+            bytes, new StreamPipeWriterOptions(minimumBufferSize: Wire.Limits.FrameTargetBytes, leaveOpen: true));
+        connection.Transport = new HttpPipes(read.Reader, written);
+        connection.Features.Set<IMemoryPoolFeature>(node.Sockets);
+        var reading = FillAsync(connection, bytes, said, read.Writer);
         await next(connection).ConfigureAwait(false);
+        connection.Abort();
         await read.Reader.CompleteAsync().ConfigureAwait(false);
-        input.CancelPendingRead();
         await reading.ConfigureAwait(false);
     }
 
-    private static async Task FillAsync(PipeReader from, PipeWriter to)
+    private static async Task FillAsync(ConnectionContext connection, Stream from, byte[] said, PipeWriter to)
     {
-        Exception? broken = null;
         try
         {
+            await to.WriteAsync(said).ConfigureAwait(false);
             await from.CopyToAsync(to).ConfigureAwait(false);
         }
-        catch (Exception ended) when (ended is OperationCanceledException or IOException
-                                          or SocketException or InvalidOperationException)
+        catch (Exception broken) when (IsOfConnection(broken))
         {
-            broken = ended;
+            // An end like any other.
         }
 
-        await to.CompleteAsync(broken).ConfigureAwait(false);
+        await to.CompleteAsync().ConfigureAwait(false);
+        connection.Abort();
     }
 
-    // The name of the opener's cluster; null if it speaks HTTP.
-    private async Task<string?> OpenedByAsync(ConnectionContext connection, TimeSpan patience)
+    private async Task<Stream> SecuredAsync(Stream plain)
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping);
-        silence.CancelAfter(patience);
-        return await BareOpening.ReadAsync(connection.Transport.Input, silence.Token).ConfigureAwait(false);
+        using var silence = Within(TlsPatience);
+        return certificate is null
+            ? plain : await certificate.AcceptAsync(plain, silence.Token).ConfigureAwait(false);
     }
 
-    private async Task CarryAsync(ConnectionContext connection, string cluster)
+    private async Task<(string? Cluster, byte[] Said)> OpeningAsync(Stream bytes, TimeSpan patience)
+    {
+        using var silence = Within(patience);
+        return await BareOpening.ReadAsync(bytes, silence.Token).ConfigureAwait(false);
+    }
+
+    private CancellationTokenSource Within(TimeSpan patience)
+    {
+        var limit = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping);
+        limit.CancelAfter(patience);
+        return limit;
+    }
+
+    private async Task CarryAsync(ConnectionContext connection, Stream bytes, string cluster)
     {
         var gone = connection.ConnectionClosed;
-        var (input, output) = (connection.Transport.Input, connection.Transport.Output);
-        await output.WriteAsync(BareOpening.Line(""), gone).ConfigureAwait(false);
-        var stream = new BareStream(input, output, Patience, connection.Abort);
+        await bytes.WriteAsync(BareOpening.Line(""), gone).ConfigureAwait(false);
+        var stream = new BareStream(bytes, bytes, Patience, connection.Abort);
         await using var owned = stream.ConfigureAwait(false);
         try
         {
@@ -101,7 +132,7 @@ internal sealed class BareStreams(NodeRuntime node)
             using var hearing = CancellationTokenSource.CreateLinkedTokenSource(gone);
             hearing.CancelAfter(HearingPatience);
             await stream.EndAsync(ended.Status, hearing.Token).ConfigureAwait(false);
-            await Task.Delay(Timeout.InfiniteTimeSpan, hearing.Token).ConfigureAwait(false);
+            await bytes.CopyToAsync(Stream.Null, hearing.Token).ConfigureAwait(false);
         }
     }
 

@@ -2,8 +2,6 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Console;
 using Testbed.Transport;
@@ -25,16 +23,8 @@ internal static class GrpcServer
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, node));
-        builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(node.Sockets);
-
-        builder.Services.Configure<SocketTransportOptions>(sockets =>
-        {
-            // What comes is handled by the thread that reads it.
-            sockets.UnsafePreferInlineScheduling = true;
-
-            // To wait for data first costs a system call for each read, and saves only a block of memory.
-            sockets.WaitForDataBeforeAllocatingBuffer = false;
-        });
+        builder.Services.AddSingleton<IConnectionListenerFactory>(
+            new DirectSockets(node.Options.Listen, node.Network));
         builder.Logging.AddConsole(console => console.FormatterName = LogFormatter.FormatterName);
         builder.Services.AddSingleton<ConsoleFormatter, LogFormatter>();
         builder.Logging.SetMinimumLevel(LogLevel.Warning)
@@ -96,28 +86,13 @@ internal static class GrpcServer
         kestrel.Listen(node.Options.Listen, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
-            Count(listen, node.Network);
-            if (node.Certificate is { } certificate)
-            {
-                listen.UseHttps(new TlsHandshakeCallbackOptions
-                {
-                    OnConnection = _ => ValueTask.FromResult(certificate.ToServer()),
-                });
-            }
-
-            new BareStreams(node).TakeFrom(listen);
+            new BareStreams(node, node.Certificate).TakeFrom(listen);
         });
         if (node.Options.Metrics is { } metrics)
         {
             kestrel.Listen(metrics, listen => listen.Protocols = HttpProtocols.Http1);
         }
     }
-
-    private static void Count(ListenOptions listen, ByteCounters network) => listen.Use(next => connection =>
-    {
-        connection.Transport = new CountingTransport(connection.Transport, network);
-        return next(connection);
-    });
 
     private static async Task WriteMetricsAsync(NodeRuntime node, HttpContext context)
     {

@@ -1,55 +1,36 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Blocks for what is on its way between sockets and HTTP, in the pools that the server asks for. Its own
-/// pools would keep what clients had left unread for many minutes: they give back one or five percent every
-/// ten seconds.
+/// Blocks for what is on its way between sockets and HTTP. The server's own pools would keep what clients had
+/// left unread for many minutes: they give back one or five percent every ten seconds.
 /// </summary>
-internal sealed class SocketMemory : IMemoryPoolFactory<byte>
+internal sealed class SocketMemory : MemoryPool<byte>, IMemoryPoolFeature
 {
     private const int BlockBytes = 4096;
 
-    private readonly ConcurrentQueue<Pool> _pools = new();
+    private readonly ConcurrentQueue<Block> _free = new();
 
-    public MemoryPool<byte> Create(MemoryPoolOptions? options = null)
+    public override int MaxBufferSize => BlockBytes;
+
+    MemoryPool<byte> IMemoryPoolFeature.MemoryPool => this;
+
+    public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
-        var pool = new Pool();
-        _pools.Enqueue(pool);
-        return pool;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(minBufferSize, BlockBytes);
+        return _free.TryDequeue(out var block) ? block : new Block(_free);
     }
 
     /// <summary>Leaves all blocks that nobody uses to the next collection of garbage.</summary>
-    public void GiveBack()
-    {
-        foreach (var pool in _pools)
-        {
-            pool.GiveBack();
-        }
-    }
+    public void GiveBack() => _free.Clear();
 
-    private sealed class Pool : MemoryPool<byte>
-    {
-        private readonly ConcurrentQueue<Block> _free = new();
+    protected override void Dispose(bool disposing) => GiveBack();
 
-        public override int MaxBufferSize => BlockBytes;
-
-        public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
-        {
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(minBufferSize, BlockBytes);
-            return _free.TryDequeue(out var block) ? block : new Block(_free);
-        }
-
-        public void GiveBack() => _free.Clear();
-
-        protected override void Dispose(bool disposing) => GiveBack();
-    }
-
-    /// <summary>Pinned, as sockets want it.</summary>
+    /// <summary>Pinned, so that the collector does not move it about.</summary>
     private sealed class Block(ConcurrentQueue<Block> free) : IMemoryOwner<byte>
     {
         public Memory<byte> Memory { get; } = MemoryMarshal.CreateFromPinnedArray(

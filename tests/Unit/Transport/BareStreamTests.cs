@@ -21,7 +21,8 @@ public sealed class BareStreamTests
 
     [Fact]
     public Task Messages_arrive_whole_and_in_order_however_the_connection_cuts_them_and_the_first_one_alone() =>
-        Gen.Select(Gen.Int[1, 30_000].Array[1, 30], Gen.Int[1, 70_000]).SampleAsync(
+        Gen.Select(Gen.OneOf(Gen.Int[1, 100], Gen.Int[65_520, 65_540], Gen.Int[1, 150_000]).Array[1, 20],
+            Gen.Int[50, 70_000]).SampleAsync(
             async (sizes, pieceBytes) =>
             {
                 var sent = sizes.Select((bytes, i) => Enumerable.Repeat((byte)i, bytes).ToArray()).ToArray();
@@ -46,8 +47,10 @@ public sealed class BareStreamTests
     {
         var (there, back) = (new Pipe(s_atOnce), new Pipe(s_atOnce));
         var isGivenUp = false;
-        using var one = new BareStream(there.Reader, back.Writer, Patience, () => isGivenUp = true);
-        using var other = new BareStream(back.Reader, there.Writer, Patience, () => { });
+        using var one = new BareStream(
+            there.Reader.AsStream(), back.Writer.AsStream(), Patience, () => isGivenUp = true);
+        using var other = new BareStream(
+            back.Reader.AsStream(), there.Writer.AsStream(), Patience, () => { });
         var reading = one.MoveNext(Cancel);
         for (var look = 0; look < 3 * Patience; look++)
         {
@@ -140,21 +143,8 @@ public sealed class BareStreamTests
     public async Task A_thread_that_brings_more_and_more_does_not_have_to_read_it_all()
     {
         // None is read together with the next.
-        var wire = await WrittenAsync([.. Enumerable.Repeat(new byte[33_000], 300)]);
+        var wire = await WrittenAsync([.. Enumerable.Repeat(new byte[66_000], 300)]);
         Assert.True(await Task.Run(() => IsReadByOthersAsync(wire), Cancel));
-    }
-
-    [Fact]
-    public async Task A_large_frame_has_its_buffers_back_at_once_though_the_other_end_does_not_read()
-    {
-        var pipe = new Pipe();
-        using var stream = To(pipe);
-        var frame = StreamFrame.Of(new byte[1024 * 1024]);
-        var writing = stream.WriteAsync(frame, Cancel);
-        Assert.True(frame.IsCopied);
-        Assert.False(writing.IsCompleted);
-        await pipe.Reader.CompleteAsync();
-        await Assert.ThrowsAsync<IOException>(() => writing);
     }
 
     [Fact]
@@ -166,7 +156,7 @@ public sealed class BareStreamTests
         stream.Look();
         var ending = stream.DisposeAsync().AsTask();
         Assert.False(ending.IsCompleted);
-        await pipe.Reader.CompleteAsync();
+        await pipe.Reader.CompleteAsync(new IOException("the other end is gone"));
         await ending;
         await Assert.ThrowsAsync<IOException>(() => writing);
     }
@@ -176,16 +166,9 @@ public sealed class BareStreamTests
     [InlineData("blåbær")]
     public async Task The_first_line_brings_the_name_of_the_cluster_and_nothing_that_follows(string cluster)
     {
-        var pipe = new Pipe(s_atOnce);
-        var reading = BareOpening.ReadAsync(pipe.Reader, Cancel);
-        foreach (var one in BareOpening.Line(cluster))
-        {
-            await pipe.Writer.WriteAsync(new[] { one }, Cancel);
-        }
-
-        Assert.Equal(cluster, await reading);
-        await pipe.Writer.WriteAsync("!"u8.ToArray(), Cancel);
-        Assert.Equal("!", Encoding.ASCII.GetString((await pipe.Reader.ReadAsync(Cancel)).Buffer));
+        using var said = new MemoryStream([.. BareOpening.Line(cluster), (byte)'!']);
+        Assert.Equal(cluster, (await BareOpening.ReadAsync(said, Cancel)).Cluster);
+        Assert.Equal('!', said.ReadByte());
     }
 
     [Theory]
@@ -194,29 +177,32 @@ public sealed class BareStreamTests
     [InlineData("GET / HTTP/1.1\r\n")]
     public async Task What_begins_otherwise_is_left_to_others(string said)
     {
-        var pipe = new Pipe(s_atOnce);
-        var reading = BareOpening.ReadAsync(pipe.Reader, Cancel);
-        foreach (var one in Encoding.ASCII.GetBytes(said))
-        {
-            await pipe.Writer.WriteAsync(new[] { one }, Cancel);
-        }
+        using var input = new MemoryStream(Encoding.ASCII.GetBytes(said));
+        var (cluster, taken) = await BareOpening.ReadAsync(input, Cancel);
+        Assert.Null(cluster);
+        Assert.Equal(said, Encoding.ASCII.GetString([.. taken, .. input.ToArray()[(int)input.Position..]]));
+    }
 
-        Assert.Null(await reading);
-        Assert.Equal(said, Encoding.ASCII.GetString((await pipe.Reader.ReadAsync(Cancel)).Buffer));
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5_000)]
+    public async Task A_first_line_without_an_end_ends_the_connection(int nameBytes)
+    {
+        using var input = new MemoryStream(BareOpening.Line(new string('a', nameBytes))[..^1]);
+        await Assert.ThrowsAnyAsync<IOException>(() => BareOpening.ReadAsync(input, Cancel));
     }
 
     /// <summary>An end that reads what is written to the pipe.</summary>
-    private static BareStream From(Pipe pipe) => new(pipe.Reader, new Pipe().Writer, Patience, () => { });
+    private static BareStream From(Pipe pipe) => new(pipe.Reader.AsStream(), Stream.Null, Patience, () => { });
 
     /// <summary>An end that writes to it.</summary>
-    private static BareStream To(Pipe pipe) => new(new Pipe().Reader, pipe.Writer, Patience, () => { });
+    private static BareStream To(Pipe pipe) => new(Stream.Null, pipe.Writer.AsStream(), Patience, () => { });
 
     /// <summary>The bytes that a stream writes, each message as a frame of its own.</summary>
     private static async Task<byte[]> WrittenAsync(byte[][] messages)
     {
         using var written = new MemoryStream();
-        var output = PipeWriter.Create(written, new StreamPipeWriterOptions(leaveOpen: true));
-        using var stream = new BareStream(new Pipe().Reader, output, Patience, () => { });
+        using var stream = new BareStream(Stream.Null, written, Patience, () => { });
         foreach (var message in messages)
         {
             await stream.WriteAsync(

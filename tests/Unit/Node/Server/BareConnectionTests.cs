@@ -93,12 +93,10 @@ public sealed class BareConnectionTests : IDisposable
         using var node = new LiveNode(1);
         var input = new Pipe();
         await input.Writer.CompleteAsync(new SocketException((int)SocketError.TimedOut));
-        await using var connection = new DefaultConnectionContext("lost")
-        {
-            Transport = new Ends(input.Reader, new Pipe().Writer),
-        };
+        await using var connection = new DefaultConnectionContext("lost");
+        connection.Features.Set(input.Reader.AsStream());
         var isHandedOn = false;
-        await new BareStreams(node.Runtime).ServeAsync(
+        await new BareStreams(node.Runtime, null).ServeAsync(
             connection,
             _ =>
             {
@@ -129,35 +127,34 @@ public sealed class BareConnectionTests : IDisposable
         LiveNode node, bool isKnown, string? certificates = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
-        builder.WebHost.UseUrls("http://127.0.0.1:0")
-            .ConfigureKestrel(kestrel => kestrel.ConfigureEndpointDefaults(listen =>
+        var address = new IPEndPoint(IPAddress.Loopback, 0);
+        var certificate = SharedCertificate.Load(certificates);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            if (isKnown)
             {
-                listen.Protocols = HttpProtocols.Http2;
-                if (SharedCertificate.Load(certificates) is { } certificate)
+                new BareStreams(node.Runtime, certificate).TakeFrom(listen);
+            }
+            else if (certificate is not null)
+            {
+                listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
-                    listen.UseHttps(new TlsHandshakeCallbackOptions
-                    {
-                        OnConnection = _ => ValueTask.FromResult(certificate.ToServer()),
-                    });
-                }
+                    OnConnection = _ => ValueTask.FromResult(certificate.ToServer()),
+                });
+            }
+        }));
+        if (isKnown)
+        {
+            builder.Services.AddSingleton<IConnectionListenerFactory>(
+                new DirectSockets(address, node.Runtime.Network));
+        }
 
-                if (isKnown)
-                {
-                    new BareStreams(node.Runtime).TakeFrom(listen);
-                }
-            }));
         builder.Services.AddGrpc();
         builder.Services.AddSingleton(new KvStoreService(node.Runtime));
         var server = builder.Build();
         server.MapGrpcService<KvStoreService>();
         await server.StartAsync(Cancel);
         return server;
-    }
-
-    private sealed class Ends(PipeReader input, PipeWriter output) : IDuplexPipe
-    {
-        public PipeReader Input => input;
-
-        public PipeWriter Output => output;
     }
 }

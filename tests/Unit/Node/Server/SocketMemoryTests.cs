@@ -1,4 +1,3 @@
-using System.Buffers;
 using Testbed.Node.Server;
 
 namespace Testbed.Tests.Unit.Node;
@@ -8,17 +7,16 @@ public sealed class SocketMemoryTests
     [Fact]
     public void Blocks_are_used_again_until_they_are_given_back()
     {
-        var memory = new SocketMemory();
-        using var pool = memory.Create();
+        using var pool = new SocketMemory();
         using var inUse = pool.Rent();
         var first = Use(pool);
         Assert.True(first.Equals(Use(pool)));
         Assert.False(first.Equals(inUse.Memory));
-        memory.GiveBack();
+        pool.GiveBack();
         Assert.False(first.Equals(Use(pool)));
     }
 
-    private static Memory<byte> Use(MemoryPool<byte> pool)
+    private static Memory<byte> Use(SocketMemory pool)
     {
         using var block = pool.Rent(4096);
         return block.Memory;

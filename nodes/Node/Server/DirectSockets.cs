@@ -1,0 +1,110 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Testbed.Transport;
+
+namespace Testbed.Node.Server;
+
+/// <summary>
+/// The connections to one address of the server, each a <see cref="Stream"/> among its features that counts
+/// its bytes; <see cref="BareStreams"/> goes on from there. The server's own connections have a loop and a
+/// pipe for each direction between socket and reader, which take longer over a message than the store does.
+/// </summary>
+internal sealed class DirectSockets(EndPoint address, ByteCounters network)
+    : IConnectionListenerFactory, IConnectionListenerFactorySelector
+{
+    public bool CanBind(EndPoint endpoint) => ReferenceEquals(endpoint, address);
+
+    public ValueTask<IConnectionListener> BindAsync(
+        EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+            socket.Listen();
+            return new(new Listener(socket, network));
+        }
+        catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        {
+            throw new AddressInUseException(taken.Message, taken);
+        }
+    }
+
+    private sealed class Listener(Socket socket, ByteCounters network) : IConnectionListener
+    {
+        // The system has no room for one more connection now, such as for want of file handles.
+        private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(10);
+
+        public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            while (true)
+            {
+                try
+                {
+                    var accepted = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
+                    return new Connection(accepted, network);
+                }
+                catch (Exception unbound) when (unbound is ObjectDisposedException
+                    or SocketException { SocketErrorCode: SocketError.OperationAborted })
+                {
+                    return null;
+                }
+                catch (Exception lost) when (lost is SocketException or IOException)
+                {
+                    await Task.Delay(RetryAfter, cancellationToken).ConfigureAwait(false);
+                }
+            }
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => DisposeAsync();
+
+        public ValueTask DisposeAsync()
+        {
+            socket.Dispose();
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    private sealed class Connection : DefaultConnectionContext
+    {
+        private readonly Socket _socket;
+
+        public Connection(Socket socket, ByteCounters network)
+        {
+            _socket = socket;
+            socket.NoDelay = true;
+            (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+            Features.Set<Stream>(new CountingStream(socket, network));
+        }
+
+        public override void Abort(ConnectionAbortedException abortReason)
+        {
+            Close();
+            base.Abort(abortReason);
+        }
+
+        public override ValueTask DisposeAsync()
+        {
+            Close();
+            return ValueTask.CompletedTask;
+        }
+
+        private void Close()
+        {
+            try
+            {
+                // Without it a read that waits would reset the connection, and what was sent last be lost.
+                _socket.Shutdown(SocketShutdown.Both);
+            }
+            catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+            {
+                // By the other end, or by this one before.
+            }
+
+            _socket.Dispose();
+        }
+    }
+}
