@@ -12,13 +12,12 @@ namespace Testbed.Transport;
 internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStreamWriter<StreamFrame>,
     IServerStreamWriter<StreamFrame>, IDisposable, IAsyncDisposable
 {
-    // The loop's owner sends smaller frames itself: to wake another thread would cost more.
-    private const int MostAtOnceBytes = 16 * 1024;
-
     // A node's thread that brings what comes serves other connections, too. It would not get to them while
     // there is always more on this one: after so many reads another thread goes on. Rarely, for to wake it
     // costs more than a message.
     private const int MostInPlace = 256;
+
+    private const int LengthBytes = BareFrames.LengthBytes;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
@@ -128,22 +127,19 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
         try
         {
             BinaryPrimitives.WriteInt32LittleEndian(_sending, length);
-            var bytes = BareFrames.LengthBytes;
-            var isCopied = message.TryCopyTo(_sending.AsSpan(bytes));
-            var isLarge = message.Bytes > MostAtOnceBytes;
-            bytes += isCopied ? message.Bytes : 0;
-            if (isLarge)
+            if (message.TryCopyTo(_sending.AsSpan(LengthBytes)))
             {
-                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                await _output.WriteAsync(_sending.AsMemory(0, LengthBytes + message.Bytes), cancel)
+                    .ConfigureAwait(false);
+                return;
             }
 
-            await _output.WriteAsync(_sending.AsMemory(0, bytes), cancel).ConfigureAwait(false);
-            if (!isCopied)
+            // A long value is sent from where it lies, and not by the loop's owner, whom that would hold up.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await _output.WriteAsync(_sending.AsMemory(0, LengthBytes), cancel).ConfigureAwait(false);
+            foreach (var part in message.Parts)
             {
-                foreach (var part in message.Parts)
-                {
-                    await _output.WriteAsync(part.Buffer.AsMemory(0, part.Length), cancel).ConfigureAwait(false);
-                }
+                await _output.WriteAsync(part.Buffer.AsMemory(0, part.Length), cancel).ConfigureAwait(false);
             }
         }
         finally
