@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Grpc.Core;
@@ -47,53 +46,16 @@ internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certifica
                 .ConfigureAwait(false);
             await using var owned = bytes.ConfigureAwait(false);
             var (cluster, said) = await OpeningAsync(bytes, patience).ConfigureAwait(false);
+            connection.Features.Set<IMemoryPoolFeature>(node.Sockets);
             await (cluster is null
-                ? HandOnAsync(connection, bytes, said, next)
+                ? HttpPipes.HandToAsync(next, connection, bytes, said)
                 : CarryAsync(connection, bytes, cluster)).ConfigureAwait(false);
         }
-        catch (Exception broken) when (IsOfConnection(broken))
+        catch (Exception broken) when (broken is OperationCanceledException or IOException or SocketException
+                                           or InvalidOperationException or AuthenticationException)
         {
-            // Nobody is left who could be told.
+            // Nobody is left who could be told. A network that is gone has an exception of its own.
         }
-    }
-
-    // A network that is gone has an exception of its own.
-    private static bool IsOfConnection(Exception broken) => broken is OperationCanceledException
-        or IOException or SocketException or InvalidOperationException or AuthenticationException;
-
-    private async Task HandOnAsync(
-        ConnectionContext connection, Stream bytes, byte[] said, ConnectionDelegate next)
-    {
-        // HTTP/2 does so much for a call that the thread which sees the socket's events would hold up all
-        // others: behind a pipe of its own workers do it.
-        var read = new Pipe(new PipeOptions(
-            readerScheduler: PipeScheduler.ThreadPool, writerScheduler: PipeScheduler.Inline,
-            minimumSegmentSize: BareFrames.BufferBytes / 4, useSynchronizationContext: false));
-        var written = PipeWriter.Create(
-            bytes, new StreamPipeWriterOptions(minimumBufferSize: Wire.Limits.FrameTargetBytes, leaveOpen: true));
-        connection.Transport = new HttpPipes(read.Reader, written);
-        connection.Features.Set<IMemoryPoolFeature>(node.Sockets);
-        var reading = FillAsync(connection, bytes, said, read.Writer);
-        await next(connection).ConfigureAwait(false);
-        connection.Abort();
-        await read.Reader.CompleteAsync().ConfigureAwait(false);
-        await reading.ConfigureAwait(false);
-    }
-
-    private static async Task FillAsync(ConnectionContext connection, Stream from, byte[] said, PipeWriter to)
-    {
-        try
-        {
-            await to.WriteAsync(said).ConfigureAwait(false);
-            await from.CopyToAsync(to).ConfigureAwait(false);
-        }
-        catch (Exception broken) when (IsOfConnection(broken))
-        {
-            // An end like any other.
-        }
-
-        await to.CompleteAsync().ConfigureAwait(false);
-        connection.Abort();
     }
 
     private async Task<Stream> SecuredAsync(Stream plain)
@@ -135,6 +97,4 @@ internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certifica
             await bytes.CopyToAsync(Stream.Null, hearing.Token).ConfigureAwait(false);
         }
     }
-
-    private sealed record HttpPipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
