@@ -25,12 +25,12 @@ internal readonly struct ShuffleLanes128 : ILanes<Vector128<byte>, ShuffleLanes1
 
     public static Kernel Narrower => Next;
 
-    public static ulong Cell(byte coefficient) => coefficient;
+    public static ulong Cell(byte coefficient) => ShuffleTables.PlaceOf(coefficient);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Tables Factor(ref ulong cell)
     {
-        ref var tables = ref ShuffleTables.Of((byte)cell);
+        ref var tables = ref ShuffleTables.At(cell);
         return new Tables(
             Vector128.LoadUnsafe(ref tables), Vector128.LoadUnsafe(ref tables, ShuffleTables.Upper));
     }

@@ -20,12 +20,12 @@ internal readonly struct ShuffleLanes256 : ILanes<Vector256<byte>, ShuffleLanes2
 
     public static Kernel Narrower => Next;
 
-    public static ulong Cell(byte coefficient) => coefficient;
+    public static ulong Cell(byte coefficient) => ShuffleTables.PlaceOf(coefficient);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Tables Factor(ref ulong cell)
     {
-        ref var tables = ref ShuffleTables.Of((byte)cell);
+        ref var tables = ref ShuffleTables.At(cell);
         return new Tables(
             Vector256.LoadUnsafe(ref tables), Vector256.LoadUnsafe(ref tables, ShuffleTables.Upper));
     }
@@ -41,12 +41,9 @@ internal readonly struct ShuffleLanes256 : ILanes<Vector256<byte>, ShuffleLanes2
     public static Vector256<byte> Add(Vector256<byte> a, Vector256<byte> b) => a ^ b;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static Vector256<byte> Multiply(Vector256<byte> bytes, Tables factor)
-    {
-        var mask = Vector256.Create((byte)15);
-        return Avx2.Shuffle(factor.Lower, bytes & mask)
-            ^ Avx2.Shuffle(factor.Upper, Vector256.ShiftRightLogical(bytes.AsUInt16(), 4).AsByte() & mask);
-    }
+    public static Vector256<byte> Multiply(Vector256<byte> bytes, Tables factor) =>
+        Avx2.Shuffle(factor.Lower, bytes & Vector256.Create((byte)15))
+        ^ Avx2.Shuffle(factor.Upper, (bytes.AsUInt16() >>> 4).AsByte() & Vector256.Create((byte)15));
 
     /// <summary>The two tables of a coefficient, in both halves of a vector.</summary>
     internal readonly record struct Tables(Vector256<byte> Lower, Vector256<byte> Upper);

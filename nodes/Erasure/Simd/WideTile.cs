@@ -18,7 +18,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
     private readonly int _columns = matrix.Columns;
 
     /// <inheritdoc/>
-    public override int MostSliceBytes => 8 * TLanes.Bytes;
+    public override int MostSliceBytes => 512;
 
     private static bool IsAdded
     {
@@ -54,11 +54,17 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
     public override void RunSlices(ref byte inputs, nuint inputStride, ref byte outputs, nuint outputStride,
         nuint bytes)
     {
-        if (bytes == (nuint)TLanes.Bytes)
+        // Of an odd number of vectors the last one goes alone.
+        var vectors = (bytes + (nuint)TLanes.Bytes - 1) / (nuint)TLanes.Bytes;
+        if (vectors % 2 == 1)
         {
-            SumSlices<TLanes, TVector>(ref inputs, inputStride, ref outputs, outputStride, 0);
+            var last = bytes - (nuint)TLanes.Bytes;
+            SumSlices<TLanes, TVector>(
+                ref Unsafe.Add(ref inputs, last), inputStride, ref Unsafe.Add(ref outputs, last), outputStride, 0);
+            bytes = (vectors - 1) * (nuint)TLanes.Bytes;
         }
-        else
+
+        if (bytes > 0)
         {
             RunEnds(ref inputs, inputStride, ref outputs, outputStride, bytes);
         }

@@ -214,7 +214,8 @@ public sealed class KernelTests
         // What TBL does is written out here; the other lanes' source is the same for every processor.
         for (var coefficient = 0; coefficient < 256; coefficient++)
         {
-            var tables = MemoryMarshal.CreateReadOnlySpan(ref ShuffleTables.Of((byte)coefficient), 64);
+            var tables = MemoryMarshal.CreateReadOnlySpan(
+                ref ShuffleTables.At(ShuffleTables.PlaceOf((byte)coefficient)), 64);
             for (var x = 0; x < 256; x++)
             {
                 Assert.Equal(GaloisField.Multiply((byte)coefficient, (byte)x),
