@@ -1,20 +1,65 @@
 #!/bin/sh
-# Starts the harness; builds it first when a source file is newer than the program.
+# Starts the harness; builds it first when a source file is newer than the program. Commands that measure get nodes that are
+# built ahead of time, where this machine can do that. With TESTBED_NODE_PROGRAM set, also to nothing, those are left out.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 program=$root/harness/bin/Release/net10.0/harness
 stamp=$program.dll
-newer() {
-  find "$root/harness" "$root/clients" "$root/nodes" "$root/workloads" "$root/chaos" "$root/results" "$root/reports" \
-    \( -name bin -o -name obj -o -path "$root/results/runs" \) -prune -o \
-    -type f \( -name '*.cs' -o -name '*.csproj' -o -name '*.targets' -o -name '*.proto' -o -path '*/Foreign/*.json' -o -name 'workload?' \) -newer "$stamp" -print |
-    head -n 1
-  find "$root" -maxdepth 1 \( -name 'Directory.*' -o -name global.json \) -newer "$stamp" -print
+native=$root/artifacts/native
+
+# is_old STAMP FOLDER...
+is_old() (
+  cd "$root"
+  since=$1
+  shift
+  [ ! -f "$since" ] || [ -n "$(
+    find "$@" \( -name bin -o -name obj -o -path results/runs \) -prune -o -type f \
+      \( -name '*.cs' -o -name '*.csproj' -o -name '*.targets' -o -name '*.proto' -o -path '*/Foreign/*.json' -o -name 'workload?' \) \
+      -newer "$since" -print | head -n 1
+    find . -maxdepth 1 \( -name 'Directory.*' -o -name global.json \) -newer "$since" -print
+  )" ]
+)
+
+wants_native() {
+  [ -z "${TESTBED_NODE_PROGRAM+set}" ] || return 1
+  case " $* " in
+    *" --help "* | *" -h "* | *" --dry-run "*) return 1 ;;
+    " run "* | " compare "* | " find-rate "*) ;;
+    *) return 1 ;;
+  esac
+  [ "$(uname -s)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null
 }
-if [ ! -x "$program" ] || [ ! -f "$stamp" ] || [ -n "$(newer)" ]; then
-  echo "building the harness ..." >&2
-  # Without the analyzers, which is quicker; `dotnet build` runs them.
-  dotnet build "$root/harness" -c Release -v q --nologo -p:RunAnalyzers=false >&2
-  touch "$stamp"
+
+# Without the analyzers, which is quicker; `dotnet build` runs them.
+build_harness() {
+  if [ ! -x "$program" ] || is_old "$stamp" harness clients nodes workloads chaos results reports; then
+    echo "building the harness ..."
+    dotnet build "$root/harness" -c Release -v q --nologo -p:RunAnalyzers=false
+    touch "$stamp"
+  fi
+}
+
+# In folders of its own, so that it can run beside the other build. One that failed is not tried again with the same sources.
+build_native() {
+  is_old "$native/tried" nodes || return 0
+  echo "building the nodes ahead of time, about a minute (TESTBED_NODE_PROGRAM= does without) ..."
+  mkdir -p "$native"
+  rm -f "$native/tried" "$native/testbed-node"
+  touch "$native/begun"
+  if dotnet publish "$root/nodes/Node" -c Release --use-current-runtime -p:PublishAot=true -p:RunAnalyzers=false \
+    -p:NativeDebugSymbols=false --artifacts-path "$native/build" -o "$native/built" >"$native/log" 2>&1; then
+    mv "$native/built/testbed-node" "$native/"
+  else
+    echo "the nodes cannot be built ahead of time, so .NET runs them; why stands in $native/log"
+  fi
+  mv "$native/begun" "$native/tried"
+}
+
+if wants_native "$@"; then
+  # Side by side. Ctrl-C ends both parts of a pipeline, but no job in the background.
+  build_native >&2 </dev/null | build_harness >&2
+  [ ! -x "$native/testbed-node" ] || export TESTBED_NODE_PROGRAM="$native/testbed-node"
+else
+  build_harness >&2
 fi
 exec "$program" "$@"
