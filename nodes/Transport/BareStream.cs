@@ -24,7 +24,8 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
     private readonly Stream _input;
     private readonly Stream _output;
     private readonly BareFrames _frames = new();
-    private readonly byte[] _sending = GC.AllocateUninitializedArray<byte>(BareFrames.BufferBytes, pinned: true);
+    private readonly byte[] _sending =
+        GC.AllocateUninitializedArray<byte>(BareFrames.BufferBytes, pinned: true);
     private readonly int _patience;
     private readonly Action _abort;
     private readonly SemaphoreSlim _turn = new(1, 1);

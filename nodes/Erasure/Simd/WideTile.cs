@@ -59,8 +59,8 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         if (vectors % 2 == 1)
         {
             var last = bytes - (nuint)TLanes.Bytes;
-            SumSlices<TLanes, TVector>(
-                ref Unsafe.Add(ref inputs, last), inputStride, ref Unsafe.Add(ref outputs, last), outputStride, 0);
+            SumSlices<TLanes, TVector>(ref Unsafe.Add(ref inputs, last), inputStride,
+                ref Unsafe.Add(ref outputs, last), outputStride, 0);
             bytes = (vectors - 1) * (nuint)TLanes.Bytes;
         }
 

@@ -11,7 +11,7 @@ namespace Testbed.Node.Server;
 
 /// <summary>
 /// Streams that come without HTTP, on the same port. HTTP/2 and gRPC would take longer over a message than
-/// the store does. Connections that begin otherwise are left to them. With a certificate, both lie inside TLS.
+/// the store does. Connections that begin otherwise are left to them. TLS lies around both.
 /// </summary>
 internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certificate)
 {

@@ -22,7 +22,7 @@ internal static class AdaptersVerb
         var keys = ClosedLoopKeys.Make(Records, BenchmarkData.Bytes(EchoStore.ValueBytes));
         var table = new FigureTable(2, "client", "operation", "in flight", "per second", "p50 us", "p99 us",
             "client CPU us/op", "client B/op", "failed");
-        foreach (var kind in Kinds.Where(kind => kind != "resp" || Redis() is not null))
+        foreach (var kind in Kinds.Where(kind => kind != "resp" || RedisServer.IsInstalled))
         {
             await WithClientAsync(kind, async client =>
             {
@@ -45,15 +45,11 @@ internal static class AdaptersVerb
             }, cancel).ConfigureAwait(false);
         }
 
-        var redis = Redis() is null ? "left out, redis-server is not installed" : "Redis";
+        var redis = RedisServer.IsInstalled ? "Redis" : "left out, redis-server is not installed";
         output.WriteLine("Adapters: clients of other stores against a process on this machine that answers "
             + $"at once (resp: {redis}), values of {EchoStore.ValueBytes} B, closed loop.");
         table.Print(output);
     }
-
-    private static string? Redis() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(folder => Path.Combine(folder, "redis-server")).FirstOrDefault(File.Exists);
 
     /// <summary>Has a client of a store that ends with it.</summary>
     private static async Task WithClientAsync(
@@ -61,7 +57,7 @@ internal static class AdaptersVerb
     {
         var address = Ports.Loopback(Ports.Choose(1)[0]);
         IReadOnlyList<string> command = kind == "resp"
-            ? [Redis()!, "--port", address.Split(':')[1], "--bind", "127.0.0.1", "--save", ""]
+            ? RedisServer.Command(address)
             : [.. NodeProgram.In(AppContext.BaseDirectory, "Testbed.Benchmarks"), EchoStore.Verb, kind, address];
 
         // A client program is the echo itself.

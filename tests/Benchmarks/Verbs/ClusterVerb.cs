@@ -11,6 +11,8 @@ internal static class ClusterVerb
     private const int Nodes = 5;
     private const int Records = 10_000;
     private const int ValueBytes = 1024;
+    private const int DataElements = 3;
+    private const int ElementBytes = (ValueBytes + DataElements - 1) / DataElements;
     private static readonly string[] Strategies = ["raft", "ecc"];
     private static readonly int[] Clients = [1, 16, 64, 256];
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(1);
@@ -31,6 +33,24 @@ internal static class ClusterVerb
         {
             Print(output, table);
         }
+
+        var elements = await ElementsPerSecondAsync(cancel).ConfigureAwait(false);
+        output.WriteLine(
+            $"Floor of ECC's gets at {Clients[^1]} clients: {FigureTable.Number(elements / DataElements)}/s, "
+            + $"a third of one node's of {ElementBytes} B.");
+    }
+
+    // What the transport allows ECC's gets; docs/ECC.md says why.
+    private static async Task<double> ElementsPerSecondAsync(CancellationToken cancel)
+    {
+        var element = BenchmarkData.Bytes(ElementBytes);
+        var cluster = await BenchmarkCluster.StartAsync("raft", 1, Records, element, cancel)
+            .ConfigureAwait(false);
+        await using var owned = cluster.ConfigureAwait(false);
+        var result = await ClosedLoop.RunAsync(
+            cluster.Client, Clients[^1], Warmup, Measured, ClosedLoopKeys.Make(Records).PrepareGet)
+            .WaitAsync(cancel).ConfigureAwait(false);
+        return result.PerSecond;
     }
 
     // Also what was measured before something went wrong.

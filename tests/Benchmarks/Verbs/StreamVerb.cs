@@ -10,6 +10,7 @@ internal static class StreamVerb
 
     private const int Records = 10_000;
     private const int Repeats = 3;
+    private const int RedisInFlight = 64;
     private static readonly int[] InFlight = [1, 16, 64, 256];
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Measured = TimeSpan.FromSeconds(3);
@@ -48,5 +49,12 @@ internal static class StreamVerb
             "Stream: one node process (Raft, one member), one client, gets of "
             + $"{FigureTable.Number(valueBytes)} B over one stream; median of {Repeats} runs.");
         table.Print(output);
+        if (valueBytes == UsualValueBytes && RedisServer.IsInstalled)
+        {
+            var redis = await RedisServer.GetsPerSecondAsync(Records, valueBytes, RedisInFlight, cancel)
+                .ConfigureAwait(false);
+            output.WriteLine(
+                $"Redis, by redis-benchmark, {RedisInFlight} in flight: {FigureTable.Number(redis)} gets/s.");
+        }
     }
 }

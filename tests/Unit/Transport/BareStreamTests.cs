@@ -193,7 +193,8 @@ public sealed class BareStreamTests
     }
 
     /// <summary>An end that reads what is written to the pipe.</summary>
-    private static BareStream From(Pipe pipe) => new(pipe.Reader.AsStream(), Stream.Null, Patience, () => { });
+    private static BareStream From(Pipe pipe) =>
+        new(pipe.Reader.AsStream(), Stream.Null, Patience, () => { });
 
     /// <summary>An end that writes to it.</summary>
     private static BareStream To(Pipe pipe) => new(Stream.Null, pipe.Writer.AsStream(), Patience, () => { });

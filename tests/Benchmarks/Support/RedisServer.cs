@@ -1,0 +1,73 @@
+using System.Diagnostics;
+using System.Globalization;
+using Testbed.Client;
+using Testbed.Clients;
+using Testbed.Harness;
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Harness.Systems.Foreign;
+
+namespace Testbed.Benchmarks.Support;
+
+/// <summary>A Redis on this machine that is not replicated and saves nothing.</summary>
+internal static class RedisServer
+{
+    private const string Server = "redis-server";
+    private const string Benchmark = "redis-benchmark";
+
+    /// <summary>Whether its programs are there.</summary>
+    public static bool IsInstalled =>
+        Array.TrueForAll([Server, Benchmark], program => ProgramSearch.Find(program, ".") is not null);
+
+    /// <summary>What starts one at an address of this machine.</summary>
+    public static IReadOnlyList<string> Command(string address) =>
+        [Server, "--port", PortOf(address), "--bind", "127.0.0.1", "--save", ""];
+
+    /// <summary>Of Redis's own benchmark, with a pipeline on one connection; median of three.</summary>
+    public static async Task<double> GetsPerSecondAsync(
+        int records, int valueBytes, int inFlight, CancellationToken cancel)
+    {
+        var address = Ports.Loopback(Ports.Choose(1)[0]);
+        var command = Command(address);
+        using var server = Process.Start(
+            new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardOutput = true })!;
+        try
+        {
+            // Our client waits until it listens.
+            var client = ForeignClients.Connect(
+                new ForeignClientOptions { Kind = "resp", Nodes = [address], Seed = 1 });
+            await using var owned = client.ConfigureAwait(false);
+            await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel)
+                .ConfigureAwait(false);
+
+            // Keys are drawn at random: after twenty times as many puts hardly one is missing.
+            await RunAsync("set", 20 * records).ConfigureAwait(false);
+            var rates = new double[3];
+            for (var run = 0; run < rates.Length; run++)
+            {
+                rates[run] = await RunAsync("get", 1_000_000).ConfigureAwait(false);
+            }
+
+            return rates.Order().ElementAt(1);
+        }
+        finally
+        {
+            server.Kill();
+        }
+
+        async Task<double> RunAsync(string test, int requests)
+        {
+            var load = $"-t {test} -n {requests} -r {records} -d {valueBytes} -P {inFlight} -c 1";
+            var result = await ProgramRun.RunAsync(
+                [Benchmark, "-p", PortOf(address), "--csv", .. load.Split(' ')], ".",
+                new Dictionary<string, string>(), cancel).ConfigureAwait(false);
+
+            // "GET","385000.00", and latencies.
+            var row = result.Output.Trim().Split('\n')[^1];
+            return result.ExitCode == 0
+                ? double.Parse(row.Split('"')[3], CultureInfo.InvariantCulture)
+                : throw new InvalidOperationException($"{Benchmark}: {result.LastLine}");
+        }
+    }
+
+    private static string PortOf(string address) => address.Split(':')[1];
+}

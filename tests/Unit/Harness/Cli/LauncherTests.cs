@@ -1,0 +1,101 @@
+using Testbed.Tests.Unit.Architecture;
+using Testbed.Tests.Unit.Support;
+
+namespace Testbed.Tests.Unit.Harness.Cli;
+
+/// <summary>
+/// What <c>harness.sh</c> builds, and when. Builds take minutes, so a script that notes them stands in
+/// the place of <c>dotnet</c>.
+/// </summary>
+public sealed class LauncherTests : IDisposable
+{
+    private const string Dotnet = """
+        #!/bin/sh
+        cd "$(dirname "$0")/.."
+        echo "$1" >>built
+        if [ "$1" = build ]; then
+          folder=harness/bin/Release/net10.0 name=harness
+        else
+          [ ! -f fails ] || exit 1
+          folder=artifacts/native/built name=testbed-node
+        fi
+        mkdir -p $folder
+        printf '#!/bin/sh\necho "nodes: ${TESTBED_NODE_PROGRAM##*/artifacts/}"\n' >$folder/$name
+        chmod +x $folder/$name
+        """;
+
+    private const string Native = "nodes: native/testbed-node\n";
+    private const string Usual = "nodes: \n";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("testbed launcher ").FullName;
+
+    public LauncherTests()
+    {
+        foreach (var name in "bin harness clients nodes workloads chaos results reports".Split(' '))
+        {
+            Directory.CreateDirectory(In(name));
+        }
+
+        File.Copy(Path.Combine(ProjectReferenceTests.Root, "harness.sh"), In("harness.sh"));
+        File.WriteAllText(In("bin/dotnet"), Dotnet);
+        File.WriteAllText(In("bin/gcc"), "");
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void Nodes_are_built_ahead_of_time_once_and_again_when_their_source_has_changed()
+    {
+        Assert.Equal((Native, "build publish"), Start("run"));
+        Assert.Equal((Native, ""), Start("compare"));
+        Change("reports/Page.cs");
+        Assert.Equal((Native, "build"), Start("find-rate"));
+        Change("nodes/Node.cs");
+        Assert.Equal((Native, "build publish"), Start("run"));
+    }
+
+    [Theory]
+    [InlineData("doctor")]
+    [InlineData("run --help")]
+    [InlineData("run --strategy ecc --dry-run")]
+    [InlineData("run", "TESTBED_NODE_PROGRAM=")]
+    public void Nobody_waits_for_them_who_measures_nothing_or_does_not_want_them(
+        string words, string variable = "") =>
+        Assert.Equal((Usual, "build"), Start(words, variable));
+
+    [Fact]
+    public void Where_they_cannot_be_built_older_ones_are_not_used_and_it_is_not_tried_each_time()
+    {
+        Start("run");
+        File.WriteAllText(In("fails"), "");
+        Change("nodes/Node.cs");
+        Assert.Equal((Usual, "build publish"), Start("run"));
+        Assert.Contains(
+            "cannot be built ahead of time", File.ReadAllText(In("said")), StringComparison.Ordinal);
+        Assert.Equal((Usual, ""), Start("run"));
+    }
+
+    private string In(string name) => Path.Combine(_folder, name);
+
+    // Newer than all builds so far, and older than the next one.
+    private void Change(string name)
+    {
+        File.WriteAllText(In(name), "");
+        foreach (var file in Directory.EnumerateFiles(_folder, "*", SearchOption.AllDirectories))
+        {
+            File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddDays(file == In(name) ? 2 : 1));
+        }
+    }
+
+    private (string Printed, string Built) Start(string words, string variable = "")
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "nodes are built ahead of time on Linux");
+        File.WriteAllText(In("built"), "");
+        var (code, printed) = Programs.Run(
+            "sh", "-c",
+            $"chmod +x \"$0\"/bin/*; unset TESTBED_NODE_PROGRAM; PATH=\"$0/bin:$PATH\" {variable} "
+            + $"sh \"$0/harness.sh\" {words} 2>\"$0/said\"", _folder);
+        Assert.True(code == 0, File.ReadAllText(In("said")));
+        return (printed, string.Join(' ', File.ReadAllLines(In("built")).Order(StringComparer.Ordinal)));
+    }
+}
