@@ -18,7 +18,7 @@ public sealed record LogOptions
 
     /// <summary>
     /// Zeros are written ahead of the groups in steps of this many bytes, so that most syncs find the file's
-    /// length and blocks unchanged. 0: none.
+    /// length and blocks unchanged; not while groups are large. 0: none.
     /// </summary>
     public int PrefillBytes { get; init; }
 

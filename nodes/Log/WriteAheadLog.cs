@@ -10,6 +10,9 @@ namespace Testbed.Log;
 /// </summary>
 public sealed class WriteAheadLog : IDisposable
 {
+    // From here on it takes longer to write every byte twice than to sync a file that has grown.
+    private const int LargeGroupBytes = 32 * 1024;
+
     // A page at a time: on some systems larger writes make larger pages in the cache, and each small group
     // then counts as several times its bytes in /proc/<pid>/io.
     private static readonly byte[] Zeros = new byte[4096];
@@ -23,6 +26,9 @@ public sealed class WriteAheadLog : IDisposable
 
     // The current file is at least so long, see Prefill.
     private long _filled;
+
+    // A mean in which the last eight groups or so count.
+    private int _usualGroupBytes;
 
     // The last sequence that is durable at the node's level. Written into each group, see
     // LogOptions.WriteIsDurable.
@@ -123,7 +129,12 @@ public sealed class WriteAheadLog : IDisposable
         }
 
         var bytes = group.Seal(_nextSequence, _durable, _chain, _salt, out var crc);
-        Prefill(_position + bytes.Length);
+        _usualGroupBytes += (bytes.Length - _usualGroupBytes) / 8;
+        if (_usualGroupBytes < LargeGroupBytes)
+        {
+            Prefill(_position + bytes.Length);
+        }
+
         _file.Write(_position, bytes);
         _position += bytes.Length;
         _nextSequence += (ulong)group.Count;

@@ -129,6 +129,25 @@ public sealed class LogTests
     }
 
     [Fact]
+    public void No_zeros_are_written_while_groups_are_large_and_all_is_read_back()
+    {
+        var disk = new MemoryLogDirectory();
+        var expected = new List<string>();
+        using var log = WriteAheadLog.Open(disk, new LogOptions { PrefillBytes = 100_000 }, Ignore);
+        foreach (var (recordBytes, hasZeros) in new[] { (100, true), (50_000, false), (100, true) })
+        {
+            for (var group = 0; group < 20; group++)
+            {
+                Append(log, expected, 1, recordBytes);
+            }
+
+            Assert.Equal(hasZeros, disk.Content("0000000001.wal").Length > log.Bytes);
+        }
+
+        Assert.Equal(expected, Read(disk));
+    }
+
+    [Fact]
     public void Stale_groups_in_a_reused_file_never_validate()
     {
         var disk = new MemoryLogDirectory();
