@@ -124,6 +124,9 @@ public sealed class NodeClusterTests : IDisposable
             for (var round = 0; round < 5; round++)
             {
                 await PutAllAsync(client, $"early{round}-");
+
+                // Two nodes are enough for a put: the third might get all rounds as one group, or none.
+                await CaughtUpAsync(strategy, addresses);
             }
 
             await nodes[2].KillAsync();
