@@ -189,7 +189,8 @@ internal sealed class MatrixProduct
         }
     }
 
-    private static TileKind KindOf(CoefficientMatrix tile, bool isAdded)
+    /// <summary>The kind whose loop has least to do for these coefficients.</summary>
+    internal static TileKind KindOf(CoefficientMatrix tile, bool isAdded)
     {
         var isFirstRowOnes = !tile.Row(0).ContainsAnyExcept((byte)1);
         if (isAdded)
@@ -202,6 +203,14 @@ internal sealed class MatrixProduct
             isFirstRowOnes = tile.Row(row)[0] == 1;
         }
 
-        return isFirstRowOnes ? TileKind.SetOnes : TileKind.Set;
+        return isFirstRowOnes ? TileKind.SetOnes : IsFirstRowRest(tile) ? TileKind.SetRest : TileKind.Set;
+    }
+
+    private static bool IsFirstRowRest(CoefficientMatrix tile)
+    {
+        var summed = tile.Columns - (tile.Rows - 1);
+        return summed > 0 && Enumerable.Range(0, tile.Columns).All(column =>
+            Enumerable.Range(0, tile.Rows).Aggregate(0, (sum, row) => sum ^ tile.Row(row)[column])
+            == (column < summed ? 1 : 0));
     }
 }

@@ -15,6 +15,13 @@ internal enum TileKind
     /// </summary>
     SetOnes,
 
+    /// <summary>
+    /// Sums replace the outputs, and all r of them add up to the inputs without the last r - 1: as when data
+    /// are rebuilt from the other data, the parity that is their plain sum, and further parity. So row 0
+    /// follows from the others without a multiplication.
+    /// </summary>
+    SetRest,
+
     /// <summary>Sums are added to the outputs; any coefficients.</summary>
     Add,
 

@@ -22,6 +22,12 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
     /// <inheritdoc/>
     public override int MostSliceBytes => int.MaxValue;
 
+    private static bool IsRest
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => TKind.Value == TileKind.SetRest;
+    }
+
     /// <inheritdoc/>
     // Not inlined: the runtime would copy the loop into each caller for the tile that it saw there first, and
     // only that one.
@@ -76,20 +82,30 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
                 var x1 = TColumns.Value > 1 ? TLanes.Load(ref in1, at) : default;
                 var x2 = TColumns.Value > 2 ? TLanes.Load(ref in2, at) : default;
                 var x3 = TColumns.Value > 3 ? TLanes.Load(ref in3, at) : default;
-                Step<One>(x0, x1, x2, x3, f00, f01, f02, f03, ref out0, at);
+                var rest = IsRest ? Summed(x0, x1, x2, x3) : default;
+                if (!IsRest)
+                {
+                    Step<One>(x0, x1, x2, x3, f00, f01, f02, f03, ref out0, at, rest);
+                }
+
                 if (TRows.Value > 1)
                 {
-                    Step<Two>(x0, x1, x2, x3, f10, f11, f12, f13, ref out1, at);
+                    rest = Step<Two>(x0, x1, x2, x3, f10, f11, f12, f13, ref out1, at, rest);
                 }
 
                 if (TRows.Value > 2)
                 {
-                    Step<Two>(x0, x1, x2, x3, f20, f21, f22, f23, ref out2, at);
+                    rest = Step<Two>(x0, x1, x2, x3, f20, f21, f22, f23, ref out2, at, rest);
                 }
 
                 if (TRows.Value > 3)
                 {
-                    Step<Two>(x0, x1, x2, x3, f30, f31, f32, f33, ref out3, at);
+                    rest = Step<Two>(x0, x1, x2, x3, f30, f31, f32, f33, ref out3, at, rest);
+                }
+
+                if (IsRest)
+                {
+                    TLanes.Store(rest, ref out0, at);
                 }
 
                 at += (nuint)TLanes.Bytes;
@@ -103,10 +119,19 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
         }
     }
 
-    // Stores one row's sum.
+    // What all rows add up to, where row 0 is the rest.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Step<TRow>(TVector x0, TVector x1, TVector x2, TVector x3,
-        TFactor f0, TFactor f1, TFactor f2, TFactor f3, ref byte output, nuint at)
+    private static TVector Summed(TVector x0, TVector x1, TVector x2, TVector x3)
+    {
+        var sum = TColumns.Value > TRows.Value ? TLanes.Add(x0, x1) : x0;
+        sum = TColumns.Value > TRows.Value + 1 ? TLanes.Add(sum, x2) : sum;
+        return TColumns.Value > TRows.Value + 2 ? TLanes.Add(sum, x3) : sum;
+    }
+
+    // Stores one row's sum, and takes it out of the rest.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static TVector Step<TRow>(TVector x0, TVector x1, TVector x2, TVector x3,
+        TFactor f0, TFactor f1, TFactor f2, TFactor f3, ref byte output, nuint at, TVector rest)
         where TRow : struct, ICount
     {
         var ones = IsOnes(TRow.Value - 1);
@@ -115,6 +140,7 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
         sum = TColumns.Value > 2 ? TLanes.Add(sum, ones ? x2 : TLanes.Multiply(x2, f2)) : sum;
         sum = TColumns.Value > 3 ? TLanes.Add(sum, ones ? x3 : TLanes.Multiply(x3, f3)) : sum;
         TLanes.Store(sum, ref output, at);
+        return IsRest ? TLanes.Add(rest, sum) : rest;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -125,5 +151,5 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
             : default;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool IsOnes(int row) => row == 0 && TKind.Value == TileKind.SetOnes;
+    private static bool IsOnes(int row) => row == 0 && TKind.Value is TileKind.SetOnes or TileKind.SetRest;
 }

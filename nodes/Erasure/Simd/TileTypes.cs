@@ -42,6 +42,11 @@ internal readonly struct SetOnesKind : IKind
     public static TileKind Value => TileKind.SetOnes;
 }
 
+internal readonly struct SetRestKind : IKind
+{
+    public static TileKind Value => TileKind.SetRest;
+}
+
 internal readonly struct AddKind : IKind
 {
     public static TileKind Value => TileKind.Add;

@@ -39,6 +39,7 @@ internal sealed class VectorKernel<TLanes, TVector, TFactor>() : Kernel(TLanes.B
         {
             TileKind.Set => Prepare<TRows, SetKind>(cells),
             TileKind.SetOnes => Prepare<TRows, SetOnesKind>(cells),
+            TileKind.SetRest => Prepare<TRows, SetRestKind>(cells),
             TileKind.Add => new WideTile<TLanes, TVector, TFactor, TRows, AddKind>(cells),
             _ => new WideTile<TLanes, TVector, TFactor, TRows, AddOnesKind>(cells),
         };

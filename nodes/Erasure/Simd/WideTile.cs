@@ -29,7 +29,14 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
     private static bool IsOnes
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => TKind.Value is TileKind.SetOnes or TileKind.AddOnes;
+        get => TKind.Value is TileKind.SetOnes or TileKind.AddOnes or TileKind.SetRest;
+    }
+
+    // Row 0 adds up all inputs; in the end the other rows, and as many inputs from behind, are taken out.
+    private static int RestRows
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => TKind.Value == TileKind.SetRest ? TRows.Value - 1 : 0;
     }
 
     /// <inheritdoc/>
@@ -123,6 +130,13 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
             sum3 = TRows.Value > 3 ? TWide.Add(sum3, Product<TWide, TBytes>(x, ref cells, 3)) : default;
         }
 
+        if (RestRows > 0)
+        {
+            sum0 = Without<TWide, TBytes>(sum0, sum1, ref refs.Input(columns - 1), at);
+            sum0 = RestRows > 1 ? Without<TWide, TBytes>(sum0, sum2, ref refs.Input(columns - 2), at) : sum0;
+            sum0 = RestRows > 2 ? Without<TWide, TBytes>(sum0, sum3, ref refs.Input(columns - 3), at) : sum0;
+        }
+
         Store<TWide, TBytes>(sum0, ref refs.Output(0), at, isLast, old0);
         if (TRows.Value > 1)
         {
@@ -152,6 +166,12 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         where TWide : struct, IVectors<TBytes, TFactor>
         where TBytes : struct =>
         TWide.Multiply(x, TLanes.Factor(ref Unsafe.Add(ref cells, row)));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static TBytes Without<TWide, TBytes>(TBytes sum, TBytes row, ref byte input, nuint at)
+        where TWide : struct, IVectors<TBytes, TFactor>
+        where TBytes : struct =>
+        TWide.Add(TWide.Add(sum, TWide.Load(ref input, at)), row);
 
     // A sum with the products of two inputs that follow each other.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -233,6 +253,16 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
             sum1 = TRows.Value > 1 ? TWide.Add(sum1, Product<TWide, TBytes>(x, ref cells, 1)) : default;
             sum2 = TRows.Value > 2 ? TWide.Add(sum2, Product<TWide, TBytes>(x, ref cells, 2)) : default;
             sum3 = TRows.Value > 3 ? TWide.Add(sum3, Product<TWide, TBytes>(x, ref cells, 3)) : default;
+        }
+
+        if (RestRows > 0)
+        {
+            sum0 = Without<TWide, TBytes>(sum0, sum1, ref input, offset);
+            input = ref Unsafe.Subtract(ref input, inputStride);
+            sum0 = RestRows > 1 ? Without<TWide, TBytes>(sum0, sum2, ref input, offset) : sum0;
+            sum0 = RestRows > 2
+                ? Without<TWide, TBytes>(sum0, sum3, ref Unsafe.Subtract(ref input, inputStride), offset)
+                : sum0;
         }
 
         TWide.Store(sum0, ref output, offset);

@@ -53,13 +53,28 @@ public sealed class KernelTests
     public void Tiles_of_512_bits_are_right_on_processors_without_them_too() =>
         AssertTiles(new VectorKernel<EmulatedLanes512, Vector512<byte>, byte>());
 
+    [Theory]
+    [InlineData(5, 3, new byte[] { 2, 3, 4 }, new byte[] { 0, 1 }, true)]
+    [InlineData(9, 6, new byte[] { 0, 2, 5, 6, 7, 8 }, new byte[] { 1, 3, 4 }, true)]
+    [InlineData(9, 6, new byte[] { 0, 1, 2, 5, 7, 8 }, new byte[] { 3, 4 }, false)]
+    [InlineData(5, 3, new byte[] { 3, 2, 4 }, new byte[] { 0, 1 }, true)]
+    [InlineData(5, 3, new byte[] { 4, 3, 2 }, new byte[] { 0, 1 }, false)]
+    public void One_missing_element_needs_no_product_where_the_plain_sum_comes_before_other_parity(
+        int elements, int dataElements, byte[] sources, byte[] missing, bool isSpared)
+    {
+        var tile = CodingMatrix.Recovery(new ReedSolomon(elements, dataElements).Generator, sources, missing);
+        Assert.Equal(isSpared ? TileKind.SetRest : TileKind.Set, MatrixProduct.KindOf(tile, isAdded: false));
+    }
+
     private static void AssertTiles(Kernel kernel)
     {
         for (var rows = 1; rows <= Tile.MostRows; rows++)
         {
             foreach (var columns in new[] { 1, 2, 3, 4, 5, 6, Tile.MostColumns })
             {
-                foreach (var kind in Enum.GetValues<TileKind>())
+                // No value is rebuilt from fewer elements than are missing.
+                foreach (var kind in Enum.GetValues<TileKind>()
+                    .Where(kind => kind != TileKind.SetRest || columns >= rows))
                 {
                     for (var bytes = Math.Max(1, kernel.VectorBytes); bytes
                         <= (6 * kernel.VectorBytes) + 3; bytes++)
@@ -246,6 +261,12 @@ public sealed class KernelTests
         for (var row = 0; row < rows && kind == TileKind.SetOnes; row++)
         {
             coefficients[row * columns] = 1;
+        }
+
+        for (var column = 0; column < columns && kind == TileKind.SetRest; column++)
+        {
+            coefficients[column] = (byte)Enumerable.Range(1, rows - 1).Aggregate(
+                column <= columns - rows ? 1 : 0, (sum, row) => sum ^ coefficients[(row * columns) + column]);
         }
 
         var old = ReedSolomonTests.Bytes(bytes, seed + 99);
