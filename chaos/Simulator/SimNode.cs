@@ -285,6 +285,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
             throw new SimulationViolation($"a frame for n{Index} is malformed: {refusal}");
         }
 
+        core.Expect(input.Frame);
         var messages = new FrameReader(input.Frame);
         while (messages.TryNext(out var message))
         {

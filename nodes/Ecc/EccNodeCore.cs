@@ -210,6 +210,21 @@ public sealed class EccNodeCore : INodeCore
     }
 
     /// <inheritdoc/>
+    public void Expect(ReadOnlyMemory<byte> frame)
+    {
+        var messages = new FrameReader(frame);
+        while (messages.TryNext(out var message))
+        {
+            if (EccTypes.KeyOf(message) is { IsEmpty: false } key)
+            {
+                _replica.Store.Expect(key.Span);
+            }
+        }
+
+        _replica.Store.FetchExpected();
+    }
+
+    /// <inheritdoc/>
     public bool Receive(Endpoint from, ReadOnlyMemory<byte> message, ICoreOutput output)
     {
         _port.Use(output);

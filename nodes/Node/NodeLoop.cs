@@ -424,6 +424,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 
     private void HandleFrame(in Input input)
     {
+        _core.Expect(input.Frame);
         var messages = new FrameReader(input.Frame);
         while (input.Stream?.Failure is null && messages.TryNext(out var message))
         {

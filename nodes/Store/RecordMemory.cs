@@ -98,6 +98,9 @@ internal sealed class RecordMemory(int mostSegments)
     /// <inheritdoc cref="SlabAllocator.Forget"/>
     public void Forget(uint from, uint upTo) => _allocator.Forget(from, upTo);
 
+    /// <summary>Memory from the record's beginning on, also beyond its end; none of it is read.</summary>
+    public ReadOnlySpan<byte> From(uint reference) => _allocator.Memory(reference);
+
     /// <summary>The record's key.</summary>
     public ReadOnlySpan<byte> Key(uint reference)
     {

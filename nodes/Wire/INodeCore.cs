@@ -63,6 +63,14 @@ public interface INodeCore
     bool HasWorkLeft => false;
 
     /// <summary>
+    /// The messages of this frame come next, so what they need may be fetched from memory for all at once.
+    /// Nothing but speed depends on it.
+    /// </summary>
+    void Expect(ReadOnlyMemory<byte> frame)
+    {
+    }
+
+    /// <summary>
     /// Handles one message. False: it is malformed; the host closes that stream and the core has not changed.
     /// </summary>
     bool Receive(Endpoint from, ReadOnlyMemory<byte> message, ICoreOutput output);

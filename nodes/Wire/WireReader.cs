@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Testbed.Wire;
 
@@ -25,16 +26,20 @@ public ref struct WireReader(ReadOnlyMemory<byte> source)
     public readonly bool Complete => !Failed && _position == _source.Length;
 
     /// <summary>One byte.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte U8() => Take(1) ? _source[_position - 1] : (byte)0;
 
     /// <summary>Two bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ushort U16() => Take(2) ? BinaryPrimitives.ReadUInt16LittleEndian(_source[(_position - 2)..])
         : (ushort)0;
 
     /// <summary>Four bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public uint U32() => Take(4) ? BinaryPrimitives.ReadUInt32LittleEndian(_source[(_position - 4)..]) : 0;
 
     /// <summary>Eight bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong U64() => Take(8) ? BinaryPrimitives.ReadUInt64LittleEndian(_source[(_position - 8)..]) : 0;
 
     /// <summary>Sixteen bytes.</summary>
@@ -62,6 +67,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> source)
         return Raw((int)length);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool Take(int bytes)
     {
         if (Failed || bytes < 0 || bytes > _source.Length - _position)

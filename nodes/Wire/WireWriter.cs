@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Testbed.Wire;
 
@@ -14,6 +15,7 @@ public ref struct WireWriter(Span<byte> destination)
     public int Position { get; private set; }
 
     /// <summary>One byte.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void U8(byte value) => _destination[Position++] = value;
 
     /// <summary>Two bytes.</summary>
@@ -24,6 +26,7 @@ public ref struct WireWriter(Span<byte> destination)
     }
 
     /// <summary>Four bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void U32(uint value)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(_destination[Position..], value);
@@ -31,6 +34,7 @@ public ref struct WireWriter(Span<byte> destination)
     }
 
     /// <summary>Eight bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void U64(ulong value)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(_destination[Position..], value);

@@ -168,7 +168,7 @@ internal sealed class RebuildSource
         while (EccFinList.TryRead(ref rest, out var key, out var version))
         {
             var hash = EccCode.HashOf(key.Span);
-            if (!_replica.TryGetElement(key.Span, hash, version, out var element, out var blob)
+            if (!_replica.TryGetElement(key.Span, hash, version, out var fin, out var element, out var blob)
                 || element.Version != version
                 || (_entryBytes > 0 && _entryBytes + blob.Length > AnswerLimitBytes))
             {
@@ -177,8 +177,7 @@ internal sealed class RebuildSource
             }
 
             Reserve(EccPullEntry.Bytes(blob.Length));
-            _entryBytes += EccPullEntry.Write(
-                _entries.AsSpan(_entryBytes), _replica.FinOf(key.Span), element, blob);
+            _entryBytes += EccPullEntry.Write(_entries.AsSpan(_entryBytes), fin, element, blob);
         }
 
         var span = _port.Begin(from, EccPullReply.MaxBytes(_entryBytes), !_options.Volatile);

@@ -329,18 +329,17 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// The element of <paramref name="wanted"/>, else of fin. A stored element that does not match its
-    /// checksum counts as missing from then on.
+    /// The element of <paramref name="wanted"/>, else of fin; and fin in any case. A stored element that does
+    /// not match its checksum counts as missing from then on.
     /// </summary>
     internal bool TryGetElement(ReadOnlySpan<byte> key, ulong hash, EccVersion wanted,
-        out EccElement element,
-        out ReadOnlySpan<byte> blob)
+        out EccVersion fin, out EccElement element, out ReadOnlySpan<byte> blob)
     {
         element = default;
         blob = default;
         var known = _store.TryGet(key, out var header, out var payload);
-        var isFin = wanted.IsNone || (known && VersionOf(header) == wanted);
-        var index = isFin ? -1 : Held.Find(key, hash, wanted);
+        fin = known ? VersionOf(header) : EccVersion.None;
+        var index = wanted.IsNone || wanted == fin ? -1 : Held.Find(key, hash, wanted);
         if (index >= 0)
         {
             element = new EccElement(wanted, Held.ValueBytesAt(index), Held.ChecksumAt(index), default);
@@ -348,7 +347,7 @@ internal sealed class Replica
             return true;
         }
 
-        if (!known || IsMissing(header) || VersionOf(header).Width == 0)
+        if (fin.Width == 0 || IsMissing(header))
         {
             return false;
         }
@@ -361,7 +360,7 @@ internal sealed class Replica
             return false;
         }
 
-        element = new EccElement(VersionOf(header), header.ValueBytes, header.Checksum, default);
+        element = new EccElement(fin, header.ValueBytes, header.Checksum, default);
         blob = payload;
         return true;
     }

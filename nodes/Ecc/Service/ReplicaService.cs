@@ -145,15 +145,21 @@ internal sealed class ReplicaService
         _port.End(ack.Write(span));
     }
 
-    private EccVersion ShownFin(ReadOnlySpan<byte> key, ulong hash)
+    private EccVersion ShownFin(ReadOnlySpan<byte> key, ulong hash) =>
+        Unfinalised(key, hash) is { IsNone: false } planted ? planted : _replica.FinOf(key);
+
+    /// <summary>What a planted bug shows in place of fin; none without it.</summary>
+    private EccVersion Unfinalised(ReadOnlySpan<byte> key, ulong hash)
     {
-        var fin = _replica.FinOf(key);
-        if ((_options.Mutants & EccMutants.ReadersFinaliseUnfinalised) != 0)
+        if ((_options.Mutants & EccMutants.ReadersFinaliseUnfinalised) == 0)
         {
-            for (var i = _replica.Held.First(key, hash); i >= 0; i = _replica.Held.Next(i, key, hash))
-            {
-                fin = _replica.Held.VersionAt(i) > fin ? _replica.Held.VersionAt(i) : fin;
-            }
+            return EccVersion.None;
+        }
+
+        var fin = _replica.FinOf(key);
+        for (var i = _replica.Held.First(key, hash); i >= 0; i = _replica.Held.Next(i, key, hash))
+        {
+            fin = _replica.Held.VersionAt(i) > fin ? _replica.Held.VersionAt(i) : fin;
         }
 
         return fin;
@@ -198,26 +204,28 @@ internal sealed class ReplicaService
             _replica.Rot(key);
         }
 
-        var fin = request.Version.IsNone ? ShownFin(key, hash) : _replica.FinOf(key);
-        var head = _readiness.HeadOf(request.OperationId, hash, fin);
-        var afterDurable = !_replica.Gate.IsSettled(hash);
         var element = default(EccElement);
         var blob = default(ReadOnlySpan<byte>);
-        if (request.NodeMask != 0)
+        var asked = request.Version.IsNone ? Unfinalised(key, hash) : request.Version;
+        EccVersion fin;
+        if (request.NodeMask == 0)
         {
-            var wanted = request.Version.IsNone ? fin : request.Version;
-            if (!_replica.TryGetElement(key, hash, wanted, out element, out blob)
-                || !IsWanted(request.NodeMask, hash, element.Version.Width))
-            {
-                element = default;
-                blob = default;
-            }
-            else if (blob.Length > 0)
-            {
-                CountServed(hash, element.Version.Width);
-            }
+            fin = _replica.FinOf(key);
+        }
+        else if (!_replica.TryGetElement(key, hash, asked, out fin, out element, out blob)
+            || !IsWanted(request.NodeMask, hash, element.Version.Width))
+        {
+            element = default;
+            blob = default;
+        }
+        else if (blob.Length > 0)
+        {
+            CountServed(hash, element.Version.Width);
         }
 
+        var head = _readiness.HeadOf(
+            request.OperationId, hash, request.Version.IsNone && asked > fin ? asked : fin);
+        var afterDurable = !_replica.Gate.IsSettled(hash);
         var span = _port.Begin(from, EccFetchReply.MaxBytes(blob.Length), afterDurable);
         _port.End(EccFetchReply.Write(span, head, element.Version, element.ValueBytes, element.Checksum,
             blob));

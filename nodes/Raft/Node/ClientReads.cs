@@ -40,7 +40,12 @@ internal sealed class ClientReads(
             From = from, CorrelationId = request.CorrelationId, Kind = request.Kind, Key = request.Key,
             ScanLimit = request.ScanLimit,
         };
-        Gets += request.Kind == KvKind.Get ? 1 : 0;
+        if (request.Kind == KvKind.Get)
+        {
+            Gets++;
+            answers.Expect(request.Key.Span);
+        }
+
         Scans += request.Kind == KvKind.Scan ? 1 : 0;
     }
 
@@ -66,6 +71,7 @@ internal sealed class ClientReads(
     public void Serve(ICoreOutput output)
     {
         var bytes = 0L;
+        answers.Prepare();
         while (bytes < options.ReadBytes
             && _waiting.TryTake(raft.Reads.Confirmed, raft.Applied, out var read))
         {

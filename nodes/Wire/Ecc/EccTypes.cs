@@ -65,4 +65,19 @@ public static class EccTypes
 
     /// <summary>An <see cref="EccFenceReply"/>.</summary>
     public const byte FenceReply = MessageTypes.EccFirst + 20;
+
+    /// <summary>
+    /// The key of a pre-write or a fetch, which both begin alike; empty for all else. The rest is not read.
+    /// </summary>
+    public static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> message)
+    {
+        var reader = new WireReader(message);
+        if (reader.U8() is not (PreWrite or Finalize or Read))
+        {
+            return default;
+        }
+
+        reader.U64();
+        return reader.Short(Limits.KeyBytes);
+    }
 }

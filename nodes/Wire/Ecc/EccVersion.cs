@@ -39,7 +39,7 @@ public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion
     public UInt128 Tag => Value >> 24;
 
     /// <summary>True for "never written".</summary>
-    public bool IsNone => Value == 0;
+    public bool IsNone => ((ulong)Value | (ulong)(Value >> 64)) == 0;
 
     /// <summary>
     /// True for a version that a node or client can have made. A clock too far ahead is refused, because no

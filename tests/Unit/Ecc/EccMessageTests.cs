@@ -30,6 +30,21 @@ public sealed class EccMessageTests
         Assert.False(EccVersion.Of(ulong.MaxValue, 0, 0, 0, 1).IsPlausible);
     }
 
+    [Fact]
+    public void The_key_of_pre_writes_and_fetches_is_found_without_reading_them_and_none_of_what_is_cut_off()
+    {
+        foreach (var message in Samples())
+        {
+            var hasKey = message[0] is EccTypes.PreWrite or EccTypes.Read or EccTypes.Finalize;
+            for (var length = 0; length <= message.Length; length++)
+            {
+                Assert.Equal(
+                    hasKey && length >= 1 + 8 + 2 + Key.Length ? Key : [],
+                    EccTypes.KeyOf(message.AsMemory(0, length)).ToArray());
+            }
+        }
+    }
+
     private static List<byte[]> Samples()
     {
         var samples = new List<byte[]>();

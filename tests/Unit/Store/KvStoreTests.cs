@@ -24,6 +24,36 @@ public sealed class KvStoreTests
     }
 
     [Fact]
+    public void To_expect_keys_changes_nothing_whatever_becomes_of_their_records() =>
+        Gen.Select(Gen.Int[0, 20], Gen.Int[0, 60], Gen.OneOf(0, 40, 342, 9_000, 300_000))
+            .Array[1, 400].Sample(steps =>
+            {
+                var store = new KvStore();
+                var lengths = new Dictionary<int, int>();
+                foreach (var (kind, key, bytes) in steps)
+                {
+                    store.Expect(Key(key));
+                    if (kind < 10)
+                    {
+                        store.Put(Key(key), default, Payload(lengths[key] = bytes, key));
+                    }
+                    else if (kind < 20)
+                    {
+                        Assert.Equal(lengths.Remove(key), store.Delete(Key(key)));
+                    }
+                    else
+                    {
+                        store.FetchExpected();
+                    }
+                }
+
+                store.FetchExpected();
+                store.Verify();
+                Assert.All(lengths, pair => Assert.True(store.TryGet(Key(pair.Key), out _, out var payload)
+                    && payload.SequenceEqual(Payload(pair.Value, pair.Key))));
+            }, iter: 30);
+
+    [Fact]
     public void It_behaves_like_a_sorted_dictionary()
     {
         var operation = Gen.Select(Gen.Int[0, 9], Gen.Int[0, 60], Gen.Frequency(

@@ -150,7 +150,7 @@ public sealed class RebuildRuleTests : EmptyNode
         var value = FailureTableTests.MakeValue(30);
         var blob = new byte[EccCode.BlobBytes(3, 30)];
         Code.Encode(value, Checksum.Of(value), 3, Code.ElementIndex(0, Hash), blob);
-        Assert.True(Core.Replica.TryGetElement(Key, Hash, V(20), out _, out var own));
+        Assert.True(Core.Replica.TryGetElement(Key, Hash, V(20), out _, out _, out var own));
         Assert.Equal(blob, own.ToArray());
         var status = StatusProbe.Of(Core.Report);
         Assert.Equal((2, 2 * blob.Length), (status["rebuild_keys"], status["rebuilt_bytes"]));
