@@ -30,11 +30,17 @@ wants_native() {
   [ "$(uname -s)" = Linux ] && { command -v clang || command -v gcc; } >/dev/null
 }
 
-# Without the analyzers, which is quicker; `dotnet build` runs them.
+# The compilers are .NET programs that live for seconds here: to profile, recompile and collect them as servers would take
+# more than half of the time. The analyzers are left to `dotnet build`.
+quick_dotnet() {
+  DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
+    dotnet "$@" -c Release -m:1 -p:RunAnalyzers=false
+}
+
 build_harness() {
   if [ ! -x "$program" ] || is_old "$stamp" harness clients nodes workloads chaos results reports; then
     echo "building the harness ..."
-    dotnet build "$root/harness" -c Release -v q --nologo -p:RunAnalyzers=false
+    quick_dotnet build "$root/harness" -v q --nologo
     touch "$stamp"
   fi
 }
@@ -46,8 +52,9 @@ build_native() {
   mkdir -p "$native"
   rm -f "$native/tried" "$native/testbed-node"
   touch "$native/begun"
-  if dotnet publish "$root/nodes/Node" -c Release --use-current-runtime -p:PublishAot=true -p:RunAnalyzers=false \
-    -p:NativeDebugSymbols=false --artifacts-path "$native/build" -o "$native/built" >"$native/log" 2>&1; then
+  if quick_dotnet publish "$root/nodes/Node" --use-current-runtime -p:PublishAot=true \
+    -p:NativeDebugSymbols=false -p:DebugType=none -p:GenerateDocumentationFile=false \
+    --artifacts-path "$native/build" -o "$native/built" >"$native/log" 2>&1; then
     mv "$native/built/testbed-node" "$native/"
   else
     echo "the nodes cannot be built ahead of time, so .NET runs them; why stands in $native/log"
