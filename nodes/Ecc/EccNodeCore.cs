@@ -212,7 +212,9 @@ public sealed class EccNodeCore : INodeCore
     /// <inheritdoc/>
     public void Expect(ReadOnlyMemory<byte> frame)
     {
+        // The first one is handled at once, and under light load it is the only one.
         var messages = new FrameReader(frame);
+        messages.TryNext(out _);
         while (messages.TryNext(out var message))
         {
             if (EccTypes.KeyOf(message) is { IsEmpty: false } key)

@@ -120,6 +120,7 @@ echo "building ..."
   dotnet publish nodes/Node -c Release -r "$platform" -p:PublishAot=true -o artifacts/node &&
     dotnet build tests/Benchmarks -c Release
 } >"$kept/build.log" 2>&1 || fail "the build failed (ahead of time it needs gcc or clang); all it said is in $kept/build.log"
+dotnet build-server shutdown >>"$kept/build.log" 2>&1 # they go on working after the build
 
 commit=$(git rev-parse --short HEAD)
 git diff --quiet HEAD -- . ':!docs' || commit="$commit with changes"

@@ -22,9 +22,9 @@ internal static class RedisServer
     public static IReadOnlyList<string> Command(string address) =>
         [Server, "--port", PortOf(address), "--bind", "127.0.0.1", "--save", ""];
 
-    /// <summary>Of Redis's own benchmark, with a pipeline on one connection; median of three.</summary>
-    public static async Task<double> GetsPerSecondAsync(
-        int records, int valueBytes, int inFlight, CancellationToken cancel)
+    /// <summary>Our rate of gets beside that of Redis's own benchmark, pipelined on one connection.</summary>
+    public static async Task<InTurns> BesideAsync(
+        Func<Task<double>> ours, int records, int valueBytes, int inFlight, CancellationToken cancel)
     {
         var address = Ports.Loopback(Ports.Choose(1)[0]);
         var command = Command(address);
@@ -41,13 +41,7 @@ internal static class RedisServer
 
             // Keys are drawn at random: after twenty times as many puts hardly one is missing.
             await RunAsync("set", 20 * records).ConfigureAwait(false);
-            var rates = new double[3];
-            for (var run = 0; run < rates.Length; run++)
-            {
-                rates[run] = await RunAsync("get", 1_000_000).ConfigureAwait(false);
-            }
-
-            return rates.Order().ElementAt(1);
+            return await InTurns.MeasureAsync(ours, () => RunAsync("get", 1_000_000)).ConfigureAwait(false);
         }
         finally
         {

@@ -34,23 +34,27 @@ internal static class ClusterVerb
             Print(output, table);
         }
 
-        var elements = await ElementsPerSecondAsync(cancel).ConfigureAwait(false);
+        var both = await FloorAndEccAsync(cancel).ConfigureAwait(false);
         output.WriteLine(
-            $"Floor of ECC's gets at {Clients[^1]} clients: {FigureTable.Number(elements / DataElements)}/s, "
-            + $"a third of one node's of {ElementBytes} B.");
+            $"Floor (a third of one node's of {ElementBytes} B) and ECC, {Clients[^1]} clients: {both}.");
     }
 
-    // What the transport allows ECC's gets; docs/ECC.md says why.
-    private static async Task<double> ElementsPerSecondAsync(CancellationToken cancel)
+    // The floor is what the transport allows ECC's gets; docs/ECC.md says why.
+    private static async Task<InTurns> FloorAndEccAsync(CancellationToken cancel)
     {
-        var element = BenchmarkData.Bytes(ElementBytes);
-        var cluster = await BenchmarkCluster.StartAsync("raft", 1, Records, element, cancel)
+        var keys = ClosedLoopKeys.Make(Records);
+        var one = await BenchmarkCluster.StartAsync(
+            "raft", 1, Records, BenchmarkData.Bytes(ElementBytes), cancel).ConfigureAwait(false);
+        await using var ownedOne = one.ConfigureAwait(false);
+        var ecc = await BenchmarkCluster.StartAsync(
+            "ecc", Nodes, Records, BenchmarkData.Bytes(ValueBytes), cancel).ConfigureAwait(false);
+        await using var ownedEcc = ecc.ConfigureAwait(false);
+        return await InTurns.MeasureAsync(() => GetsAsync(one, DataElements), () => GetsAsync(ecc, 1))
             .ConfigureAwait(false);
-        await using var owned = cluster.ConfigureAwait(false);
-        var result = await ClosedLoop.RunAsync(
-            cluster.Client, Clients[^1], Warmup, Measured, ClosedLoopKeys.Make(Records).PrepareGet)
-            .WaitAsync(cancel).ConfigureAwait(false);
-        return result.PerSecond;
+
+        async Task<double> GetsAsync(BenchmarkCluster cluster, int countAsOne) =>
+            (await ClosedLoop.RunAsync(cluster.Client, Clients[^1], Warmup, Measured, keys.PrepareGet)
+                .WaitAsync(cancel).ConfigureAwait(false)).PerSecond / countAsOne;
     }
 
     // Also what was measured before something went wrong.

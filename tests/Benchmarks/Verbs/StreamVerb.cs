@@ -51,10 +51,13 @@ internal static class StreamVerb
         table.Print(output);
         if (valueBytes == UsualValueBytes && RedisServer.IsInstalled)
         {
-            var redis = await RedisServer.GetsPerSecondAsync(Records, valueBytes, RedisInFlight, cancel)
+            var both = await RedisServer.BesideAsync(OursAsync, Records, valueBytes, RedisInFlight, cancel)
                 .ConfigureAwait(false);
-            output.WriteLine(
-                $"Redis, by redis-benchmark, {RedisInFlight} in flight: {FigureTable.Number(redis)} gets/s.");
+            output.WriteLine($"Ours and Redis (redis-benchmark), {RedisInFlight} in flight: {both}.");
         }
+
+        async Task<double> OursAsync() =>
+            (await ClosedLoop.RunAsync(cluster.Client, RedisInFlight, Warmup, Measured, keys.PrepareGet)
+                .WaitAsync(cancel).ConfigureAwait(false)).PerSecond;
     }
 }
