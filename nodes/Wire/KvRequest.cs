@@ -74,14 +74,14 @@ public readonly record struct KvRequest(
         var correlationId = reader.U64();
         var kind = reader.U8();
         var isStamped = (kind & SessionStamp.Flag) != 0;
+        var scanLimit = (int)Math.Min(reader.U32(), int.MaxValue);
+        var timeoutMicros = reader.U32();
+        var stamp = isStamped ? SessionStamp.Of(reader.U64(), reader.U64(), reader.U16()) : default;
         request = new KvRequest(
-            correlationId, (KvKind)(kind & ~SessionStamp.Flag), default, default,
-            (int)Math.Min(reader.U32(), int.MaxValue), reader.U32());
-        request = request with
+            correlationId, (KvKind)(kind & ~SessionStamp.Flag), reader.Short(Limits.KeyBytes),
+            reader.Long(Limits.ValueBytes), scanLimit, timeoutMicros)
         {
-            Stamp = isStamped ? SessionStamp.Of(reader.U64(), reader.U64(), reader.U16()) : default,
-            Key = reader.Short(Limits.KeyBytes),
-            Value = reader.Long(Limits.ValueBytes),
+            Stamp = stamp,
         };
         var isSane = true;
         if (request.Kind == KvKind.CompareAndSet)
