@@ -14,6 +14,9 @@ internal static class CodecVerb
     {
         var table = new FigureTable(2, "code", "kernel", "value B", "encode GB/s", "decode degraded GB/s",
             "decode healthy GB/s", "rebuild one GB/s");
+
+        // The runtime begins to optimise only some time after its start, which the first cell would show.
+        Timing.MedianNanos(new CodecCase(Geometries[0], Sizes[0], kernel).Encode, 3 * sample);
         foreach (var geometry in Geometries)
         {
             foreach (var valueBytes in Sizes)
