@@ -71,7 +71,7 @@ internal sealed class ClientReads(
     public void Serve(ICoreOutput output)
     {
         var bytes = 0L;
-        answers.Prepare();
+        answers.FetchExpected();
         while (bytes < options.ReadBytes
             && _waiting.TryTake(raft.Reads.Confirmed, raft.Applied, out var read))
         {

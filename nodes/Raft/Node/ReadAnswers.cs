@@ -28,7 +28,7 @@ internal sealed class ReadAnswers
     public void Expect(ReadOnlySpan<byte> key) => _machine.Store.Expect(key);
 
     /// <inheritdoc cref="KvStore.FetchExpected"/>
-    public void Prepare() => _machine.Store.FetchExpected();
+    public void FetchExpected() => _machine.Store.FetchExpected();
 
     /// <summary>Answers a read; returns the bytes that the answer takes.</summary>
     public int Answer(in PendingRead read, ICoreOutput output)
