@@ -52,11 +52,27 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
     public WriteOptions? WriteOptions { get; set; }
 
     /// <summary>Reads on; throws the status with which the other end has ended the stream.</summary>
-    public async Task<bool> MoveNext(CancellationToken cancellationToken)
-    {
-        StreamFrame? frame;
-        while ((frame = _frames.Take()) is null)
+    public Task<bool> MoveNext(CancellationToken cancellationToken) => ReadWhileAsync(
+        frame =>
         {
+            Current = frame;
+            return new(false);
+        },
+        cancellationToken);
+
+    /// <summary>As <see cref="FrameReading.ReadWhileAsync"/>, without a task for each frame.</summary>
+    public async Task<bool> ReadWhileAsync(FrameTaker take, CancellationToken cancel)
+    {
+        while (true)
+        {
+            while (_frames.Take() is { } frame)
+            {
+                if (!await take(frame).ConfigureAwait(false))
+                {
+                    return true;
+                }
+            }
+
             if (++_readsInPlace == MostInPlace)
             {
                 _readsInPlace = 0;
@@ -64,7 +80,7 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
             }
 
             Volatile.Write(ref _silentLooks, 0);
-            var bytes = await _input.ReadAsync(_frames.Room, cancellationToken).ConfigureAwait(false);
+            var bytes = await _input.ReadAsync(_frames.Room, cancel).ConfigureAwait(false);
             Volatile.Write(ref _silentLooks, int.MinValue);
             if (bytes == 0)
             {
@@ -73,9 +89,6 @@ internal sealed class BareStream : IAsyncStreamReader<StreamFrame>, IClientStrea
 
             _frames.Came(bytes);
         }
-
-        Current = frame;
-        return true;
     }
 
     public Task WriteAsync(StreamFrame message) => WriteAsync(message, CancellationToken.None);

@@ -14,6 +14,9 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
     /// <summary>Bytes that wait now.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
+    /// <summary>True while nobody has to wait.</summary>
+    public bool IsPassable => Bytes <= limitBytes || Volatile.Read(ref _open);
+
     /// <summary>Counts bytes in.</summary>
     public void Enter(long bytes)
     {
@@ -60,6 +63,4 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
 
         return new ValueTask(waiter.Task);
     }
-
-    private bool IsPassable => Bytes <= limitBytes || Volatile.Read(ref _open);
 }

@@ -232,23 +232,27 @@ internal sealed class StreamLink : IDisposable
 
     private async Task<string> ReadAsync(IAsyncStreamReader<StreamFrame> stream)
     {
+        var reason = "stream closed by the node";
+
         // No token here: the call already has the session's, and a token would cost a registration for each
         // read.
-        while (await stream.MoveNext(CancellationToken.None).ConfigureAwait(false))
+        await stream.ReadWhileAsync(TakeAsync, CancellationToken.None).ConfigureAwait(false);
+        return reason;
+
+        async ValueTask<bool> TakeAsync(StreamFrame frame)
         {
-            var frame = stream.Current;
             if (frame.Refusal is { } refusal)
             {
-                return refusal;
+                reason = refusal;
+                return false;
             }
 
             _settings.Traffic.AddReceived(frame.Payload.Length);
             Unhandled.Enter(frame.Payload.Length);
             _owner.Received(this, frame.Payload);
             await Unhandled.WaitAsync().ConfigureAwait(false);
+            return true;
         }
-
-        return "stream closed by the node";
     }
 
     private void SetSession(CancellationTokenSource? session)

@@ -101,7 +101,8 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
             await responses.WriteAsync(StreamFrame.Of(node.Hello.ToFrame()), caller.Gone)
                 .ConfigureAwait(false);
             loop.Opened(stream);
-            await ReadAsync(requests, stream, loop, traffic).ConfigureAwait(false);
+            await requests.ReadWhileAsync(frame => TakeAsync(frame, stream, loop, traffic), stream.Ended)
+                .ConfigureAwait(false);
         }
         catch (Exception broken) when (
             broken is OperationCanceledException or IOException or InvalidOperationException)
@@ -133,30 +134,32 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
 
     private NodeLoop Loop => node.Loop ?? throw NotReady();
 
-    private static async Task ReadAsync(
-        IAsyncStreamReader<StreamFrame> requests, ServerStream stream, NodeLoop loop, ByteCounters traffic)
+    private static ValueTask<bool> TakeAsync(
+        StreamFrame frame, ServerStream stream, NodeLoop loop, ByteCounters traffic)
     {
-        while (await requests.MoveNext(stream.Ended).ConfigureAwait(false))
+        if (frame.Refusal is { } refusal)
         {
-            var frame = requests.Current;
-            if (frame.Refusal is { } refusal)
-            {
-                stream.Fail(refusal);
-                return;
-            }
-
-            traffic.AddReceived(frame.Payload.Length);
-            stream.Unhandled.Enter(frame.Payload.Length);
-            loop.Received(stream, frame.Payload);
-
-            // Back-pressure: no further frame while the loop is behind, or the client does not read its
-            // answers.
-            await stream.Unhandled.WaitAsync().ConfigureAwait(false);
-            if (stream.Outbox is { } outbox)
-            {
-                await outbox.Waiting.WaitAsync().AsTask().WaitAsync(stream.Ended).ConfigureAwait(false);
-            }
+            stream.Fail(refusal);
+            return new(false);
         }
+
+        traffic.AddReceived(frame.Payload.Length);
+        stream.Unhandled.Enter(frame.Payload.Length);
+        loop.Received(stream, frame.Payload);
+        return stream.Unhandled.IsPassable && stream.Outbox?.Waiting.IsPassable != false
+            ? new(true) : HoldBackAsync(stream);
+    }
+
+    // No further frame while the loop is behind, or the client does not read its answers.
+    private static async ValueTask<bool> HoldBackAsync(ServerStream stream)
+    {
+        await stream.Unhandled.WaitAsync().ConfigureAwait(false);
+        if (stream.Outbox is { } outbox)
+        {
+            await outbox.Waiting.WaitAsync().AsTask().WaitAsync(stream.Ended).ConfigureAwait(false);
+        }
+
+        return true;
     }
 
     // Who does not read would otherwise keep the call, and the frame on its way, for as long as it likes.
