@@ -39,11 +39,6 @@ try
     }
 
     var options = NodeOptions.Parse(args);
-
-    // The thread that sees a socket's event handles it, up to the answer: nothing on the way blocks, and to
-    // wake a worker of the pool would cost more than the message. .NET reads this at the first socket.
-    const string inline = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-    Environment.SetEnvironmentVariable(inline, Environment.GetEnvironmentVariable(inline) ?? "1");
     await using var host = new NodeHost(options, o => o.Core.Create(o)) { Workers = new PoolWorkers() };
     using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Ask);
     using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Ask);

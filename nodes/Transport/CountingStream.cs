@@ -20,23 +20,9 @@ internal sealed class ByteCounters
 }
 
 /// <summary>A connected socket that counts its bytes.</summary>
-internal sealed class CountingStream(Socket socket, ByteCounters counters) : Stream
+internal sealed class CountingStream(Socket socket, ByteCounters counters) : ConnectionStream
 {
     private readonly NetworkStream _inner = new(socket, ownsSocket: true);
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>A connect callback whose bytes nobody wants to know.</summary>
     public static ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context,
@@ -103,10 +89,6 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters) : Str
         return read;
     }
 
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count,
-        CancellationToken cancellationToken) =>
-        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -121,20 +103,6 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters) : Str
         counters.AddSent(buffer.Length);
         return _inner.WriteAsync(buffer, cancellationToken);
     }
-
-    public override Task WriteAsync(byte[] buffer, int offset, int count,
-        CancellationToken cancellationToken) =>
-        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override void Flush()
-    {
-    }
-
-    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

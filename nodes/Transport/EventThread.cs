@@ -8,8 +8,8 @@ namespace Testbed.Transport;
 /// for that takes longer than a node needs to answer, and a load generator would count it as the store's.
 /// </summary>
 /// <remarks>
-/// .NET offers this in public only for all sockets of a process, which suits a node. The harness has others,
-/// whose readers may block. So the socket's own switch is set, which is internal; a test says if it is gone.
+/// .NET offers this in public only for all sockets of a process, and the harness has others, whose readers
+/// may block. So the socket's own switch is set, which is internal; a test says if it is gone.
 /// </remarks>
 internal static class EventThread
 {

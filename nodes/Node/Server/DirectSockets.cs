@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Testbed.Node.Sockets;
 using Testbed.Transport;
 
 namespace Testbed.Node.Server;
@@ -36,6 +37,10 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
         // The system has no room for one more connection now, such as for want of file handles.
         private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(10);
 
+        // Made at the start, while there are file handles for them.
+        private readonly IReadOnlyList<Epoll> _epolls = Epoll.All;
+        private uint _accepted;
+
         public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
@@ -45,7 +50,7 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
                 try
                 {
                     var accepted = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
-                    return new Connection(accepted, network);
+                    return new Connection(accepted, StreamOf);
                 }
                 catch (Exception unbound) when (unbound is ObjectDisposedException
                     or SocketException { SocketErrorCode: SocketError.OperationAborted })
@@ -66,18 +71,42 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
             socket.Dispose();
             return ValueTask.CompletedTask;
         }
+
+        // The thread that sees a socket's event handles it, up to the answer: nothing on the way blocks, and
+        // to wake a worker of the pool would cost more than the message.
+        private Stream StreamOf(Socket accepted)
+        {
+            if (_epolls.Count > 0)
+            {
+                return new PolledSocket(accepted, network, _epolls[(int)(_accepted++ % _epolls.Count)]);
+            }
+
+            EventThread.Serves(accepted);
+            return new CountingStream(accepted, network);
+        }
     }
 
     private sealed class Connection : DefaultConnectionContext
     {
         private readonly Socket _socket;
+        private readonly Stream _bytes;
 
-        public Connection(Socket socket, ByteCounters network)
+        public Connection(Socket socket, Func<Socket, Stream> streamOf)
         {
             _socket = socket;
-            socket.NoDelay = true;
-            (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
-            Features.Set<Stream>(new CountingStream(socket, network));
+            try
+            {
+                socket.NoDelay = true;
+                (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+                _bytes = streamOf(socket);
+            }
+            catch
+            {
+                socket.Dispose();
+                throw;
+            }
+
+            Features.Set(_bytes);
         }
 
         public override void Abort(ConnectionAbortedException abortReason)
@@ -104,7 +133,7 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
                 // By the other end, or by this one before.
             }
 
-            _socket.Dispose();
+            _bytes.Dispose();
         }
     }
 }
