@@ -7,10 +7,12 @@ namespace Testbed.Node.Server;
 /// What the system says this process uses, for those who cannot look at it from outside; null where it does
 /// not tell.
 /// </summary>
-/// <param name="WorkingSetBytes">Resident memory that no file backs.</param>
+/// <param name="ResidentBytes">Resident memory.</param>
+/// <param name="WorkingSetBytes">The part of it that no file backs.</param>
 /// <param name="DiskReadBytes">Bytes read from block devices.</param>
 /// <param name="DiskWriteBytes">Bytes written towards block devices.</param>
-internal readonly record struct ProcessUse(long? WorkingSetBytes, long? DiskReadBytes, long? DiskWriteBytes)
+internal readonly record struct ProcessUse(
+    long? ResidentBytes, long? WorkingSetBytes, long? DiskReadBytes, long? DiskWriteBytes)
 {
     /// <summary>The use now.</summary>
     public static ProcessUse Read()
@@ -21,17 +23,17 @@ internal readonly record struct ProcessUse(long? WorkingSetBytes, long? DiskRead
         }
 
         var io = Text("/proc/self/io");
-        return new ProcessUse(
-            Unbacked(Text("/proc/self/statm")), Value(io, "read_bytes: "), Value(io, "write_bytes: "));
+        var (resident, unbacked) = Memory(Text("/proc/self/statm"));
+        return new ProcessUse(resident, unbacked, Value(io, "read_bytes: "), Value(io, "write_bytes: "));
     }
 
     /// <summary>From <c>statm</c>: size, resident and file-backed pages.</summary>
-    internal static long? Unbacked(string statm)
+    internal static (long? Resident, long? Unbacked) Memory(string statm)
     {
         var words = statm.Split(' ');
         return words.Length >= 3 && Number(words[1]) is { } resident && Number(words[2]) is { } backed
-            ? (resident - backed) * Environment.SystemPageSize
-            : null;
+            ? (resident * Environment.SystemPageSize, (resident - backed) * Environment.SystemPageSize)
+            : (null, null);
     }
 
     /// <summary>From <c>io</c>: the number behind a name at the start of a line.</summary>

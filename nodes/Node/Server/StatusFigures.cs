@@ -50,8 +50,8 @@ internal sealed class StatusFigures : IStatusSink
         figures.Counter("client_frames_tx_bytes", node.ClientTraffic.Sent);
         figures.Counter("cpu_micros", (long)CpuTime().TotalMicroseconds);
         figures.Counter("uptime_micros", (long)node.Uptime.TotalMicroseconds);
-        figures.Gauge("rss_bytes", Environment.WorkingSet);
         var use = ProcessUse.Read();
+        figures.Gauge("rss_bytes", use.ResidentBytes ?? Environment.WorkingSet);
         figures.IfKnown("working_set_bytes", use.WorkingSetBytes, isCounter: false);
         figures.IfKnown("disk_read_bytes", use.DiskReadBytes, isCounter: true);
         figures.IfKnown("disk_write_bytes", use.DiskWriteBytes, isCounter: true);

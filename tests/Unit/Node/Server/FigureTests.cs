@@ -28,8 +28,9 @@ public sealed class FigureTests
     [Fact]
     public void The_use_of_a_process_is_read_from_the_forms_of_proc()
     {
-        Assert.Equal(300L * Environment.SystemPageSize, ProcessUse.Unbacked("9000 1000 700 3 0 500 0"));
-        Assert.Null(ProcessUse.Unbacked(""));
+        long page = Environment.SystemPageSize;
+        Assert.Equal((1000 * page, 300 * page), ProcessUse.Memory("9000 1000 700 3 0 500 0"));
+        Assert.Equal((null, null), ProcessUse.Memory(""));
         const string io = "rchar: 1\nwchar: 2\nsyscr: 3\nsyscw: 4\nread_bytes: 4096\nwrite_bytes: 8192\n"
             + "cancelled_write_bytes: 5\n";
         Assert.Equal(
