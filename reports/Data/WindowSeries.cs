@@ -16,8 +16,12 @@ internal sealed class WindowSeries
 
     private const double PerSecond = 1e9 / WindowNs;
 
-    private WindowSeries(int count)
+    // How much of the last window the load has filled.
+    private readonly double lastShare;
+
+    private WindowSeries(int count, double lastShare = 1)
     {
+        this.lastShare = lastShare;
         Seconds = new double[count];
         Good = new long[count];
         All = new long[count];
@@ -60,10 +64,10 @@ internal sealed class WindowSeries
     public bool IsEmpty => Seconds.Length == 0;
 
     /// <summary>Good operations per second.</summary>
-    public double[] GoodPerSecond => [.. Good.Select(c => c * PerSecond)];
+    public double[] GoodPerSecond => Rates(Good);
 
     /// <summary>All operations per second.</summary>
-    public double[] AllPerSecond => [.. All.Select(c => c * PerSecond)];
+    public double[] AllPerSecond => Rates(All);
 
     /// <summary>
     /// The longest time in [from, to) seconds in which clients got no answer: the longer of the longest
@@ -104,7 +108,11 @@ internal sealed class WindowSeries
 
         long first = shown.Min(w => w.TNs) / WindowNs;
         long last = Math.Min(shown.Max(w => w.TNs) / WindowNs, first + MaxWindows - 1);
-        WindowSeries series = new((int)(last - first + 1));
+        long lastNs = last * WindowNs;
+        long filledNs = run.Summary.Phases.Where(p => PhaseNames.IsShown(p.Name))
+            .Select(p => p.EndNs - lastNs).DefaultIfEmpty().Max();
+        WindowSeries series = new(
+            (int)(last - first + 1), filledNs is > 0 and < WindowNs ? (double)filledNs / WindowNs : 1);
         for (int i = 0; i < series.Seconds.Length; i++)
         {
             series.Seconds[i] = clock.Seconds((first + i) * WindowNs);
@@ -120,6 +128,18 @@ internal sealed class WindowSeries
         }
 
         return series;
+    }
+
+    // A part of a window may be too short for a rate of its own: it has that of itself and the one before.
+    private double[] Rates(long[] counts)
+    {
+        double[] rates = [.. counts.Select(c => c * PerSecond)];
+        if (lastShare < 1 && rates.Length > 1)
+        {
+            rates[^1] = (rates[^2] + rates[^1]) / (1 + lastShare);
+        }
+
+        return rates;
     }
 
     private void Add(int index, WindowRow row)

@@ -124,6 +124,29 @@ public sealed class RunDataTests : IDisposable
             StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(30)]
+    [InlineData(100)]
+    public void A_steady_load_shows_no_dip_in_the_window_in_which_it_ends(int millis)
+    {
+        RunData nothing = FakeRun.Nothing();
+        RunData run = nothing with
+        {
+            Summary = nothing.Summary with
+            {
+                Phases = [new PhaseSpan("steady", 0, (2 * WindowSeries.WindowNs) + (millis * 1_000_000L))],
+            },
+            Windows =
+            [
+                .. new[] { 200, 200, 2 * millis }.Select((count, window) => new WindowRow(
+                    window * WindowSeries.WindowNs, "steady", "read", "ok", count, 1, 1, 1, null, null)),
+            ],
+        };
+        WindowSeries series = WindowSeries.Of(run, ReportClock.Of(run.Summary), _ => true);
+        Assert.All(series.GoodPerSecond.Concat(series.AllPerSecond), rate => Assert.Equal(2_000, rate, 6));
+    }
+
     private static WindowSeries Series(params (int Window, string Outcome, long Count, double? MaxUs)[] rows)
     {
         RunData run = FakeRun.Nothing() with
