@@ -8,7 +8,7 @@ internal static class CodecKernel
     /// <summary>The environment variable that forces one, here and in nodes.</summary>
     public const string Variable = "TESTBED_SIMD";
 
-    /// <summary>The name that was forced; null: the fastest is taken.</summary>
+    /// <summary>The name that was forced; null: the best is taken.</summary>
     public static string? Forced =>
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } name ? name : null;
 

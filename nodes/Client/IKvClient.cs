@@ -36,7 +36,7 @@ public sealed record KvClientOptions
     public int Founders { get; init; }
 
     /// <summary>
-    /// Kernel of the codec by its name, see <see cref="Testbed.Erasure.Kernel"/>; null or empty: the fastest.
+    /// Kernel of the codec by its name, see <see cref="Testbed.Erasure.Kernel"/>; null or empty: the best.
     /// </summary>
     public string? CodecKernel { get; init; }
 

@@ -13,14 +13,14 @@ public abstract class Kernel
 {
     private protected Kernel(int vectorBytes) => VectorBytes = vectorBytes;
 
-    /// <summary>Every name that some processor knows, the fastest kernel first.</summary>
+    /// <summary>Every name that some processor knows, the best kernel first.</summary>
     public static IReadOnlyList<string> Names { get; } =
-        ["gfni512", "gfni256", "avx2", "ssse3", "advsimd", "portable"];
+        ["gfni512", "gfni256", "avx2", "avx512", "ssse3", "advsimd", "portable"];
 
-    /// <summary>The kernels this processor can run, the fastest first.</summary>
+    /// <summary>The kernels this processor can run, the best first.</summary>
     public static IReadOnlyList<Kernel> Available { get; } = FindAvailable();
 
-    /// <summary>The kernel that codecs use unless they are given one: the fastest.</summary>
+    /// <summary>The kernel that codecs use unless they are given one: the best.</summary>
     public static Kernel Default => Available[0];
 
     /// <summary>The name that options, benchmarks and manifests show.</summary>
@@ -33,7 +33,7 @@ public abstract class Kernel
     internal abstract Kernel Narrower { get; }
 
     /// <summary>
-    /// The kernel of that name (null or empty: the fastest). Throws <see cref="ArgumentException"/> with one
+    /// The kernel of that name (null or empty: the best). Throws <see cref="ArgumentException"/> with one
     /// line for a name that nobody knows or this processor cannot run.
     /// </summary>
     public static Kernel Named(string? name)
@@ -76,6 +76,13 @@ public abstract class Kernel
         if (Avx2.IsSupported)
         {
             found.Add(new VectorKernel<ShuffleLanes256, Vector256<byte>, ShuffleLanes256.Tables>());
+        }
+
+        // It codes faster, but processors with AVX-512 and without GFNI lower their clock for it, for all
+        // that they run: a run's other figures would suffer. So it is used only by name.
+        if (Avx512BW.IsSupported)
+        {
+            found.Add(new VectorKernel<ShuffleLanes512, Vector512<byte>, ShuffleLanes512.Tables>());
         }
 
         if (Ssse3.IsSupported || AdvSimd.Arm64.IsSupported)

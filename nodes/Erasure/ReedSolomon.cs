@@ -26,7 +26,7 @@ public sealed class ReedSolomon
 
     /// <summary>
     /// A code with <paramref name="dataElements"/> = k and <paramref name="elements"/> = n elements (1 &lt;=
-    /// k &lt;= n &lt;= 64), computed by the fastest kernel or the one given.
+    /// k &lt;= n &lt;= 64), computed by the best kernel or the one given.
     /// </summary>
     public ReedSolomon(int elements, int dataElements, Kernel? kernel = null)
     {

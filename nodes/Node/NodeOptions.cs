@@ -71,7 +71,7 @@ internal sealed partial record NodeOptions
     public required IPEndPoint? Metrics { get; init; }
 
     /// <summary>
-    /// Kernel of the codec by its name; null or empty: the fastest. From the environment,
+    /// Kernel of the codec by its name; null or empty: the best. From the environment,
     /// <c>TESTBED_SIMD</c>.
     /// </summary>
     public string? CodecKernel { get; init; } = Environment.GetEnvironmentVariable("TESTBED_SIMD");
