@@ -66,9 +66,15 @@ internal sealed class Epoll
 
     public void Forget(int number) => _watched.TryRemove(number, out _);
 
+    /// <summary>
+    /// It is pinned during every wait. Among young objects it would keep their 4 MiB from being given back,
+    /// and an empty node would seem that much larger.
+    /// </summary>
+    internal static int[] RoomForEvents() => GC.AllocateArray<int>(MostEvents * s_eventInts, pinned: true);
+
     private void Run()
     {
-        var events = new int[MostEvents * s_eventInts];
+        var events = RoomForEvents();
         while (true)
         {
             // -1 when a signal has come, the only failure that these arguments leave.

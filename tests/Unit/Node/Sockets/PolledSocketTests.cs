@@ -141,6 +141,10 @@ public sealed class PolledSocketTests
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
+    [Fact]
+    public void What_is_pinned_while_a_node_waits_never_lies_among_young_objects() =>
+        Assert.Equal(GC.MaxGeneration, GC.GetGeneration(Epoll.RoomForEvents()));
+
     private static void SkipWithoutEpoll() =>
         Assert.SkipUnless(OperatingSystem.IsLinux(), "epoll is Linux's");
 
