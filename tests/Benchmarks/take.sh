@@ -19,12 +19,12 @@ trap 'exit 130' INT
 declare -A without=(
   [compare]='^(goodput|stored / logical, total|heap|largest|operations|[a-z]+ p99[.]9)'
   [sizes]='^(ECC|stored, (payload|and log)|heap|sent per op|goodput|reads|updates)'
-  [codec]=' (342|65,536)  |^.6,4'
-  [isal]='rebuild one|^The loop|^wrote'
+  [codec]=' (342|4,096|65,536)  |^.6,4'
+  [isal]='rebuild one|^4[+]2|^The loop|^wrote'
   [store]='^Bytes/key'
   [log]=' (66,088|65,536) '
   [cluster]=' (get|put) +16 '
-  [load]='^[ace] '
+  [load]='^[ace] |open 20,000'
   [leader]='^(goodput|bytes|stor|heap|RSS|largest|operations|[a-z]+ p99[.]9|[a-z]+ p99, )'
 )
 
