@@ -78,8 +78,8 @@ public abstract class Kernel
             found.Add(new VectorKernel<ShuffleLanes256, Vector256<byte>, ShuffleLanes256.Tables>());
         }
 
-        // It codes faster, but processors with AVX-512 and without GFNI lower their clock for it, for all
-        // that they run: a run's other figures would suffer. So it is used only by name.
+        // It codes faster, but all else in a run takes longer with it, probably because processors with
+        // AVX-512 and without GFNI lower their clock. So it is used only by name.
         if (Avx512BW.IsSupported)
         {
             found.Add(new VectorKernel<ShuffleLanes512, Vector512<byte>, ShuffleLanes512.Tables>());

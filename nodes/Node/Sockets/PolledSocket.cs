@@ -33,7 +33,7 @@ internal sealed class PolledSocket : ConnectionStream
     public override ValueTask<int> ReadAsync(
         Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        // TLS reads nothing before it takes a buffer. That must not use up the news.
+        // TLS asks for zero bytes before it takes a buffer. That must not use up the socket's event.
         _room = buffer;
         return buffer.IsEmpty ? new(0) : _reads.RunAsync(cancellationToken);
     }
