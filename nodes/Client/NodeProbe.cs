@@ -174,7 +174,7 @@ public sealed class NodeProbe : IDisposable
                     StatusCode.DeadlineExceeded or StatusCode.Cancelled => MembersOutcome.AskLater,
                     _ => MembersOutcome.Refused,
                 },
-                refused.Status.Detail);
+                Why(refused));
         }
     }
 
@@ -196,7 +196,7 @@ public sealed class NodeProbe : IDisposable
         }
         catch (RpcException refused) when (!cancel.IsCancellationRequested)
         {
-            return refused.Status.Detail;
+            return Why(refused);
         }
     }
 
@@ -218,7 +218,7 @@ public sealed class NodeProbe : IDisposable
         }
         catch (RpcException refused) when (!cancel.IsCancellationRequested)
         {
-            throw new HarmRefusedException(refused.Status.Detail);
+            throw new HarmRefusedException(Why(refused));
         }
         catch (RpcException)
         {
@@ -257,6 +257,12 @@ public sealed class NodeProbe : IDisposable
             },
         });
     }
+
+    // gRPC has no words of its own for a deadline that has passed.
+    private static string Why(RpcException refused) =>
+        refused.Status.Detail is { Length: > 0 } detail ? detail
+        : refused.StatusCode == StatusCode.DeadlineExceeded ? "no answer in time"
+        : $"the call ended as {refused.StatusCode}";
 
     private static HarmRequest Request(NodeHarm harm)
     {

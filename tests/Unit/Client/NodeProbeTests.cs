@@ -1,0 +1,23 @@
+using System.Net;
+using System.Net.Sockets;
+using Testbed.Client;
+
+namespace Testbed.Tests.Unit.Client;
+
+public sealed class NodeProbeTests
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Of_a_node_that_takes_an_order_and_stays_silent_it_is_said_that_it_gave_no_answer()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        using var probe = new NodeProbe(silent.LocalEndpoint.ToString()!);
+
+        var reset = probe.ResetAsync(incarnation: 1, Cancel);
+        var harm = Assert.ThrowsAsync<HarmRefusedException>(() => probe.HarmAsync(new NodeHarm(), Cancel));
+
+        Assert.Equal(("no answer in time", "no answer in time"), (await reset, (await harm).Message));
+    }
+}
