@@ -31,6 +31,9 @@ internal sealed class SimClient : SimProcess, IClientOutput
     private int _busy;
     private long _writes;
 
+    /// <summary>Messages sent and operations ended.</summary>
+    private long _deeds;
+
     public SimClient(SimCluster cluster, int index, int number)
         : base(cluster, index)
     {
@@ -156,6 +159,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
     Span<byte> IClientOutput.Begin(NodeId to, int maxBytes)
     {
+        _deeds++;
         if (_nodes[to.Index] is not { } outbox)
         {
             _writing = null;
@@ -185,6 +189,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
         ended.IsBusy = false;
         _busy--;
+        _deeds++;
         Cluster.Ended(result.Outcome);
         Cluster.Count("full_stores", result.Reason == KvReply.StoreFull ? 1 : 0);
         var done = result.Outcome is Outcome.Ok or Outcome.NotFound;
@@ -236,7 +241,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
     protected override void RunBatch(Queue<SimInput> inbox)
     {
-        _core.Tick(Time, this);
+        TickCore();
         while (inbox.TryDequeue(out var input))
         {
             Handle(input);
@@ -247,10 +252,21 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
     private CoreTime Time => Clock.At(Cluster.Now);
 
+    // The client library sleeps until the core has something due, so an earlier tick must find nothing to do.
+    private void TickCore()
+    {
+        var (now, due, deeds) = (Time, _core.DueMicros, _deeds);
+        _core.Tick(now, this);
+        if (now.MonotonicMicros < due && _deeds != deeds)
+        {
+            throw new SimulationViolation($"client {_number} acts on a tick before it has something due");
+        }
+    }
+
     private void Begin(int slot, in ClientOperation operation)
     {
         // The core's own time moves with its ticks; the deadline is measured on it.
-        _core.Tick(Time, this);
+        TickCore();
         var begun = _slots[slot];
         begun.IsBusy = true;
         begun.StartMicros = Cluster.Now;

@@ -22,14 +22,9 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private const int MostWaiting = 64;
     private const long OutgoingLimitBytes = 256L * 1024 * 1024;
 
-    // While operations are outstanding their timeouts are seen within this time.
-    private const int BusySleepMillis = 1;
-
-    // A core may have rounds to finish after the last completion; then the client sleeps until somebody
-    // submits.
-    private const int IdleSleepMillis = 5;
-    private const long WorkAfterLastMicros = 2_000_000;
-    private const int AsleepMillis = 1_000;
+    // The own thread ticks when the core has something due, but neither sooner nor later than this.
+    private const long ShortestRestMicros = 1_000;
+    private const long LongestRestMicros = 1_000_000;
 
     private readonly IClientCore _core;
     private readonly TimeProvider _time;
@@ -55,17 +50,14 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private readonly List<Outbox> _dirty = [];
     private byte[] _scratch = new byte[4096];
     private Outbox? _writing;
-    private long _nowMicros;
-    private long _lastCompletionMicros;
     private long _framesReceived;
     private bool _closed;
 
-    private int _outstanding;
     private int _disposed;
     private IReadOnlyDictionary<string, long> _counters = new Dictionary<string, long>();
 
     public KvClient(KvClientOptions options, IClientCore core, TimeProvider time)
-        : base("testbed client")
+        : base("testbed client", time)
     {
         _core = core;
         _time = time;
@@ -91,20 +83,6 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 
     protected override bool HasInput =>
         !_inbox.IsEmpty || Volatile.Read(ref _submitted) is not null || _waiting.Count > 0;
-
-    protected override int SleepMillis
-    {
-        get
-        {
-            if (Volatile.Read(ref _outstanding) > 0)
-            {
-                return BusySleepMillis;
-            }
-
-            var idle = NowMicros() - Volatile.Read(ref _lastCompletionMicros);
-            return idle < WorkAfterLastMicros ? IdleSleepMillis : AsleepMillis;
-        }
-    }
 
     public void Submit(KvOperation operation)
     {
@@ -221,16 +199,15 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             ?? throw new InvariantViolation("a client core completes an operation once");
         _slots[slot] = null;
         _freeSlots.Push(slot);
-        Interlocked.Decrement(ref _outstanding);
         End(operation, result);
     }
 
     protected override void RunBatch()
     {
-        _nowMicros = NowMicros();
+        var begunMicros = NowMicros();
         if (!_closed)
         {
-            _core.Tick(new CoreTime(_nowMicros, LoopClock.WallMicros(_time)), this);
+            _core.Tick(new CoreTime(begunMicros, LoopClock.WallMicros(_time)), this);
         }
 
         for (var inputs = 0; inputs < FramesPerBatch && (inputs == 0 || _waiting.Count < MostWaiting)
@@ -252,6 +229,8 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
 
         _dirty.Clear();
+        var rest = Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros);
+        TickAt(begunMicros + rest);
     }
 
     // Nothing it says can be trusted any more: the process ends as by any unhandled exception, seen by its
@@ -365,7 +344,6 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 
         var slot = _freeSlots.Pop();
         _slots[slot] = operation;
-        Interlocked.Increment(ref _outstanding);
         _core.Submit(slot, new ClientOperation((KvKind)operation.Kind, operation.Key, operation.Value,
             operation.ScanLimit, operation.DeadlineMicros)
         {
@@ -395,7 +373,6 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         operation.Reason = result.Reason;
         operation.Rounds = result.Rounds;
         operation.Degraded = result.Degraded;
-        Volatile.Write(ref _lastCompletionMicros, _nowMicros);
         operation.OnCompleted();
     }
 
@@ -411,7 +388,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             }
 
             _slots[slot] = null;
-            Interlocked.Decrement(ref _outstanding);
+            _freeSlots.Push(slot);
             var reads = operation.Kind is RequestKind.Get or RequestKind.Scan;
             End(operation, new ClientResult
             {
@@ -429,7 +406,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         sink.Counter("frames_rx", _framesReceived);
         sink.Counter("frames_rx_bytes", _traffic.Received);
         sink.Counter("frames_tx_bytes", _traffic.Sent);
-        sink.Gauge("outstanding", Volatile.Read(ref _outstanding));
+        sink.Gauge("outstanding", _slots.Length - _freeSlots.Count);
         _core.Report(sink);
         _counters = sink.Values;
     }

@@ -30,6 +30,9 @@ public sealed class EccClientCore : IClientCore
     internal OperationEngine Engine => _engine;
 
     /// <inheritdoc/>
+    public long DueMicros => _engine.ActiveCount > 0 ? 0 : long.MaxValue;
+
+    /// <inheritdoc/>
     public void Tick(CoreTime now, IClientOutput output)
     {
         using var _ = _port.Use(output);

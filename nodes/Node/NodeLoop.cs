@@ -46,12 +46,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     private bool _isLost;
     private (ulong Term, NodeId? Leader) _reign;
 
-    // When the next tick is due, written by the owner; until when the own thread sleeps, written by it.
-    private long _dueMicros;
-    private long _sleepsUntilMicros;
-
     public NodeLoop(INodeCore core, INodeLog log, TimeProvider time, Action<Exception> fault)
-        : base("testbed node")
+        : base("testbed node", time)
     {
         _core = core;
         _log = log;
@@ -111,19 +107,6 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     protected override bool HasInput =>
         (!_inbox.IsEmpty && !_log.IsFull) || _log.Durable.Value > Volatile.Read(ref _announced)
         || _log.IsKeptWaiting;
-
-    protected override int SleepMillis
-    {
-        get
-        {
-            // An owner that finds an earlier time meanwhile wakes this thread, which may not have seen it.
-            Interlocked.Exchange(ref _sleepsUntilMicros, long.MaxValue);
-            var due = Volatile.Read(ref _dueMicros);
-            Volatile.Write(ref _sleepsUntilMicros, due);
-            var rest = Math.Clamp(due - LoopClock.MonotonicMicros(_time), 1, LongestRestMicros);
-            return (int)((rest + 999) / 1_000);
-        }
-    }
 
     /// <summary>Starts the core, which has taken back its log, and the loop.</summary>
     public void Start()
@@ -265,18 +248,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         }
 
         Workers?.Look();
-        PlanTick(begunMicros);
-    }
-
-    private void PlanTick(long nowMicros)
-    {
-        var rest = _core.HasWorkLeft ? ShortestRestMicros
-            : Math.Clamp(_core.DueMicros - nowMicros, ShortestRestMicros, LongestRestMicros);
-        Interlocked.Exchange(ref _dueMicros, nowMicros + rest);
-        if (nowMicros + rest < Volatile.Read(ref _sleepsUntilMicros) && !IsOwnThread)
-        {
-            Wake();
-        }
+        TickAt(begunMicros + (_core.HasWorkLeft ? ShortestRestMicros
+            : Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros)));
     }
 
     private void NoteStanding()

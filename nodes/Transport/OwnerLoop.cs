@@ -13,20 +13,25 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
 
     private readonly object _sleep = new();
     private readonly Thread _thread;
+    private readonly TimeProvider _time;
     private int _owned;
     private int _ownerThread;
     private int _isQueued;
     private bool _awake;
     private bool _stopping;
 
-    protected OwnerLoop(string name) =>
+    // When the next tick is due, written by the owner; until when the own thread sleeps, written by it.
+    private long _dueMicros;
+    private long _sleepsUntilMicros;
+
+    protected OwnerLoop(string name, TimeProvider time)
+    {
         _thread = new Thread(Main) { IsBackground = true, Name = name };
+        _time = time;
+    }
 
     /// <summary>True on the thread that is the owner now.</summary>
     protected bool IsOwner => Volatile.Read(ref _ownerThread) == Environment.CurrentManagedThreadId;
-
-    /// <summary>True on the loop's own thread.</summary>
-    protected bool IsOwnThread => Thread.CurrentThread == _thread;
 
     /// <summary>Starts the loop's own thread.</summary>
     protected void StartThread() => _thread.Start();
@@ -36,11 +41,6 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
 
     /// <summary>Handles a bounded part of the input. Called by the owner only.</summary>
     protected abstract void RunBatch();
-
-    /// <summary>
-    /// How long the own thread may sleep without input. Asked by that thread, not as owner.
-    /// </summary>
-    protected abstract int SleepMillis { get; }
 
     /// <summary>Ends the process or the client: the state can no longer be trusted.</summary>
     protected abstract void OnFault(Exception fault);
@@ -72,6 +72,19 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         // A full fence before the look at the input: whoever brings some later queues the loop again.
         Interlocked.Exchange(ref _isQueued, 0);
         RunHere();
+    }
+
+    /// <summary>
+    /// Says when the own thread is to run a batch though no input has come, in monotonic time. Called by the
+    /// owner at the end of each batch.
+    /// </summary>
+    protected void TickAt(long dueMicros)
+    {
+        Interlocked.Exchange(ref _dueMicros, dueMicros);
+        if (dueMicros < Volatile.Read(ref _sleepsUntilMicros) && Thread.CurrentThread != _thread)
+        {
+            Wake();
+        }
     }
 
     /// <summary>Lets the own thread handle the input that waits.</summary>
@@ -125,7 +138,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
             {
                 if (!_awake)
                 {
-                    Monitor.Wait(_sleep, SleepMillis);
+                    Monitor.Wait(_sleep, SleepMillis());
                 }
 
                 _awake = false;
@@ -137,6 +150,16 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
 
             Run(int.MaxValue, tick: true);
         }
+    }
+
+    private int SleepMillis()
+    {
+        // An owner that finds an earlier time meanwhile wakes this thread, which may not have seen it.
+        Interlocked.Exchange(ref _sleepsUntilMicros, long.MaxValue);
+        var due = Volatile.Read(ref _dueMicros);
+        Volatile.Write(ref _sleepsUntilMicros, due);
+        var rest = Math.Clamp(due - LoopClock.MonotonicMicros(_time), 1, int.MaxValue);
+        return (int)((rest + 999) / 1_000);
     }
 
     private void Run(int mostBatches, bool tick)

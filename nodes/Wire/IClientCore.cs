@@ -75,9 +75,16 @@ public readonly struct ClientResult
 public interface IClientCore
 {
     /// <summary>
-    /// Advances time. The host calls it before each batch of inputs and at least every 5 ms.
+    /// Advances time. The host calls it before each batch of inputs, and when <see cref="DueMicros"/> has
+    /// come.
     /// </summary>
     void Tick(CoreTime now, IClientOutput output);
+
+    /// <summary>
+    /// The monotonic time before which a tick sends and ends nothing. Asked after each batch. A time that is
+    /// over: ticks are wanted every few milliseconds.
+    /// </summary>
+    long DueMicros => 0;
 
     /// <summary>
     /// Begins an operation. <paramref name="slot"/> is a small number, unique among those outstanding (0 to

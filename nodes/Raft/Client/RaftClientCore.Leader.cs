@@ -27,6 +27,10 @@ public sealed partial class RaftClientCore
 
     private bool Searching => _target == NoTarget || _suspected;
 
+    /// <summary>When the target will have been silent for too long, if it owes an answer.</summary>
+    private long SuspicionDue =>
+        _nodes[_target].Outstanding > 0 ? _heardMicros + _options.SuspicionMicros : long.MaxValue;
+
     /// <summary>
     /// The node says that there will be no leader any more. So will the others, once they are asked who
     /// leads.
@@ -35,8 +39,7 @@ public sealed partial class RaftClientCore
 
     private void Suspect()
     {
-        if (_target != NoTarget && !_suspected && _nodes[_target].Outstanding > 0
-            && _now - _heardMicros >= _options.SuspicionMicros)
+        if (!Searching && _now >= SuspicionDue)
         {
             _suspected = true;
             _counters.Suspicions++;

@@ -94,6 +94,12 @@ public sealed partial class RaftClientCore
     /// </summary>
     private void ExpireAndWake(IClientOutput output)
     {
+        if (_now < _earliest)
+        {
+            return;
+        }
+
+        _earliest = long.MaxValue;
         for (var slot = 0; slot < _slots.Length; slot++)
         {
             ref var it = ref _slots[slot];
@@ -105,13 +111,20 @@ public sealed partial class RaftClientCore
             if (it.Operation.DeadlineMonotonicMicros <= _now)
             {
                 Expire(slot, output);
+                continue;
             }
-            else if (it.State == SlotState.Waiting && it.NotBefore <= _now)
+
+            if (it.State == SlotState.Waiting && it.NotBefore <= _now)
             {
                 Enqueue(slot);
             }
+
+            LookAgainBy(it.Operation.DeadlineMonotonicMicros);
+            LookAgainBy(it.State == SlotState.Waiting ? it.NotBefore : long.MaxValue);
         }
     }
+
+    private void LookAgainBy(long micros) => _earliest = long.Min(_earliest, micros);
 
     private void Expire(int slot, IClientOutput output)
     {
@@ -166,6 +179,7 @@ public sealed partial class RaftClientCore
         it.Refusals += it.Refusals < MaxRefusals ? (byte)1 : (byte)0;
         it.NotBefore = _now + wait / 2 + _random.Below(wait / 2 + 1);
         it.State = SlotState.Waiting;
+        LookAgainBy(it.NotBefore);
     }
 
     /// <summary>

@@ -37,6 +37,10 @@ public sealed partial class RaftClientCore : IClientCore
 
     private long _now;
     private long _scanDue;
+
+    /// <summary>No deadline or back-off ends before this; until then no slot is looked at.</summary>
+    private long _earliest = long.MaxValue;
+
     private ulong _sends;
     private bool _draining;
     private Counters _counters;
@@ -68,6 +72,12 @@ public sealed partial class RaftClientCore : IClientCore
     }
 
     /// <inheritdoc/>
+    /// <remarks>Writes that wait for a session want every tick, which may ask for it again.</remarks>
+    public long DueMicros => long.Min(
+        long.Max(_earliest, _scanDue),
+        Searching ? _searchDue : _session == 0 && _queued > 0 ? 0 : SuspicionDue);
+
+    /// <inheritdoc/>
     public void Tick(CoreTime now, IClientOutput output)
     {
         _now = long.Max(_now, now.MonotonicMicros);
@@ -94,6 +104,7 @@ public sealed partial class RaftClientCore : IClientCore
             return;
         }
 
+        LookAgainBy(operation.DeadlineMonotonicMicros);
         Enqueue(slot);
         Drain(output);
     }

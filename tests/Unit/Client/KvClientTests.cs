@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Testbed.Client;
 using Testbed.Operations;
 using Testbed.Wire;
@@ -77,6 +78,28 @@ public sealed class KvClientTests
         Assert.Equal(32 * 500, _core.Submitted);
     }
 
+    [Fact]
+    public async Task A_core_is_not_ticked_before_it_has_something_due_though_operations_are_outstanding()
+    {
+        const long rest = 30_000;
+        _core.RestMicros = rest;
+
+        // Without nodes no news of links come in between.
+        await using var client = new KvClient(
+            new KvClientOptions { Strategy = "raft", Nodes = [], Seed = 1 }, _core, TimeProvider.System);
+        Task[] outstanding = [client.GetAsync(Key), client.GetAsync(Key)];
+        var ticks = new List<long>();
+        while (ticks.Count < 8)
+        {
+            ticks.Add(await _core.TicksWithTwo.Reader.ReadAsync(Cancel));
+        }
+
+        // The first may still come from the call that woke it.
+        var gaps = ticks.Skip(1).Zip(ticks.Skip(2), (one, next) => next - one);
+        Assert.DoesNotContain(gaps, gap => gap < rest);
+        Assert.DoesNotContain(outstanding, operation => operation.IsCompleted);
+    }
+
     private static byte[] Key { get; } = "k"u8.ToArray();
 
     // Port 9 (discard) of an address nobody has: the links keep trying, which is all they need here.
@@ -117,7 +140,16 @@ public sealed class KvClientTests
 
     private sealed class TestCore : IClientCore
     {
+        private long _now;
+
         public bool CompletesAtOnce { get; set; }
+
+        public long RestMicros { get; set; }
+
+        public long DueMicros => _now + RestMicros;
+
+        /// <summary>The times of the ticks since two operations were submitted.</summary>
+        public Channel<long> TicksWithTwo { get; } = Channel.CreateUnbounded<long>();
 
         public int Submitted { get; private set; }
 
@@ -138,6 +170,11 @@ public sealed class KvClientTests
 
         public void Tick(CoreTime now, IClientOutput output)
         {
+            _now = now.MonotonicMicros;
+            if (Submitted == 2)
+            {
+                TicksWithTwo.Writer.TryWrite(_now);
+            }
         }
 
         public bool Receive(NodeId from, ReadOnlyMemory<byte> message, IClientOutput output) => true;

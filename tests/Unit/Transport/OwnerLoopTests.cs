@@ -27,7 +27,11 @@ public sealed class OwnerLoopTests
         private readonly ConcurrentQueue<int> _inbox = new();
 
         public SummingLoop()
-            : base("summing") => StartThread();
+            : base("summing", TimeProvider.System)
+        {
+            TickAt(long.MaxValue);
+            StartThread();
+        }
 
         public TaskCompletionSource HasAll { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -37,8 +41,6 @@ public sealed class OwnerLoopTests
         public long Sum { get; private set; }
 
         protected override bool HasInput => !_inbox.IsEmpty;
-
-        protected override int SleepMillis => Timeout.Infinite;
 
         public void Bring(int number)
         {

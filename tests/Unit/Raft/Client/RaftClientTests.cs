@@ -41,6 +41,24 @@ public sealed class RaftClientTests : IClientOutput
     }
 
     [Fact]
+    public void While_it_waits_nothing_is_due_before_a_deadline_a_suspicion_or_the_next_question()
+    {
+        Lead(1, term: 3);
+        Assert.Equal(long.MaxValue, _client.DueMicros);
+        Submit(0, KvKind.Get);
+        Assert.Equal(_now + 300_000, _client.DueMicros);
+        Submit(1, KvKind.Get, deadlineMicros: 100_000);
+        Assert.Equal(_now + 100_000, _client.DueMicros);
+
+        Advance(100_000);
+        Assert.Equal(1, Assert.Single(_done).Slot);
+        Assert.Equal(_now + 200_000, _client.DueMicros);
+
+        Advance(200_000);
+        Assert.InRange(_client.DueMicros - _now, 2_500, 5_000);
+    }
+
+    [Fact]
     public void The_claim_of_the_higher_term_wins_when_the_leader_is_silent()
     {
         Lead(1, term: 3);
