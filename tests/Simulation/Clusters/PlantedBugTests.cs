@@ -7,6 +7,13 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const ulong MostSeeds = 1_000;
 
+    // Where the search begins for bugs that few seeds show. After the last seed it goes on with the first.
+    private static readonly Dictionary<string, ulong> s_firstSeeds = new()
+    {
+        ["OrphansDroppedAtQuorum"] = 929,
+        ["RecoveryCopiesFinalisedOnly"] = 212,
+    };
+
     /// <summary>Every bug that can be planted: a new one is in the table without being asked.</summary>
     public static TheoryData<string, string> Bugs()
     {
@@ -30,7 +37,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
         {
             Strategy = Enum.Parse<SimulatedStrategy>(strategy), Seed = 1, Plant = bug,
         };
-        for (var seed = 1UL; seed <= MostSeeds; seed++)
+        var seed = s_firstSeeds.GetValueOrDefault(bug, 1UL);
+        for (var tried = 0UL; tried < MostSeeds; tried++, seed = (seed % MostSeeds) + 1)
         {
             if (Testbed.Simulator.Simulation.Run(options with { Seed = seed }).Violation is { } violation)
             {

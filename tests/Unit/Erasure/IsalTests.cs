@@ -30,7 +30,9 @@ public sealed class IsalTests
                     {
                         work.Clear();
                         compute();
-                        Assert.Equal(work.Expected, work.Outputs);
+                        Assert.Equal(
+                            work.Expected.Select(Convert.ToHexString),
+                            work.Outputs.Select(Convert.ToHexString), StringComparer.Ordinal);
                     }
                 }
             }

@@ -37,7 +37,10 @@ public sealed class BareStreamTests
 
                 await pipe.Writer.CompleteAsync();
                 var frames = await reading;
-                Assert.Equal(sent, frames.SelectMany(frame => frame));
+                Assert.Equal(
+                    sent.Select(Convert.ToHexString),
+                    frames.SelectMany(frame => frame).Select(Convert.ToHexString),
+                    StringComparer.Ordinal);
                 Assert.Single(frames[0]);
             },
             iter: 60, threads: 1);
