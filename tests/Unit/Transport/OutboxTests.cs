@@ -99,7 +99,8 @@ public sealed class OutboxTests
                 taken.AddRange(sink.Taken());
             }
 
-            Assert.Equal(sent, taken);
+            Assert.Equal(
+                sent.Select(Convert.ToHexString), taken.Select(Convert.ToHexString), StringComparer.Ordinal);
             Assert.Equal(0, outbox.Waiting.Bytes);
         }, iter: 100, threads: 1);
 
