@@ -41,6 +41,8 @@ public sealed class ForeignStoreTests
         try
         {
             await using var waiting = Connect("resp", nodes, ("wait", "1"));
+            await PutOnceReplicatedAsync(waiting);
+            await SendAsync(nodes[0], "FLUSHALL");
             await ClientContract.HoldsAsync(waiting, ForeignClients.CanScan("resp"));
             await using var plain = Connect("resp", nodes);
             await SendAsync(nodes[0], "FLUSHALL");
@@ -66,15 +68,7 @@ public sealed class ForeignStoreTests
         await using var client = Connect("resp", nodes);
         await using (var waiting = Connect("resp", nodes, ("wait", "1")))
         {
-            // A replica follows a second or so after it has started; until then no write has two holders.
-            var clock = Stopwatch.StartNew();
-            var first = Outcome.Unknown;
-            while (first == Outcome.Unknown && clock.Elapsed < Patience)
-            {
-                first = (await waiting.PutAsync(Key, Key, Patience)).Outcome;
-            }
-
-            Assert.Equal(Outcome.Ok, first);
+            await PutOnceReplicatedAsync(waiting);
         }
 
         Assert.Equal(Key, (await client.GetAsync(Key, Patience)).Value.ToArray());
@@ -161,4 +155,17 @@ public sealed class ForeignStoreTests
             Kind = "exec", Nodes = [], Seed = 1, Program = interpreter,
             Arguments = [Repository.Of("docs", "examples", example), .. switches],
         });
+
+    // A replica follows a second or so after it has started; until then no write has two holders.
+    private static async Task PutOnceReplicatedAsync(IKvClient waiting)
+    {
+        var clock = Stopwatch.StartNew();
+        var outcome = Outcome.Unknown;
+        while (outcome == Outcome.Unknown && clock.Elapsed < Patience)
+        {
+            outcome = (await waiting.PutAsync(Key, Key, Patience)).Outcome;
+        }
+
+        Assert.Equal(Outcome.Ok, outcome);
+    }
 }
