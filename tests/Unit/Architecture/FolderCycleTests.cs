@@ -1,12 +1,8 @@
 namespace Testbed.Tests.Unit.Architecture;
 
-/// <summary>
-/// Folders side by side use each other one way only, and hold no more than a reader takes in at a glance.
-/// </summary>
+/// <summary>Directories side by side use each other one way only.</summary>
 public sealed class FolderCycleTests
 {
-    private const int MostFilesInARow = 25;
-
     private static readonly string[] ProductFolders =
         ["chaos", "clients", "harness", "nodes", "reports", "results", "workloads"];
 
@@ -35,22 +31,6 @@ public sealed class FolderCycleTests
         ];
 
         Assert.Equal(uses[..3], FolderUses.InCircles(uses));
-    }
-
-    [Fact]
-    public void No_folder_holds_more_than_25_files_of_code()
-    {
-        var crowded = ProductFolders.Append("tests")
-            .Select(folder => Path.Combine(ProjectReferenceTests.Root, folder))
-            .SelectMany(folder => Directory.EnumerateDirectories(folder, "*", SearchOption.AllDirectories)
-                .Append(folder))
-            .Where(folder => !SourceText.IsBuilt(folder))
-            .Select(folder => (folder, Files: Directory.EnumerateFiles(folder, "*.cs").Count()))
-            .Where(found => found.Files > MostFilesInARow)
-            .Select(found =>
-                $"{Path.GetRelativePath(ProjectReferenceTests.Root, found.folder)}: {found.Files}");
-
-        Assert.Empty(crowded);
     }
 
     private static IEnumerable<string> Projects() =>

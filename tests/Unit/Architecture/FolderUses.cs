@@ -33,7 +33,7 @@ internal static partial class FolderUses
     public static IReadOnlyList<FolderUse> Of(string project, string root)
     {
         var files = Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories)
-            .Where(file => !SourceText.IsBuilt(file))
+            .Where(file => !SourceText.IsBuilt(file) && SourceText.ProjectOf(file) == project)
             .Order(StringComparer.Ordinal)
             .Select(file => new Source(file, Path.GetDirectoryName(file)!, Plain(File.ReadAllText(file))))
             .ToList();

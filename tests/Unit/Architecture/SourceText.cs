@@ -7,4 +7,9 @@ internal static class SourceText
     public static bool IsBuilt(string path) =>
         path.Split(Path.DirectorySeparatorChar) is var names
         && (names.Contains("obj") || names.Contains("bin"));
+
+    /// <summary>The directory of the innermost project around a file.</summary>
+    public static string? ProjectOf(string path) =>
+        Path.GetDirectoryName(path) is not { } directory ? null
+            : Directory.EnumerateFiles(directory, "*.csproj").Any() ? directory : ProjectOf(directory);
 }
