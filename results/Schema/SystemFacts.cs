@@ -1,4 +1,16 @@
+using System.Text.Json.Serialization;
+
 namespace Testbed.Results;
+
+/// <summary>How a store keeps a value on several nodes.</summary>
+public enum Redundancy
+{
+    /// <summary>Each node holds a copy.</summary>
+    Replication,
+
+    /// <summary>Each node holds an element of a code (n,k).</summary>
+    ErasureCoding,
+}
 
 /// <summary>What reports need to know of the system that was under test.</summary>
 public sealed record SystemFacts
@@ -11,6 +23,10 @@ public sealed record SystemFacts
 
     /// <summary>Nodes hold elements of a code (n,k); else they hold copies.</summary>
     public bool IsCoded { get; init; }
+
+    /// <summary>Whether nodes hold copies or elements of a code.</summary>
+    [JsonIgnore]
+    public Redundancy Redundancy => IsCoded ? Redundancy.ErasureCoding : Redundancy.Replication;
 
     /// <summary>One of the nodes leads, and without it nothing is answered.</summary>
     public bool HasLeader { get; init; }

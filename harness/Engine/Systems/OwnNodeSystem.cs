@@ -10,6 +10,21 @@ internal abstract class OwnNodeSystem : SystemDescription
     public override string? Program => null;
 
     /// <inheritdoc/>
+    public override bool CanRejoin => true;
+
+    /// <inheritdoc/>
+    public override bool HasInProcessFaults => true;
+
+    /// <inheritdoc/>
+    public override bool HasStatusApi => true;
+
+    /// <inheritdoc/>
+    public override bool HasStorageMetrics => true;
+
+    /// <inheritdoc/>
+    public override bool HasManagedTls => true;
+
+    /// <inheritdoc/>
     public override INodeProbe CreateProbe(string? certificates = null) => new GrpcNodeProbe(certificates);
 
     /// <inheritdoc/>

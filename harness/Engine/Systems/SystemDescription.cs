@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Simulator;
 
@@ -30,11 +31,18 @@ internal abstract class SystemDescription
     /// <summary>The options that it has of its own.</summary>
     public virtual IReadOnlyList<SystemOption> Options => [];
 
-    /// <summary>The levels of durability it knows.</summary>
-    public virtual IReadOnlyList<string> Levels => ["memory", "os", "fsync"];
+    /// <summary>The levels at which it can run.</summary>
+    public virtual IReadOnlyList<Durability> DurabilityLevels => Enum.GetValues<Durability>();
 
     /// <summary>The level where none is named.</summary>
-    public string UsualLevel => Levels.Contains("memory") ? "memory" : Levels[0];
+    public Durability DefaultDurability =>
+        DurabilityLevels.Contains(Durability.Memory) ? Durability.Memory : DurabilityLevels[0];
+
+    /// <summary>The words of <see cref="DurabilityLevels"/>.</summary>
+    public IReadOnlyList<string> Levels => [.. DurabilityLevels.Select(level => level.Word())];
+
+    /// <summary>The word of <see cref="DefaultDurability"/>.</summary>
+    public string UsualLevel => DefaultDurability.Word();
 
     /// <summary>Most nodes of a cluster; 0: there are none to be started.</summary>
     public virtual int MostNodes => 32;
@@ -55,6 +63,26 @@ internal abstract class SystemDescription
 
     /// <summary>Nodes can be added and removed, and told to lead.</summary>
     public virtual bool ChangesMembers => false;
+
+    /// <summary>A node that was wiped can join its cluster again.</summary>
+    public virtual bool CanRejoin => false;
+
+    /// <summary>Nodes inject disk and clock faults into themselves when they are told to.</summary>
+    public virtual bool HasInProcessFaults => false;
+
+    /// <summary>Nodes answer the status RPC: strategy, durability, build, wire version, members.</summary>
+    public virtual bool HasStatusApi => false;
+
+    /// <summary>Nodes report what they store and send, and which keys they hold.</summary>
+    public virtual bool HasStorageMetrics => false;
+
+    /// <summary>Nodes and clients take the certificates that the harness makes for <c>--tls</c>.</summary>
+    public virtual bool HasManagedTls => false;
+
+    /// <summary>
+    /// Nodes run <c>testbed-node</c>, which comes with the harness: its image and its builds are known.
+    /// </summary>
+    public bool UsesBundledNode => Program is null;
 
     /// <summary>Nodes of a cluster that is LOST can be told to begin anew.</summary>
     public virtual bool CanReset => false;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Client;
 using Testbed.Clients;
+using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -44,7 +45,8 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
     };
 
     /// <inheritdoc/>
-    public override IReadOnlyList<string> Levels => [.. file.Levels.Select(level => level.Level)];
+    public override IReadOnlyList<Durability> DurabilityLevels =>
+        [.. file.Levels.Select(level => DurabilityWords.Parse(level.Level)!.Value)];
 
     /// <inheritdoc/>
     public override int MostNodes => file.MostNodes;

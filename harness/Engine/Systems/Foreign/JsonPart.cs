@@ -170,7 +170,8 @@ internal sealed class JsonPart
         }
     }
 
-    private static string Plain(string name) =>
+    /// <summary>A name as it is compared.</summary>
+    public static string Plain(string name) =>
         name.Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal)
             .ToLowerInvariant();
 

@@ -215,7 +215,7 @@ internal sealed record SystemFile
             throw levels.Wrong("names none of " + string.Join(", ", KnownLevels));
         }
 
-        return [.. levels.Members.Select(level => (level.Name.ToLowerInvariant(), level.Value.AsWords()))];
+        return [.. levels.Members.Select(level => (JsonPart.Plain(level.Name), level.Value.AsWords()))];
     }
 
     private static IReadOnlyList<(string Name, JsonPart Value)> Named(JsonPart? part) =>
