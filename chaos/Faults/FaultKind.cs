@@ -51,14 +51,9 @@ public sealed class FaultKind
     /// <summary>What the cluster and its clients have of the node meanwhile.</summary>
     public required NodeFate Fate { get; init; }
 
-    /// <summary>Clusters of processes can do it.</summary>
-    public bool OnProcesses { get; init; } = true;
-
-    /// <summary>Clusters of containers can do it.</summary>
-    public bool OnContainers { get; init; } = true;
-
-    /// <summary>Clusters on Kubernetes can do it.</summary>
-    public bool OnKubernetes { get; init; } = true;
+    /// <summary>Where real nodes can suffer it.</summary>
+    public IReadOnlyList<ClusterKind> Clusters { get; init; } =
+        [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes];
 
     /// <summary>Values it takes behind its time.</summary>
     public IReadOnlyList<FaultArgument> Arguments { get; init; } = [];

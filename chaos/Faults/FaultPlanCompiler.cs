@@ -132,15 +132,15 @@ public static class FaultPlanCompiler
 
     private static void CheckAlone(Draft draft, FaultLimits limits)
     {
-        Refuse(limits.Cluster == "attach",
+        Refuse(limits.Cluster == ClusterKind.Attach,
             $"{draft.Source}: a cluster that is only attached to is not ours to harm; leave faults out");
-        Refuse(!draft.Kind.OnProcesses && limits.Cluster == "process",
-            $"{draft.Source}: {draft.Kind} needs containers; add --cluster docker");
-        Refuse(!draft.Kind.OnContainers && limits.Cluster == "docker",
-            $"{draft.Source}: {draft.Kind} needs processes; leave --cluster out");
-        Refuse(!draft.Kind.OnKubernetes && limits.Cluster == "kubernetes",
-            $"{draft.Source}: {draft.Kind} cannot be done to a Pod; use --cluster "
-                + (draft.Kind.OnContainers ? "docker" : "process"));
+        Refuse(!limits.IsSimulated && !draft.Kind.Clusters.Contains(limits.Cluster),
+            $"{draft.Source}: {draft.Kind} " + limits.Cluster switch
+            {
+                ClusterKind.Process => "needs containers; add --cluster docker",
+                ClusterKind.Docker => "needs processes; leave --cluster out",
+                _ => $"cannot be done to a Pod; use --cluster {draft.Kind.Clusters[^1].Name()}",
+            });
         Refuse(draft.Kind.Levels is { Count: > 0 } levels
             && limits.Durability is { } level && !levels.Contains(level),
             $"{draft.Source}: {draft.Kind} harms the disk that a node's log is on; add --durability "

@@ -69,14 +69,11 @@ public sealed record FaultLimits
     /// <summary>Permits more nodes away at once than <see cref="Tolerance"/>.</summary>
     public bool AllowOutage { get; init; }
 
-    /// <summary>
-    /// <c>process</c>, <c>docker</c>, <c>attach</c> or <c>simulated</c>: not every cluster can suffer every
-    /// fault.
-    /// </summary>
-    public string Cluster { get; init; } = "process";
+    /// <summary>Not every cluster can suffer every fault.</summary>
+    public ClusterKind Cluster { get; init; }
 
     /// <summary>It is a simulated one, whose size is drawn after the plan was made.</summary>
-    public bool IsSimulated => Cluster == "simulated";
+    public bool IsSimulated => Cluster == ClusterKind.Simulated;
 
     /// <summary>How the cluster is named in messages, such as <c>ecc (5,3)</c>.</summary>
     public required string ClusterName { get; init; }

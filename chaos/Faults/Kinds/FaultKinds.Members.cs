@@ -27,10 +27,9 @@ public static partial class FaultKinds
         Undo = "its process starts empty, joins as a learner and votes once it has caught up",
         Word = "taken out of the cluster",
         Fate = NodeFate.Silent,
-        OnContainers = false,
+        Clusters = [ClusterKind.Process],
         Empties = true,
         IsMembership = true,
-        OnKubernetes = false,
     };
 
     /// <summary>SIGKILL, and an empty machine in its place.</summary>
@@ -43,7 +42,7 @@ public static partial class FaultKinds
         Undo = "a start as a new member; raft: the new incarnation votes in place of the old one",
         Word = "killed with its data",
         Fate = NodeFate.Ends,
-        OnContainers = false,
+        Clusters = [ClusterKind.Process, ClusterKind.Kubernetes],
         EndsAtOnce = true,
         Empties = true,
     };

@@ -28,9 +28,8 @@ public static partial class FaultKinds
         Undo = "quota lifted",
         Word = "throttled",
         Fate = NodeFate.Answers,
-        OnProcesses = false,
+        Clusters = [ClusterKind.Docker],
         Arguments = [Cpus],
-        OnKubernetes = false,
     };
 
     /// <summary>Too little memory.</summary>
@@ -43,10 +42,9 @@ public static partial class FaultKinds
         Undo = "limit restored and a start",
         Word = "out of memory",
         Fate = NodeFate.Ends,
-        OnProcesses = false,
+        Clusters = [ClusterKind.Docker],
         RunsOut = true,
         Untested = PageCacheStays,
-        OnKubernetes = false,
     };
 
     /// <summary>No disk.</summary>
@@ -59,9 +57,8 @@ public static partial class FaultKinds
         Undo = "room made, a start if it ended",
         Word = "out of disk",
         Fate = NodeFate.Silent,
-        OnProcesses = false,
+        Clusters = [ClusterKind.Docker],
         RunsOut = true,
-        OnKubernetes = false,
     };
 
     private static FaultKind[] OnResources => [Throttle, Oom, DiskFull];

@@ -88,7 +88,7 @@ public static partial class FaultKinds
         Fate = NodeFate.Answers,
         Arguments = [Loss, Duplicate, Reorder],
         ActsOnPackets = true,
-        OnKubernetes = false,
+        Clusters = [ClusterKind.Process, ClusterKind.Docker],
     };
 
     private static FaultKind Slow(string name, string does, LinkReach links, string? wordBetween) => new()

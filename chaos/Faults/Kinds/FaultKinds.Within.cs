@@ -179,7 +179,7 @@ public static partial class FaultKinds
         Word = "starved",
         Fate = NodeFate.Answers,
         Arguments = [ShareLeft],
-        OnKubernetes = false,
+        Clusters = [ClusterKind.Process, ClusterKind.Docker],
     };
 
     private static FaultKind[] Within => [SlowDisk, DiskError, PowerOff, Clock, Starve];

@@ -106,7 +106,7 @@ internal sealed class SimulatedFaults
                 DurationNanos = WrittenNanos,
                 WarmupNanos = WrittenNanos,
                 AllowOutage = true,
-                Cluster = "simulated",
+                Cluster = ClusterKind.Simulated,
                 ClusterName = "a simulated cluster",
             },
             seed);

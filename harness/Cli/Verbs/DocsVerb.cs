@@ -70,12 +70,7 @@ internal static class DocsVerb
             + "|---|---|---|---|---|---|\n");
         foreach (var kind in FaultKinds.All)
         {
-            var clusters = (kind.OnProcesses, kind.OnContainers) switch
-            {
-                (true, true) => "process, container",
-                (true, false) => "process",
-                _ => "container",
-            };
+            var clusters = string.Join(", ", kind.Clusters.Select(cluster => cluster.Name()));
             text.Append(CultureInfo.InvariantCulture, $"| `{kind}` | {kind.Does} | {clusters} | {kind.Means} ")
                 .Append(CultureInfo.InvariantCulture, $"| {kind.Evidence} | {kind.Undo} |\n");
         }

@@ -267,7 +267,7 @@ public sealed record RunOptions
         DurationNanos = DurationNanos,
         WarmupNanos = WarmupNanos,
         AllowOutage = AllowOutage,
-        Cluster = Cluster,
+        Cluster = ClusterKinds.Parse(Cluster),
         ClusterName = ClusterName,
     };
 

@@ -20,7 +20,8 @@ public sealed class ChaosPlanTests
     public void Drawn_faults_violate_nothing(int strategy, bool isLed)
     {
         var limits = Limits with { HasLeader = isLed, ChangesMembers = isLed };
-        var kinds = FaultKinds.All.Where(kind => kind.OnProcesses && (isLed || !kind.IsMembership)).ToList();
+        var kinds = FaultKinds.All.Where(kind => kind.Clusters.Contains(ClusterKind.Process)
+            && (isLed || !kind.IsMembership)).ToList();
         for (var seed = 1UL; seed <= 10; seed++)
         {
             var plan = new FaultPlan

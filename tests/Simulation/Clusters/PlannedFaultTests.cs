@@ -11,7 +11,8 @@ public sealed partial class PlannedFaultTests
 {
     private static readonly FaultLimits s_limits = new()
     {
-        Strategy = "raft", Nodes = 3, Tolerance = 1, DurationNanos = 10_000_000_000, Cluster = "simulated",
+        Strategy = "raft", Nodes = 3, Tolerance = 1, DurationNanos = 10_000_000_000,
+        Cluster = ClusterKind.Simulated,
         ClusterName = "a simulated cluster", HasLeader = true, ChangesMembers = true,
     };
 

@@ -81,5 +81,6 @@ public sealed class ChaosDrawTests
         ChaosDraw.Draw(level, Kinds(limits), limits, seed);
 
     private static IReadOnlyList<FaultKind> Kinds(FaultLimits limits) =>
-        [.. FaultKinds.All.Where(kind => kind.OnProcesses && (limits.ChangesMembers || !kind.IsMembership))];
+        [.. FaultKinds.All.Where(kind => kind.Clusters.Contains(ClusterKind.Process)
+            && (limits.ChangesMembers || !kind.IsMembership))];
 }

@@ -91,7 +91,7 @@ public sealed class FaultPlanTests
     {
         var request = new FaultRequest { Kill = 2,
             Faults = ["throttle:any@11s for 5s to 0.5", "throttle:any@12s"] };
-        var plan = FaultPlanCompiler.Compile(request, Ecc with { Cluster = "docker" }, 7);
+        var plan = FaultPlanCompiler.Compile(request, Ecc with { Cluster = ClusterKind.Docker }, 7);
         Assert.Equal([0.5, 0.2], plan.Faults.SelectMany(f => f.Amounts));
     }
 
@@ -106,7 +106,7 @@ public sealed class FaultPlanTests
         Assert.Equal(["n0", "n1", "n2", "n3", "n4"], plan.Faults.Select(f => f.Target.ToString()));
         Assert.Equal([1, 2, 3, 4, 5], plan.Faults.Select(f => f.Id));
 
-        var simulated = Ecc with { AllowOutage = true, Cluster = "simulated", Nodes = 3 };
+        var simulated = Ecc with { AllowOutage = true, Cluster = ClusterKind.Simulated, Nodes = 3 };
         var one = Assert.Single(FaultPlanCompiler.Compile(request, simulated, 7).Faults);
         Assert.Equal("all", one.Target.ToString());
     }
@@ -146,7 +146,7 @@ public sealed class FaultPlanTests
     public void A_fault_the_cluster_cannot_suffer_is_refused(string text, string cluster, string why) =>
     Assert.Equal(
         $"--fault \"{text}\": {why}",
-        Refusal(new FaultRequest { Faults = [text] }, Ecc with { Cluster = cluster }));
+        Refusal(new FaultRequest { Faults = [text] }, Ecc with { Cluster = ClusterKinds.Parse(cluster) }));
 
     [Theory]
     [InlineData("kill:leader@10s for 5s")]
@@ -334,7 +334,7 @@ public sealed class FaultPlanTests
     public void The_JSON_form_of_a_plan_says_all_that_was_planned()
     {
         var request = new FaultRequest { Faults = ["throttle:1@1s for 2s to 0.5", "kill:leader@5s"] };
-        var plan = FaultPlanCompiler.Compile(request, Raft with { Cluster = "docker" }, 7);
+        var plan = FaultPlanCompiler.Compile(request, Raft with { Cluster = ClusterKind.Docker }, 7);
         Assert.Equal(
             """
             {
@@ -369,7 +369,7 @@ public sealed class FaultPlanTests
             Assert.Matches("^[a-z]+(-[a-z]+)*$", kind.Name);
             Assert.Same(kind, FaultKinds.Find(kind.Name));
             var request = new FaultRequest { Faults = [$"{kind}:1@1s for 1s"] };
-            var limits = Raft with { Cluster = kind.OnProcesses ? "process" : "docker" };
+            var limits = Raft with { Cluster = kind.Clusters[0] };
             Assert.Equal(kind, Assert.Single(FaultPlanCompiler.Compile(request, limits, 7).Faults).Kind);
         });
 

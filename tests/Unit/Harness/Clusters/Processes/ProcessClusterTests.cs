@@ -110,7 +110,8 @@ public sealed class ProcessClusterTests
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
         await using var cluster = await ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel);
         Assert.Equal(
-            FaultKinds.All.Where(kind => kind.OnProcesses).Select(kind => kind.Name).Order(),
+            FaultKinds.All.Where(kind => kind.Clusters.Contains(ClusterKind.Process))
+                .Select(kind => kind.Name).Order(),
             cluster.Suffers.Select(kind => kind.Name).Order());
     }
 
