@@ -1,0 +1,19 @@
+using Xunit.v3;
+
+namespace Testbed.Tests;
+
+/// <summary>
+/// Leaves a unit or simulation test out of the quick tier: it takes over a second or needs a program.
+/// </summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+internal sealed class SlowAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "slow")];
+}
+
+/// <summary>Puts an end-to-end test into the quick tier. All others are slow.</summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+internal sealed class QuickAttribute : Attribute, ITraitAttribute
+{
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("tier", "quick")];
+}

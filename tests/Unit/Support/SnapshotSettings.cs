@@ -1,0 +1,20 @@
+using System.Runtime.CompilerServices;
+using DiffEngine;
+
+namespace Testbed.Tests.Unit.Support;
+
+/// <summary>Snapshots lie in a directory <c>Snapshots</c> beside their test.</summary>
+internal static class SnapshotSettings
+{
+    [ModuleInitializer]
+    internal static void Apply()
+    {
+        DiffRunner.Disabled = true;
+        DerivePathInfo((source, _, type, method) =>
+            new PathInfo(Path.Combine(Path.GetDirectoryName(source)!, "Snapshots"), type.Name, method.Name));
+        if (Environment.GetEnvironmentVariable("TESTBED_ACCEPT_SNAPSHOTS") == "1")
+        {
+            VerifierSettings.AutoVerify();
+        }
+    }
+}
