@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Testbed.Checker;
@@ -23,10 +24,39 @@ internal static class HistoryLine
     /// <summary>Name and version of the format.</summary>
     public const string Schema = "testbed.history/1";
 
+    /// <summary>Bytes that suffice for any event that is written.</summary>
+    public const int MaxBytes = 256;
+
     private static readonly JsonReaderOptions Lenient = new() { AllowTrailingCommas = true };
 
     /// <summary>The first line.</summary>
     public static ReadOnlySpan<byte> Header => "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\"}\n"u8;
+
+    /// <summary>Writes an event into at least <see cref="MaxBytes"/>; returns how many it took.</summary>
+    public static int Write(in HistoryEvent e, Span<byte> line)
+    {
+        var rest = line;
+        Add(ref rest, "{\"process\":"u8, e.Process);
+        Add(ref rest, Part(e.Type));
+        Add(ref rest, Part(e.Kind), e.Key);
+        Add(ref rest, ",\"value\":"u8);
+        if (e.Kind == HistoryKind.Cas)
+        {
+            Add(ref rest, "["u8);
+            AddValue(ref rest, e.Expected);
+            Add(ref rest, ","u8);
+            AddValue(ref rest, e.Value);
+            Add(ref rest, "]"u8);
+        }
+        else
+        {
+            AddValue(ref rest, e.Value);
+        }
+
+        Add(ref rest, ",\"time\":"u8, e.TimeNanos);
+        Add(ref rest, "}\n"u8);
+        return line.Length - rest.Length;
+    }
 
     /// <summary>The part of a line that says what it tells.</summary>
     public static ReadOnlySpan<byte> Part(HistoryEventType type) => type switch
@@ -96,5 +126,37 @@ internal static class HistoryLine
         {
             throw new FormatException("a text holds half a character (a lone surrogate)", e);
         }
+    }
+
+    private static void AddValue(ref Span<byte> rest, ulong value)
+    {
+        var (writer, sequence) = (ValueIdentity.Writer(value), (long)ValueIdentity.Sequence(value));
+        if (value == 0)
+        {
+            Add(ref rest, "null"u8);
+        }
+        else if (writer == ValueIdentity.WholeNumbers)
+        {
+            Add(ref rest, [], sequence);
+        }
+        else
+        {
+            Add(ref rest, "\""u8, writer);
+            Add(ref rest, "."u8, sequence);
+            Add(ref rest, "\""u8);
+        }
+    }
+
+    private static void Add(ref Span<byte> rest, scoped ReadOnlySpan<byte> text, long number)
+    {
+        Add(ref rest, text);
+        Utf8Formatter.TryFormat(number, rest, out var digits);
+        rest = rest[digits..];
+    }
+
+    private static void Add(ref Span<byte> rest, scoped ReadOnlySpan<byte> text)
+    {
+        text.CopyTo(rest);
+        rest = rest[text.Length..];
     }
 }

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Testbed.Checker;
 
 namespace Testbed.Results;
@@ -24,7 +25,7 @@ public sealed class HistoryWriter : IDisposable
     private readonly ManualResetEventSlim _room = new(true);
     private readonly IHistoryWatch? _watch;
     private readonly PartialFile _file;
-    private readonly HistoryPacker _packer;
+    private readonly byte[] _lines = new byte[1 << 16];
     private readonly Thread _thread;
     private HistoryEvent[] _filling = new HistoryEvent[QueueLength];
     private HistoryEvent[] _writing = new HistoryEvent[QueueLength];
@@ -42,7 +43,6 @@ public sealed class HistoryWriter : IDisposable
     {
         _watch = watch;
         _file = new PartialFile(path);
-        _packer = new HistoryPacker(_file.Stream);
         _thread = new Thread(Run) { IsBackground = true, Name = "history writer" };
         _thread.Start();
     }
@@ -143,24 +143,24 @@ public sealed class HistoryWriter : IDisposable
     {
         try
         {
+            using var zip = new GZipStream(_file.Stream, CompressionLevel.Fastest, leaveOpen: true);
+            zip.Write(HistoryLine.Header);
             var lastFlush = Environment.TickCount64;
             var dirty = true;
             while (TakeBatch(out var batch))
             {
-                Write(batch);
+                Write(batch, zip);
                 _watch?.Take(batch);
                 dirty |= batch.Length > 0;
                 if (dirty && Environment.TickCount64 - lastFlush >= (long)FlushInterval.TotalMilliseconds)
                 {
                     // A block ends here, so that a reader gets this far even when the harness is killed.
-                    _packer.Flush();
+                    zip.Flush();
                     _file.Stream.Flush();
                     lastFlush = Environment.TickCount64;
                     dirty = false;
                 }
             }
-
-            _packer.Complete();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
@@ -186,13 +186,21 @@ public sealed class HistoryWriter : IDisposable
         }
     }
 
-    private void Write(ReadOnlySpan<HistoryEvent> batch)
+    private void Write(ReadOnlySpan<HistoryEvent> batch, GZipStream zip)
     {
+        var length = 0;
         foreach (ref readonly var e in batch)
         {
-            _packer.Add(e);
+            if (_lines.Length - length < HistoryLine.MaxBytes)
+            {
+                zip.Write(_lines, 0, length);
+                length = 0;
+            }
+
+            length += HistoryLine.Write(e, _lines.AsSpan(length));
         }
 
+        zip.Write(_lines, 0, length);
         Volatile.Write(ref _written, _written + batch.Length);
     }
 }

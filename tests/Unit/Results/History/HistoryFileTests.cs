@@ -63,14 +63,13 @@ public sealed class HistoryFileTests
         operation.Array[0, 20].Sample(operations =>
         {
             var file = new MemoryStream();
-            var packer = new HistoryPacker(file);
+            var line = new byte[HistoryLine.MaxBytes];
             foreach (var one in operations)
             {
-                packer.Add(HistoryEvent.Invocation(one));
-                packer.Add(HistoryEvent.Completion(one));
+                file.Write(line, 0, HistoryLine.Write(HistoryEvent.Invocation(one), line));
+                file.Write(line, 0, HistoryLine.Write(HistoryEvent.Completion(one), line));
             }
 
-            packer.Complete();
             file.Position = 0;
             Assert.Equal(operations, HistoryReader.Read(file, "test").Operations);
         }, iter: 2_000, threads: 1);
