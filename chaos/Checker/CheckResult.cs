@@ -37,6 +37,17 @@ public struct CheckCounts
     public long LostWrites { get; set; }
 
     /// <summary>
+    /// Other acknowledged writes and deletes that nobody ever saw, while an older value was read after them.
+    /// A later write hides whether they were lost or only late. None in a linearizable history.
+    /// </summary>
+    public long SuspectWrites { get; set; }
+
+    /// <summary>
+    /// Other acknowledged writes that no read returned: had the store dropped them, nothing would show it.
+    /// </summary>
+    public long UnreadWrites { get; set; }
+
+    /// <summary>
     /// Reads that began after their answer had provably been overwritten; those that show a lost write too.
     /// </summary>
     public long StaleReads { get; set; }
@@ -67,6 +78,8 @@ public struct CheckCounts
         IndefiniteWrites += other.IndefiniteWrites;
         IndefiniteSeen += other.IndefiniteSeen;
         LostWrites += other.LostWrites;
+        SuspectWrites += other.SuspectWrites;
+        UnreadWrites += other.UnreadWrites;
         StaleReads += other.StaleReads;
         Violations += other.Violations;
         InvalidKeys += other.InvalidKeys;

@@ -26,6 +26,12 @@ internal sealed class Culprits(
     /// <summary>Acknowledged writes and deletes that are gone though nothing replaced them.</summary>
     public long LostWrites { get; private set; }
 
+    /// <summary>Other acknowledged deletes that a read contradicts and none confirms.</summary>
+    public long SuspectDeletes { get; private set; }
+
+    /// <summary>Whether the write of a sorted cluster is among the lost ones.</summary>
+    public bool IsLost(int rank) => _lost.Contains(rank);
+
     /// <summary>Begins a key.</summary>
     public void Begin(int limit)
     {
@@ -34,6 +40,7 @@ internal sealed class Culprits(
         Count = 0;
         StaleReads = 0;
         LostWrites = 0;
+        SuspectDeletes = 0;
     }
 
     /// <summary>The described violations; the list belongs to the caller.</summary>
@@ -146,7 +153,9 @@ internal sealed class Culprits(
         var undone = new Dictionary<int, long>();
         foreach (var (delete, cluster) in absence.Undone)
         {
-            LostWrites += IsDeleteLost(cluster) ? 1 : 0;
+            var isLost = IsDeleteLost(cluster);
+            LostWrites += isLost ? 1 : 0;
+            SuspectDeletes += !isLost && _absent < operations[delete].InvokeNanos ? 1 : 0;
             DeleteUndone(operations, delete, cluster);
             var end = operations[delete].CompleteNanos;
             undone[cluster] = Math.Min(end, undone.GetValueOrDefault(cluster, ValueClusters.Forever));

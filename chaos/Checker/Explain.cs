@@ -13,7 +13,7 @@ internal sealed class Explain(HistoryTexts? texts)
     public Violation WrongKey(in HistoryOperation read, in HistoryOperation write) => Make(
         ViolationKind.WrongKey, read, [read], null, null,
         $"{Sentence(read)} That value was written to key {Key(write.Key)}, "
-        + $"by process {HistoryTexts.Process(texts, write.Process)}.");
+        + $"by process {Process(write.Process)}.");
 
     public Violation FutureRead(in HistoryOperation read, in HistoryOperation write) => Make(
         ViolationKind.FutureRead, read, [read, write], null, null,
@@ -37,7 +37,7 @@ internal sealed class Explain(HistoryTexts? texts)
             : Clause(newerDone);
         return Make(kind, read, witness, staleNanos, versions,
             $"{Sentence(read)} That answer{older} had been overwritten {Span(staleNanos)} before the read "
-            + $"began, and is {Number(versions)} version(s) old: {newer} had already ended. "
+            + $"began, and is {Count(versions, "version")} old: {newer} had already ended. "
             + $"The newer value {fate}.");
     }
 
@@ -49,7 +49,7 @@ internal sealed class Explain(HistoryTexts? texts)
             ? $"the key held a value: {Clause(seen)}" : "the key began with a value";
         var other = deletes == 0
             ? "there is no delete of this key"
-            : $"none of the {Number(deletes)} delete(s) of this key can have come in between";
+            : $"no delete of this key ({Number(deletes)} in all) can have come in between";
         return Make(kind, read, witness, staleNanos, null,
             $"{Sentence(read)} Before that {why}; {other}.");
     }
@@ -147,31 +147,30 @@ internal sealed class Explain(HistoryTexts? texts)
             _ => "deleted the key",
         };
         var until = operation.Outcome == Outcome.Unknown ? "no answer by" : "to";
-        return $"process {HistoryTexts.Process(texts, operation.Process)} {what} "
+        return $"process {Process(operation.Process)} {what} "
             + $"from {Moment(operation.InvokeNanos)} {until} "
             + $"{Moment(operation.CompleteNanos)} ({HistoryNames.Of(operation.Outcome)})";
     }
 
     private string Value(ulong value)
     {
-        const int Most = 80;
-        var text = HistoryTexts.Spelling(texts, value) ?? "absent";
-        var quote = texts?.IsText(value) == true ? "\"" : "";
-        return text.Length <= Most
-            ? quote + text + quote
-            : string.Create(
-                CultureInfo.InvariantCulture, $"{quote}{text[..Most]}...{quote} ({text.Length} characters)");
+        var text = HistoryTexts.Printable(HistoryTexts.Spelling(texts, value) ?? "absent");
+        return texts?.IsText(value) == true ? $"\"{text}\"" : text;
     }
 
-    private string Key(long key) => HistoryTexts.Key(texts, key);
+    private string Key(long key) => HistoryTexts.Printable(HistoryTexts.Key(texts, key));
+
+    private string Process(int process) => HistoryTexts.Printable(HistoryTexts.Process(texts, process));
 
     private string Moment(long nanos) => texts?.CountsEvents == true
         ? "event " + Number(nanos)
-        : string.Create(CultureInfo.InvariantCulture, $"{nanos / 1e9:F6} s");
+        : string.Create(CultureInfo.InvariantCulture, $"{(nanos - (texts?.OriginNanos ?? 0)) / 1e9:F6} s");
 
     private string Span(long nanos) => texts?.CountsEvents == true
-        ? Number(nanos) + " events"
+        ? Count(nanos, "event")
         : string.Create(CultureInfo.InvariantCulture, $"{nanos / 1e6:F3} ms");
+
+    private static string Count(long value, string thing) => $"{Number(value)} {thing}{(value == 1 ? "" : "s")}";
 
     private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 }

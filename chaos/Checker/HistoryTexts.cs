@@ -27,6 +27,9 @@ public sealed class HistoryTexts
     /// </summary>
     public bool CountsEvents { get; set; }
 
+    /// <summary>The time that explanations call 0: in a run, when the measured time began.</summary>
+    public long OriginNanos { get; set; }
+
     /// <summary>The number of a process that has a name: below 0.</summary>
     public int Process(string name) => (int)(_processes.Of(name) - NameTable.First + int.MinValue);
 
@@ -38,6 +41,22 @@ public sealed class HistoryTexts
     /// <summary>A key as the history calls it.</summary>
     public static string Key(HistoryTexts? texts, long key) =>
         texts?.Keys.NameOf(key) ?? key.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>
+    /// Text of a history for people: on one line, cut where it is long, and with escapes for what a terminal
+    /// would take as a command. Escapes rather than spaces, so that two values that differ also look so.
+    /// </summary>
+    public static string Printable(string text, int maxLength = 80)
+    {
+        var shown = text.Length <= maxLength ? text
+            : text[..(char.IsHighSurrogate(text[maxLength - 1]) ? maxLength - 1 : maxLength)];
+        var escaped = string.Concat(shown.Select(c =>
+            char.IsControl(c) || c is (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069')
+                ? string.Create(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}")
+                : c.ToString()));
+        return text.Length <= maxLength ? escaped
+            : string.Create(CultureInfo.InvariantCulture, $"{escaped}... ({text.Length} characters)");
+    }
 
     /// <summary>The identity of a text, new or known; the empty text is 0, absent.</summary>
     public ulong Intern(string text) => text.Length == 0 ? 0 : Intern(_identities, text, text);

@@ -18,6 +18,7 @@ public sealed class KeyChecker
     private int[] _clusterOf = new int[64];
     private int _deletes;
     private int _absentReads;
+    private long _latestAbsentStart;
     private bool _absentIsValue;
 
     /// <summary>Marks in <see cref="_clusterOf"/>: no read with a value.</summary>
@@ -57,6 +58,7 @@ public sealed class KeyChecker
         CollectReads(operations);
         if (_chains.Any)
         {
+            MarkReplaced(operations);
             counts.IndefiniteSeen += _chains.Contract(operations, _culprits);
         }
 
@@ -76,6 +78,7 @@ public sealed class KeyChecker
             counts.IndefiniteSeen += _absence.IndefiniteUsed;
         }
 
+        CountUnseen(operations, ref counts);
         counts.Violations = _culprits.Count;
         counts.StaleReads = _culprits.StaleReads;
         counts.LostWrites = _culprits.LostWrites;
@@ -170,6 +173,7 @@ public sealed class KeyChecker
     private void CollectReads(ReadOnlySpan<HistoryOperation> operations)
     {
         _absentReads = 0;
+        _latestAbsentStart = ValueClusters.Never;
         if (_clusterOf.Length < operations.Length)
         {
             _clusterOf = new int[Math.Max(operations.Length, _clusterOf.Length * 2)];
@@ -187,6 +191,7 @@ public sealed class KeyChecker
             if (read.Value == 0 && !_absentIsValue)
             {
                 _absentReads++;
+                _latestAbsentStart = Math.Max(_latestAbsentStart, read.InvokeNanos);
                 continue;
             }
 
@@ -217,6 +222,7 @@ public sealed class KeyChecker
             ? read.CompleteNanos
             : Math.Max(cluster.LastSeen, read.CompleteNanos);
         cluster.Reads++;
+        cluster.Seen = true;
         if (read.CompleteNanos < cluster.FirstEnd)
         {
             cluster.FirstEnd = read.CompleteNanos;
@@ -229,6 +235,54 @@ public sealed class KeyChecker
             cluster.LastStartBy = index;
         }
     }
+
+    /// <summary>A compare-and-set that took effect saw the value it expected.</summary>
+    private void MarkReplaced(ReadOnlySpan<HistoryOperation> operations)
+    {
+        foreach (ref readonly var operation in operations)
+        {
+            if (operation.Kind != HistoryKind.Cas || operation.Outcome == Outcome.Failed
+                || (operation.Outcome != Outcome.Ok
+                    && !_clusters.Added(_clusters.Find(operation.Value)).Seen))
+            {
+                continue;
+            }
+
+            for (var at = _clusters.Find(operation.Expected); at >= 0 && !_clusters.Added(at).Seen;)
+            {
+                ref var replaced = ref _clusters.Added(at);
+                replaced.Seen = true;
+                at = replaced.Write >= 0 && operations[replaced.Write] is { Kind: HistoryKind.Cas } earlier
+                    ? _clusters.Find(earlier.Expected)
+                    : -1;
+            }
+        }
+    }
+
+    /// <summary>Counts the acknowledged writes that nobody saw and that are not known to be lost.</summary>
+    private void CountUnseen(ReadOnlySpan<HistoryOperation> operations, ref CheckCounts counts)
+    {
+        var isInvalid = _culprits.Count > 0;
+        counts.SuspectWrites = _culprits.SuspectDeletes;
+        for (var i = 0; i < _clusters.AddedCount; i++)
+        {
+            ref var cluster = ref _clusters.Added(i);
+            if (cluster.Seen || cluster.Write < 0 || operations[cluster.Write].Outcome != Outcome.Ok
+                || (isInvalid && _culprits.IsLost(_clusters.Rank(i))))
+            {
+                continue;
+            }
+
+            var isSuspect = isInvalid && IsOlderReadAfter(operations[cluster.Write]);
+            counts.SuspectWrites += isSuspect ? 1 : 0;
+            counts.UnreadWrites += isSuspect ? 0 : 1;
+        }
+    }
+
+    /// <summary>Without deletes, "absent" is older than every write.</summary>
+    private bool IsOlderReadAfter(in HistoryOperation write) =>
+        _clusters.LatestStart(_clusters.EndedBefore(write.InvokeNanos)) > write.CompleteNanos
+        || (_deletes == 0 && _latestAbsentStart > write.CompleteNanos);
 
     private void CheckAbsence(ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {

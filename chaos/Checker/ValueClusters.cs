@@ -15,6 +15,9 @@ internal struct Cluster
     /// <summary>Reads that returned the value.</summary>
     public int Reads;
 
+    /// <summary>True when a read returned the value, or a compare-and-set replaced it.</summary>
+    public bool Seen;
+
     /// <summary>m: the earliest end of its operations. The value was in force no later than this.</summary>
     public long FirstEnd;
 

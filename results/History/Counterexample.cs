@@ -59,12 +59,18 @@ public sealed record Counterexample(
 
         near.Sort((a, b) => a.Distance.CompareTo(b.Distance));
         var shown = near.Take(MaxOperations).Select(n => n.Operation).OrderBy(o => o.InvokeNanos);
+        var entry = ViolationEntry.From(violation, texts);
         return new Counterexample(
-            ViolationEntry.From(violation, texts),
+            entry with { KeyName = Printable(entry.KeyName) },
             [.. shown.Select(o => new CounterexampleOperation(
-                OperationEntry.From(o, texts), witness.Contains(o), violation.Offending == o))],
+                Printable(OperationEntry.From(o, texts)), witness.Contains(o), violation.Offending == o))],
             operations.Length - Math.Min(near.Count, MaxOperations));
     }
+
+    private static OperationEntry Printable(OperationEntry operation) =>
+        operation with { Value = Printable(operation.Value), Expected = Printable(operation.Expected) };
+
+    private static string? Printable(string? text) => text is null ? null : HistoryTexts.Printable(text);
 
     private static long Distance(in HistoryOperation a, in HistoryOperation b) =>
         Math.Max(0, Math.Max(a.InvokeNanos - b.CompleteNanos, b.InvokeNanos - a.CompleteNanos));

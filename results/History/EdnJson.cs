@@ -133,15 +133,28 @@ internal sealed class EdnJson
 
             writer.WriteEndArray();
         }
-        else if (Current == '#')
+        else if (Current is '#' or '\'' or '"')
         {
-            writer.WriteStringValue("#" + Token());
+            // Vars and regular expressions are no EDN, but Jepsen writes with Clojure's printer.
+            writer.WriteStringValue("#" + (Current == '"' ? Pattern() : Token()));
         }
         else
         {
             Token();
             Element(writer);
         }
+    }
+
+    /// <summary>A regular expression with its quotes; its backslashes are its own.</summary>
+    private string Pattern()
+    {
+        var start = _at++;
+        while (Current != '"')
+        {
+            _at += Current == '\\' ? 2 : 1;
+        }
+
+        return _text[start..++_at];
     }
 
     private string Text()

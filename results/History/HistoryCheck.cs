@@ -139,7 +139,11 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         Verdict, Result.Counts.Operations, Result.Counts.Keys, Result.Counts.AcknowledgedWrites,
         Result.Counts.LostWrites, Result.Counts.StaleReads, CorruptReads, Result.Counts.IndefiniteWrites,
         Result.Counts.IndefiniteSeen, Math.Round(Seconds, 3),
-        Result.Violations is [var first, ..] ? first.Explanation : null);
+        Result.Violations is [var first, ..] ? first.Explanation : null)
+    {
+        SuspectWrites = Result.Counts.SuspectWrites,
+        UnreadWrites = Result.Counts.UnreadWrites,
+    };
 
     /// <summary>The file <c>checks/verdict.json</c>.</summary>
     public VerdictFile ToFile() => new()

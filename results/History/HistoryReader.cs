@@ -48,6 +48,9 @@ public sealed record HistoryReading
 /// <summary>Reads histories, ours or from elsewhere, see docs/HISTORY-FORMAT.md.</summary>
 public sealed class HistoryReader
 {
+    /// <summary>Messages quote the file, which may hold anything.</summary>
+    private const int MaxMessageLength = 300;
+
     private readonly Dictionary<int, HistoryEvent> _open = [];
     private readonly OperationList _operations = new();
     private readonly HistoryRecords _records;
@@ -63,6 +66,8 @@ public sealed class HistoryReader
         _model = reading.Model;
         _values = new HistoryValues(_model);
     }
+
+    private bool IsJepsens => _records.Shape is HistoryShape.Edn or HistoryShape.JepsenLog;
 
     /// <summary>
     /// Reads a file, compressed or not; or of a run folder's path the finished, else the unfinished history.
@@ -89,6 +94,7 @@ public sealed class HistoryReader
     public static History Read(Stream stream, string name, HistoryReading? reading = null)
     {
         reading ??= HistoryReading.Default;
+        name = HistoryTexts.Printable(name, int.MaxValue);
         HistoryReader? reader = null;
         double share = 0;
         try
@@ -100,9 +106,9 @@ public sealed class HistoryReader
         }
         catch (FormatException e)
         {
-            throw new ResultsException(
-                string.Create(
-                    CultureInfo.InvariantCulture, $"{name} line {reader!._records.Line}: {e.Message}."), e);
+            var what = HistoryTexts.Printable(e.Message, MaxMessageLength);
+            throw new ResultsException(string.Create(
+                CultureInfo.InvariantCulture, $"{name} line {reader!._records.Line}: {what}."), e);
         }
         catch (OutOfMemoryException e) when ((share = ShareRead(stream)) >= 0)
         {
@@ -158,7 +164,7 @@ public sealed class HistoryReader
             return;
         }
 
-        if (_records.Shape is HistoryShape.Edn or HistoryShape.JepsenLog)
+        if (IsJepsens)
         {
             var text = Encoding.UTF8.GetString(record);
             var edn = _records.Shape == HistoryShape.Edn ? text : JepsenLog.ToEdn(text);
@@ -185,7 +191,7 @@ public sealed class HistoryReader
     /// </summary>
     private long Time(long nanos) =>
         _values.HaveTimes == false ? _events
-        : _records.Shape is HistoryShape.Edn or HistoryShape.JepsenLog && nanos <= _latest ? _latest + 1
+        : IsJepsens && nanos <= _latest ? _latest + 1
         : nanos;
 
     private void Pair(in HistoryEvent e)
@@ -221,8 +227,11 @@ public sealed class HistoryReader
         if (e is { Type: HistoryEventType.Ok, Kind: HistoryKind.Write or HistoryKind.Cas } && e.Value != 0
             && (e.Value != invocation.Value || e.Expected != invocation.Expected))
         {
-            throw new FormatException(
-                $"process {Process(e)} ends a write with another value than it began with");
+            // As in Knossos: clients of stores with revisions fill these in when the write ends.
+            invocation = IsJepsens
+                ? invocation with { Value = e.Value, Expected = e.Expected }
+                : throw new FormatException(
+                    $"process {Process(e)} ends a write with another value than it began with");
         }
 
         var value = e.Kind == HistoryKind.Read

@@ -5,7 +5,7 @@ namespace Testbed.Results;
 /// <summary>Cuts the text of a history into its records: lines, or objects of a list.</summary>
 internal sealed class HistoryRecords(Stream text, CancellationToken cancel)
 {
-    private const int MostBytes = 1 << 30;
+    private const int MaxRecordMebibytes = 64;
     private byte[] _buffer = new byte[1 << 17];
     private int _held;
     private int _lists;
@@ -21,6 +21,8 @@ internal sealed class HistoryRecords(Stream text, CancellationToken cancel)
     /// <summary>The line the record taken last began on.</summary>
     public long Line { get; private set; }
 
+    private bool HasLines => Shape is HistoryShape.JsonLines or HistoryShape.JepsenLog;
+
     /// <summary>Hands over every record; true when the text ends in the middle.</summary>
     public bool Read(Taker take)
     {
@@ -34,47 +36,51 @@ internal sealed class HistoryRecords(Stream text, CancellationToken cancel)
                 Begin();
             }
 
-            Drop(Take(take));
+            Drop(HasLines ? TakeLines(take) : TakeObjects(take));
         }
 
         return End(take) || damaged;
     }
 
+    /// <summary>
+    /// Fills the buffer to its end, so that a long record is searched once for each doubling and not for each
+    /// piece that a stream gives. False when nothing more came.
+    /// </summary>
     private bool Fill(out bool damaged)
     {
-        cancel.ThrowIfCancellationRequested();
         damaged = false;
         if (_held == _buffer.Length)
         {
-            if (_held >= MostBytes)
+            if (_held >= MaxRecordMebibytes << 20)
             {
-                throw new FormatException(string.Create(
-                    CultureInfo.InvariantCulture, $"one record is longer than {MostBytes} bytes"));
+                Line += HasLines ? 1 : 0;
+                throw new FormatException(string.Create(CultureInfo.InvariantCulture,
+                    $"an event is longer than the limit of {MaxRecordMebibytes} MiB; ")
+                    + "record a hash in place of a large value");
             }
 
             Array.Resize(ref _buffer, _buffer.Length * 2);
         }
 
+        var before = _held;
         try
         {
-            var got = text.Read(_buffer.AsSpan(_held));
-            _held += got;
-            return got > 0;
+            for (var got = 1; got > 0 && _held < _buffer.Length; _held += got)
+            {
+                cancel.ThrowIfCancellationRequested();
+                got = text.Read(_buffer.AsSpan(_held));
+            }
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {
             damaged = true;
-            return false;
         }
+
+        return _held > before;
     }
 
     private void Begin()
     {
-        // The form shows in the first kilobytes; a pipe may give fewer at first.
-        while (_held < 1 << 12 && Fill(out var damaged) && !damaged)
-        {
-        }
-
         if (_buffer.AsSpan(0, _held).StartsWith("\uFEFF"u8))
         {
             Drop(3);
@@ -89,9 +95,6 @@ internal sealed class HistoryRecords(Stream text, CancellationToken cancel)
             _lineEnd = (byte)'\r';
         }
     }
-
-    private int Take(Taker take) =>
-        Shape is HistoryShape.JsonLines or HistoryShape.JepsenLog ? TakeLines(take) : TakeObjects(take);
 
     private int TakeLines(Taker take)
     {
@@ -233,7 +236,7 @@ internal sealed class HistoryRecords(Stream text, CancellationToken cancel)
     private bool End(Taker take)
     {
         var rest = _buffer.AsSpan(0, _held).Trim(" \t\r\n\0"u8);
-        if (Shape is HistoryShape.Json or HistoryShape.Edn || rest.IsEmpty)
+        if (!HasLines || rest.IsEmpty)
         {
             // A comment of EDN may be the last line.
             return rest is not ([] or [(byte)';', ..]) || _lists > 0;

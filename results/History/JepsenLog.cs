@@ -8,13 +8,10 @@ namespace Testbed.Results;
 /// </summary>
 internal static partial class JepsenLog
 {
-    private const string Logger = "jepsen.util";
-
     /// <summary>The event as a map of EDN; null when the line tells of something else.</summary>
     public static string? ToEdn(string line)
     {
-        var logger = line.IndexOf(Logger, StringComparison.Ordinal);
-        var fields = Event().Match(line, logger < 0 ? 0 : logger + Logger.Length);
+        var fields = Event().Match(line);
         var value = fields.Groups["value"].Value;
         return fields.Success
             ? $"{{:process {fields.Groups["process"]}, :type {fields.Groups["type"]}, "
@@ -22,8 +19,9 @@ internal static partial class JepsenLog
             : null;
     }
 
-    // The log gives the name of the nemesis with or without its colon.
-    [GeneratedRegex(@"\G[-: ]*(?<process>[^\s:]\S*)\s+(?<type>:(invoke|ok|fail|info))"
+    // Jepsen logs operations as jepsen.util, since 0.3.12 as jepsen.print, and gives the name of the nemesis
+    // with or without its colon.
+    [GeneratedRegex(@"(^|jepsen\.(util|print))[-: ]*(?<process>[^\s:]\S*)\s+(?<type>:(invoke|ok|fail|info))"
         + @"\s+(?<f>\S+)(\s+(?<value>[^\t]*))?", RegexOptions.ExplicitCapture)]
     private static partial Regex Event();
 }

@@ -145,7 +145,14 @@ public sealed record ReadBackFigures(long AnsweredKeys, long UnansweredKeys);
 public sealed record CheckFigures(
     string Result, long Operations, long Keys, long AcknowledgedWrites, long LostWrites, long StaleReads,
     long CorruptReads, long IndefiniteWrites, long IndefiniteSeen, double CheckSeconds,
-    string? Counterexample);
+    string? Counterexample)
+{
+    /// <summary>Not among the lost: nobody ever saw them, while an older value was read after them.</summary>
+    public long SuspectWrites { get; init; }
+
+    /// <summary>Other acknowledged writes that no read returned: their loss would not show.</summary>
+    public long UnreadWrites { get; init; }
+}
 
 /// <summary>
 /// Bytes at the end of the run, summed over nodes, and moved during the measured time. Sent per operation

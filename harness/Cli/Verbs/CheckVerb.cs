@@ -117,27 +117,38 @@ internal static class CheckVerb
     private static void Write(CliContext context, HistoryCheck check)
     {
         var counts = check.Result.Counts;
-        var seen = counts.SearchedKeys > 0 ? "" : string.Create(
-            CultureInfo.InvariantCulture, $" ({counts.IndefiniteSeen:N0} of them seen)");
-        context.Out.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{check.Verdict}: {counts.Operations:N0} operations on {counts.Keys:N0} keys, "
-            + $"{counts.AcknowledgedWrites:N0} acknowledged writes, {counts.IndefiniteWrites:N0} indefinite"
-            + $"{seen}, checked in {check.Seconds:F2} s"));
+        var seen = counts.SearchedKeys > 0 ? "" : $" ({Number(counts.IndefiniteSeen)} of them seen)";
+        context.Out.WriteLine(
+            $"{check.Verdict}: {Count(counts.Operations, "operation")} on {Count(counts.Keys, "key")}, "
+            + $"{Count(counts.AcknowledgedWrites, "acknowledged write")}, "
+            + $"{Number(counts.IndefiniteWrites)} indefinite{seen}, "
+            + string.Create(CultureInfo.InvariantCulture, $"checked in {check.Seconds:F2} s"));
         if (check.Missing is { } missing)
         {
             context.Out.WriteLine($"not valid as a whole: {missing}");
         }
 
-        context.Out.WriteLine($"read as {check.Form}" + (check.PassedOver == 0 ? "" : string.Create(
-            CultureInfo.InvariantCulture, $"; {check.PassedOver:N0} events of the nemesis passed over")));
+        context.Out.WriteLine($"read as {check.Form}"
+            + (check.PassedOver == 0 ? "" : $"; {Count(check.PassedOver, "event")} of the nemesis passed over"));
         if (check.Verdict == "invalid")
         {
-            context.Out.WriteLine(string.Create(
-                CultureInfo.InvariantCulture,
-                $"{counts.InvalidKeys:N0} keys invalid, {counts.Violations:N0} violations: "
-                + $"{counts.LostWrites:N0} lost writes, {counts.StaleReads:N0} stale reads, "
-                + $"{check.CorruptReads:N0} corrupt reads, {counts.KeysWithoutOrder:N0} keys without an order"));
+            context.Out.WriteLine(
+                $"{Count(counts.InvalidKeys, "key")} invalid, {Count(counts.Violations, "violation")}: "
+                + $"at least {Count(counts.LostWrites, "lost write")}, "
+                + $"{Count(counts.StaleReads, "stale read")}, {Count(check.CorruptReads, "corrupt read")}, "
+                + $"{Count(counts.KeysWithoutOrder, "key")} without an order");
+        }
+
+        if (counts.SuspectWrites > 0)
+        {
+            context.Out.WriteLine($"suspect: {Count(counts.SuspectWrites, "acknowledged write")} that nobody "
+                + "ever saw, while an older value was read afterwards");
+        }
+
+        if (counts.UnreadWrites > 0)
+        {
+            context.Out.WriteLine($"never read: {Count(counts.UnreadWrites, "acknowledged write")}, "
+                + "whose loss would not show");
         }
 
         // Of each offending key the smallest counterexample; --json has them all.
@@ -152,17 +163,18 @@ internal static class CheckVerb
         if (counts.InvalidKeys > MaxShown)
         {
             context.Out.WriteLine();
-            context.Out.WriteLine(string.Create(
-                CultureInfo.InvariantCulture,
-                $"and {counts.InvalidKeys - MaxShown:N0} more keys; --json lists them"));
+            context.Out.WriteLine($"and {Count(counts.InvalidKeys - MaxShown, "more key")}; --json lists all");
         }
 
         if (counts.UnknownKeys > 0)
         {
-            context.Out.WriteLine(string.Create(
-                CultureInfo.InvariantCulture,
-                $"{counts.UnknownKeys:N0} keys undecided: no order was found, ")
+            context.Out.WriteLine($"{Count(counts.UnknownKeys, "key")} undecided: no order was found, "
                 + "and the search for one reached its limit");
         }
     }
+
+    private static string Count(long number, string thing) =>
+        $"{Number(number)} {thing}{(number == 1 ? "" : "s")}";
+
+    private static string Number(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 }

@@ -94,6 +94,10 @@ public sealed class CheckerFuzzTests(ITestOutputHelper output)
     private static void AssertWitnesses(KeyResult result, ulong initial, string where)
     {
         Assert.Equal(result.Verdict == Verdict.Invalid, result.Violations.Count > 0);
+        var counts = result.Counts;
+        Assert.True(result.Verdict == Verdict.Invalid || counts is { LostWrites: 0, SuspectWrites: 0 },
+            where);
+        Assert.True(counts.SuspectWrites + counts.UnreadWrites <= counts.AcknowledgedWrites, where);
         foreach (var violation in result.Violations)
         {
             var links = violation.Operations.Count(o => o.Kind == HistoryKind.Cas);

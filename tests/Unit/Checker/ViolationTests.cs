@@ -186,6 +186,32 @@ public sealed class ViolationTests
         Assert.Equal((0, 1), (result.Counts.LostWrites, result.Counts.StaleReads));
     }
 
+    /// <summary>Histories with their lost, suspect and unread writes.</summary>
+    public static TheoryData<HistoryOperation[], int, int, int> Unseen() => new()
+    {
+        { [Write(1, 0, 1), Read(1, 2, 3), Write(2, 4, 5), Write(3, 6, 7), Read(3, 8, 9)], 0, 0, 1 },
+        { [Write(1, 0, 1), Write(2, 2, 3), Read(1, 4, 5), Write(3, 6, 7), Read(3, 8, 9)], 0, 1, 0 },
+        { [Write(1, 0, 1), Read(0, 2, 3), Write(2, 4, 5), Read(2, 6, 7)], 0, 1, 0 },
+        { [Write(1, 0, 1), Delete(2, 3), Read(1, 4, 5), Write(2, 6, 7), Read(2, 8, 9)], 0, 1, 0 },
+        { [Write(1, 0, 1), Cas(1, 2, 2, 3), Read(1, 4, 5), Write(3, 6, 7), Read(3, 8, 9)], 0, 1, 0 },
+        { [Write(1, 0, 1), Write(2, 2, 3), Read(1, 4, 5)], 1, 0, 0 },
+
+        // Late, but seen; read while it was under way; never acknowledged; seen by compare-and-sets.
+        { [Write(1, 0, 1), Write(2, 2, 3), Read(1, 4, 5), Read(2, 6, 7)], 0, 0, 0 },
+        { [Write(1, 0, 1), Write(2, 2, 5), Read(1, 3, 7), Write(3, 8, 9), Read(3, 10, 11)], 0, 0, 1 },
+        { [Write(1, 0, 1), Write(2, 2, 3, Outcome.Unknown), Read(1, 4, 5)], 0, 0, 0 },
+        { [Write(1, 0, 1), Cas(1, 2, 2, 3, Outcome.Unknown), Cas(2, 3, 4, 5)], 0, 0, 1 },
+    };
+
+    [Theory]
+    [MemberData(nameof(Unseen))]
+    public void A_write_that_nobody_saw_is_lost_or_suspect_or_unread(
+        HistoryOperation[] history, int lost, int suspect, int unread)
+    {
+        var counts = LinearizabilityChecker.Check(history).Counts;
+        Assert.Equal((lost, suspect, unread), (counts.LostWrites, counts.SuspectWrites, counts.UnreadWrites));
+    }
+
     [Fact]
     public void Of_two_writes_at_once_either_may_have_overwritten_the_other()
     {
@@ -364,7 +390,7 @@ public sealed class ViolationTests
         Assert.Equal(
             "Key 7: lost acknowledged write. Process 3 read 0.1 from 2.500000 s to 2.501000 s (ok). That answer "
             + "(written earlier: process 1 wrote 0.1 from 0.000000 s to 0.001000 s (ok)) had been overwritten "
-            + "2497.000 ms before the read began, and is 1 version(s) old: process 1 wrote "
+            + "2497.000 ms before the read began, and is 1 version old: process 1 wrote "
             + "4.123 from 0.002000 s to "
             + "0.003000 s (ok) had already ended. The newer value was acknowledged and is not seen again.",
             violation.Explanation);

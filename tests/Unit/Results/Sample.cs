@@ -134,7 +134,9 @@ internal static class Sample
             "indefinite_writes": 1,
             "indefinite_seen": 1,
             "check_seconds": 0.125,
-            "counterexample": null
+            "counterexample": null,
+            "suspect_writes": 0,
+            "unread_writes": 0
           },
           "read_back": {
             "answered_keys": 5,

@@ -227,7 +227,7 @@ public sealed class CommandTests
         await File.WriteAllTextAsync(Path.Combine(cli.Folder, "good.jsonl"), write, Cancel);
         await File.WriteAllTextAsync(Path.Combine(cli.Folder, "bad.jsonl"), write + stale, Cancel);
         Assert.Equal((0, ""), (await cli.Run("check", "good.jsonl"), cli.Error));
-        Assert.StartsWith("valid: 1 operations on 1 keys", cli.Out, StringComparison.Ordinal);
+        Assert.StartsWith("valid: 1 operation on 1 key,", cli.Out, StringComparison.Ordinal);
         Assert.Equal(64, await cli.Run("check", "bad.jsonl", "--timeline", "good.jsonl/page.html"));
         Assert.Contains("invalid: ", cli.Out, StringComparison.Ordinal);
         Assert.Equal(2, await cli.Run("check", "bad.jsonl"));

@@ -68,6 +68,13 @@ public sealed class HistoryFormTests
             "a log of Jepsen", string.Concat(Log.Split('\n')[..^1].Select(
                 line => $"2024-05-01 10:00:00,123{{GMT}}\tINFO\t[jepsen worker 0] jepsen.util: {line}\n"))
         },
+        {
+            "a log of Jepsen", string.Concat(Log.Split('\n')[..^1].Select(
+                line => $"2026-05-01 10:00:00,123{{GMT}}\tINFO\t[jepsen worker 0] jepsen.print: {line}\n"))
+        },
+        { "a log of Jepsen", Log.Replace(":timed-out", ":timed-out\t:jepsen.util/timeout", StringComparison.Ordinal) },
+        { "EDN", Edn.Replace(":oh", """#"\d+\u \"}" #'some/var""", StringComparison.Ordinal) },
+        { "EDN", Edn.Replace(":f :read", ":via #'some/var, :f :read", StringComparison.Ordinal) },
     };
 
     [Theory]
@@ -195,6 +202,52 @@ public sealed class HistoryFormTests
         var history = Read(Encoding.UTF8.GetBytes(
             $$"""{"process":0,"type":"invoke","f":"write","key":1,"value":"{{value}}","time":1}"""));
         Assert.Equal(value, history.Texts.TextOf(Assert.Single(history.Operations).Value));
+    }
+
+    [Theory]
+    [InlineData("{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n{\"value\":\"")]
+    [InlineData("{:process 0, :type :invoke, :f :read}\n{:value \"")]
+    [InlineData("0\t:invoke\t:read\tnil\n1\t:invoke\t:write\t")]
+    public void An_event_beyond_the_limit_is_refused_with_its_line(string begin)
+    {
+        var mebibyte = Zipped([.. Enumerable.Repeat((byte)'a', 1 << 20)]);
+        byte[] file =
+            [.. Zipped(Encoding.UTF8.GetBytes(begin)), .. Enumerable.Repeat(mebibyte, 65).SelectMany(b => b)];
+        Assert.StartsWith(
+            "test line 2: an event is longer than the limit of 64 MiB",
+            Assert.Throws<ResultsException>(() => Read(file)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(":write, :value \"red\"", ":write, :value {:text \"red\", :revision 1}")]
+    [InlineData(":cas, :value [nil \"red\"]", ":cas, :value [nil {:text \"red\", :revision 1}]")]
+    public void In_a_history_of_Jepsen_a_write_has_the_value_of_its_completion(string invoked, string ok) =>
+        Assert.Equal("valid", Verdict(Encoding.UTF8.GetBytes(
+            $$$"""
+            {:process 0, :type :invoke, :f {{{invoked}}} }
+            {:process 0, :type :ok, :f {{{ok}}} }
+            {:process 1, :type :invoke, :f :read}
+            {:process 1, :type :ok, :f :read, :value {:text "red", :revision 1}}
+            """)));
+
+    [Fact]
+    public void Control_characters_of_a_history_reach_people_as_escapes()
+    {
+        var example = Assert.Single(HistoryCheck.Run(Read(
+            """
+            {"process":"p\u009b","type":"invoke","f":"read","key":"k\u001b[31m"}
+            {"process":"p\u009b","type":"ok","value":"v\u0007\n\u202e"}
+            """u8.ToArray())).Counterexamples);
+        Assert.StartsWith(
+            @"Key k\u001b[31m: phantom. Process p\u009b read ""v\u0007\u000a\u202e"" from",
+            example.Violation.Explanation, StringComparison.Ordinal);
+        Assert.Equal(
+            (@"k\u001b[31m", @"v\u0007\u000a\u202e"),
+            (example.Violation.KeyName, example.Operations[0].Operation.Value));
+        Assert.Contains(
+            @"'type' is '\u001b[2j'",
+            Assert.Throws<ResultsException>(() => Read("""{"process":0,"type":"\u001b[2j"}"""u8.ToArray())).Message,
+            StringComparison.Ordinal);
     }
 
     /// <summary>The verdict; a refusal is none.</summary>
