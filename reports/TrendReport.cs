@@ -14,7 +14,7 @@ public static class TrendReport
     /// there already, is left out. Throws <see cref="ResultsException"/> for a run of another kind than those
     /// in the file, and where a column of somebody else would be lost.
     /// </summary>
-    public static string Add(string file, string runFolder)
+    public static string Add(string file, string runFolder, string? commit = null)
     {
         RunData run = RunData.Load(runFolder);
         Findings findings = new(run);
@@ -23,17 +23,17 @@ public static class TrendReport
             return $"not added: {run.Manifest.RunId} is {findings.Standing.Word}, so its figures count for nothing";
         }
 
-        TrendRow row = Row(findings);
+        TrendRow row = Row(findings, commit);
         List<TrendRow> rows = Read(file);
         if (rows.Any(r => r.Run == row.Run))
         {
             return $"not added: {row.Run} is in {file} already";
         }
 
-        if (rows.FirstOrDefault(r => r.Setup != row.Setup) is { } other)
+        if (TrendSetup.Conflict([row.Setup, .. rows.Select(r => r.Setup)]) is (_, var other))
         {
             throw new ResultsException(
-                $"{file} follows runs of '{other.Setup}', and {row.Run} is one of '{row.Setup}': keep it in "
+                $"{file} follows runs of '{other}', and {row.Run} is one of '{row.Setup}': keep it in "
                 + "another file, see --file");
         }
 
@@ -58,12 +58,13 @@ public static class TrendReport
             throw new ResultsException($"there is no trend in {file}; begin one with: harness trend add");
         }
 
-        if (rows.Find(r => r.Setup != rows[0].Setup) is { } other)
+        if (TrendSetup.Conflict(rows.Select(r => r.Setup)) is var (one, other))
         {
             throw new ResultsException(
-                $"{file} has runs of '{rows[0].Setup}' and of '{other.Setup}': keep them in files of their own");
+                $"{file} has runs of '{one}' and of '{other}': keep them in files of their own");
         }
 
+        string setup = TrendSetup.Fullest(rows.Select(r => r.Setup));
         TextTable table = new("metric", "run", "commit", "before", "after", "change");
         table.Left(1).Left(2);
         foreach ((string column, Func<TrendRow, double?> of) in TrendRow.Metrics)
@@ -79,11 +80,11 @@ public static class TrendReport
 
         TextLines lines = new(TableLayout.Unlimited);
         lines.Wrap(table.Count == 0
-            ? $"no change in {Runs(rows.Count)} of {rows[0].Setup}"
+            ? $"no change in {Runs(rows.Count)} of '{setup}'"
                 + (rows.Count < ChangePoints.Enough
                     ? $"; fewer than {ChangePoints.Enough} can hide even a clear one" : "")
             : $"{table.Count} {(table.Count == 1 ? "change" : "changes")} in {Runs(rows.Count)} of "
-                + $"{rows[0].Setup}, each from the run in its row on");
+                + $"'{setup}', each from the run in its row on");
         if (table.Count > 0)
         {
             lines.Blank();
@@ -113,25 +114,24 @@ public static class TrendReport
         || TrendRow.Metrics.Select(metric => metric.Column).Concat(["time", "commit", "run", "setup"])
             .Contains(column.Trim(), StringComparer.OrdinalIgnoreCase);
 
-    private static TrendRow Row(Findings findings)
+    private static TrendRow Row(Findings findings, string? commit)
     {
         Manifest m = findings.Run.Manifest;
         Dictionary<string, double?> values = Metrics.For([findings]).Where(f => f.IsPrimary)
             .ToDictionary(f => f.Name, f => f.Value(findings), StringComparer.Ordinal);
         return new TrendRow(
-            m.StartedUtc, m.NodeSource == "unknown" ? m.Commit : m.NodeSource, m.RunId, SetupOf(m),
+            m.StartedUtc, commit ?? CommitOf(m), m.RunId, TrendSetup.Of(findings.Run),
             values.GetValueOrDefault("node-cpu"), values.GetValueOrDefault("goodput"),
             values.GetValueOrDefault("read-p50"), values.GetValueOrDefault("read-p99"),
             values.GetValueOrDefault("write-p50"), values.GetValueOrDefault("write-p99"));
     }
 
-    /// <summary>What has to be the same for figures to be comparable.</summary>
-    private static string SetupOf(Manifest m) => string.Create(
-        CultureInfo.InvariantCulture, $"{m.Strategy} {m.Nodes}/{m.DataElements} workload {m.Workload} at ")
-        + (m.OfferedRate is double rate ? Units.Three(rate).Replace(",", "", StringComparison.Ordinal) : "max")
-        + $"/s {m.Durability} {m.Cluster} {m.NodeBuild}";
+    /// <summary>The commit of the store under test; empty rather than that of the harness.</summary>
+    private static string CommitOf(Manifest m) =>
+        m.NodeSource != "unknown" ? m.NodeSource : m.SystemFacts.HidesStored ? m.StoreCommit ?? "" : m.Commit;
 
     private static string Runs(int count) => count == 1 ? "1 run" : $"{count} runs";
 
-    private static string Short(string commit) => commit.Length == 40 ? commit[..7] : commit;
+    private static string Short(string commit) =>
+        commit.Split('.')[0].Length == 40 ? commit[..7] + commit[40..] : commit;
 }

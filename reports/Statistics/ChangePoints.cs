@@ -64,12 +64,33 @@ public static class ChangePoints
             alike += Farthest(shuffled).Distance >= distance ? 1 : 0;
         }
 
-        if (alike <= MostAlike)
+        if (alike > MostAlike)
         {
-            cuts.Add(from + cut);
-            Search(values, from, from + cut, cuts, ref random);
-            Search(values, from + cut, to, cuts, ref random);
+            return;
         }
+
+        // One value alone at an end is an outlier, not a change for good.
+        cut = from + Place(values[from..to], cut);
+        if (cut > from + 1 && cut < to - 1)
+        {
+            cuts.Add(cut);
+            Search(values, from, cut, cuts, ref random);
+            Search(values, cut, to, cuts, ref random);
+        }
+    }
+
+    /// <summary>
+    /// The test needs <see cref="LeastSide"/> values on each side, so near an end it cuts too far in. This
+    /// moves such a cut past the values that are closer to the level of the long side.
+    /// </summary>
+    private static int Place(double[] values, int cut)
+    {
+        double before = Quantiles.Median(values[..cut]);
+        double after = Quantiles.Median(values[cut..]);
+        double Misfit(int at) => To(before, values.AsSpan(..at)) + To(after, values.AsSpan(at..));
+        int first = cut == LeastSide ? 1 : cut;
+        int last = cut == values.Length - LeastSide ? values.Length - 1 : cut;
+        return Enumerable.Range(first, last - first + 1).MinBy(at => (Misfit(at), Math.Abs(at - cut)));
     }
 
     /// <summary>

@@ -113,7 +113,13 @@ public sealed record Manifest
     /// </summary>
     public string NodeSource { get => field ?? "unknown"; init; }
 
-    /// <summary>Source commit, or "unknown".</summary>
+    /// <summary>
+    /// For an external store, the commit of the repository that holds its description, or else the working
+    /// directory; with <c>.changed</c> as above. Null: not known.
+    /// </summary>
+    public string? StoreCommit { get; init; }
+
+    /// <summary>Source commit of the harness, or "unknown".</summary>
     public required string Commit { get; init; }
 
     /// <summary>True when the work tree had changes.</summary>

@@ -23,12 +23,15 @@ internal static class TrendVerb
             Description = "It is " + RunChoice.Forms + " [default: latest].",
         };
         var file = FileOption();
+        var commit = Values.Text(
+            "--commit", "NAME", "The commit or version of the store. [default: the one that the run recorded]");
         return new Verb(
             "add", "Adds the deciding figures of a good run to the file.", "harness trend add",
-            "harness trend add latest --file ecc.csv").With(run).With(file).Does((parse, _) =>
+            "harness trend add latest --file ecc.csv").With(run).With(file).With(commit).Does((parse, _) =>
             {
                 context.Out.WriteLine(TrendReport.Add(
-                    PathOf(parse, file, context), RunChoice.Resolve(parse.GetValue(run)!, context)));
+                    PathOf(parse, file, context), RunChoice.Resolve(parse.GetValue(run)!, context),
+                    parse.GetValue(commit)));
                 return ExitCodes.Ok;
             });
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.InteropServices;
@@ -11,14 +10,12 @@ namespace Testbed.Harness.Runs;
 /// <summary>Collects what <c>manifest.json</c> says about the options, the source and the machine.</summary>
 internal static class RunManifest
 {
-    private static readonly TimeSpan GitTimeout = TimeSpan.FromSeconds(2);
-
     /// <summary>The manifest of a run that is about to begin.</summary>
     public static Manifest Build(
         RunOptions options, string runId, DateTimeOffset started, WorkloadSpec workload,
         string planJson)
     {
-        var (commit, dirty) = Source();
+        var (commit, dirty) = SourceCommit.OfHarness(BuiltFrom);
         return new Manifest
         {
             RunId = runId,
@@ -42,6 +39,8 @@ internal static class RunManifest
             Seed = options.Seed,
             OfferedRate = options.RatePerSecond,
             NodeBuild = options.NodeBuild ?? (options.System.IsOwn ? NodeBuild.Kind(options.NodeProgram) : ""),
+            StoreCommit = options.System.UsesBundledNode ? null
+                : SourceCommit.OfStore(options.System.SourceFile, Environment.CurrentDirectory),
             Commit = commit,
             Dirty = dirty,
             Versions = new Dictionary<string, string>
@@ -123,52 +122,6 @@ internal static class RunManifest
     private static string TestbedVersion() =>
         typeof(RunManifest).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion ?? "unknown";
-
-    /// <summary>
-    /// The commit the harness was built from, which the build writes into the version; whether the work tree
-    /// has changes is asked of git, where there is one.
-    /// </summary>
-    private static (string Commit, bool Dirty) Source()
-    {
-        var status = Git("status --porcelain");
-        return (BuiltFrom ?? Git("rev-parse HEAD")?.Trim() ?? "unknown", status is { Length: > 0 });
-    }
-
-    private static string? Git(string arguments)
-    {
-        // An installed harness may lie in a repository of somebody else.
-        if (OwnRepository.Above(AppContext.BaseDirectory) is null)
-        {
-            return null;
-        }
-
-        try
-        {
-            using var git = Process.Start(new ProcessStartInfo("git", arguments)
-            {
-                WorkingDirectory = AppContext.BaseDirectory,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            });
-            if (git is null)
-            {
-                return null;
-            }
-
-            var output = git.StandardOutput.ReadToEndAsync();
-            if (!git.WaitForExit(GitTimeout))
-            {
-                git.Kill();
-                return null;
-            }
-
-            return git.ExitCode == 0 ? output.GetAwaiter().GetResult() : null;
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return null;
-        }
-    }
 
     private static Dictionary<string, string> Machine() => new()
     {

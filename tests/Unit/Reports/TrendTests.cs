@@ -23,6 +23,76 @@ public sealed class TrendTests : IDisposable
         Assert.Empty(ChangePoints.Find([.. Enumerable.Repeat(5.0, 40)]));
     }
 
+    [Theory]
+    [InlineData(60, 1, null)]
+    [InlineData(60, 2, 60)]
+    [InlineData(60, 3, 60)]
+    [InlineData(60, 4, 60)]
+    [InlineData(2, 60, 2)]
+    [InlineData(1, 60, null)]
+    public void A_change_near_an_end_never_names_a_value_of_the_other_level(int fast, int slow, int? first)
+    {
+        double[] series =
+            [.. Enumerable.Range(0, fast + slow).Select(i => (i < fast ? 1500.0 : 3000) + (i * 7 % 41))];
+
+        Assert.Equal(first, ChangePoints.Find(series).Select(c => (int?)c.Index).SingleOrDefault());
+    }
+
+    [Theory]
+    [InlineData("valuesize", "65536")]
+    [InlineData("readproportion", "0.05")]
+    [InlineData("recordcount", "7")]
+    [InlineData("requestdistribution", "latest")]
+    [InlineData("connections", "8")]
+    [InlineData("tls", "true")]
+    public void Another_load_is_another_setup(string key, string value)
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50));
+        string other = Save(2, 50, change: m => m with
+        {
+            Options = new Dictionary<string, string>(m.Options) { [key] = value },
+            WorkloadProperties = new Dictionary<string, string>(m.WorkloadProperties) { [key] = value },
+        });
+
+        Assert.Throws<ResultsException>(() => TrendReport.Add(file, other));
+        Assert.Single(CsvRows.Read<TrendRow>(file));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" ")]
+    public void A_file_of_the_first_version_goes_on_whether_its_cells_were_trimmed_or_not(string padding)
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50));
+        TrendRow row = CsvRows.Read<TrendRow>(file).Single();
+        CsvRows.Write(file, [row with { Setup = row.Setup.Split(';')[0] + padding }]);
+
+        TrendReport.Add(file, Save(2, 50));
+
+        Assert.Equal(2, CsvRows.Read<TrendRow>(file).Count());
+        Assert.Contains(row.Setup, TrendReport.Check(file), StringComparison.Ordinal);
+        Assert.Throws<ResultsException>(() => TrendReport.Add(file, Save(3, 50, strategy: "raft")));
+    }
+
+    [Theory]
+    [InlineData("abc", null, "abc")]
+    [InlineData("abc", "v2", "v2")]
+    [InlineData(null, null, "")]
+    public void An_external_store_never_gets_the_commit_of_the_harness(
+        string? recorded, string? given, string expected)
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50, change: m => m with
+        {
+            SystemFacts = new SystemFacts { Title = "Mine", HidesStored = true },
+            NodeSource = "unknown", Commit = "harness", StoreCommit = recorded,
+        }), given);
+
+        Assert.Equal(expected, CsvRows.Read<TrendRow>(file).Single().Commit);
+    }
+
     [Fact]
     public void Values_in_any_order_rarely_have_a_change()
     {
@@ -120,7 +190,9 @@ public sealed class TrendTests : IDisposable
         Assert.Equal(before, File.ReadAllText(file));
     }
 
-    private string Save(int day, double cpu, string verdict = "valid", string strategy = "ecc")
+    private string Save(
+        int day, double cpu, string verdict = "valid", string strategy = "ecc",
+        Func<Manifest, Manifest>? change = null)
     {
         RunData run = new FakeRun(day + 1)
         {
@@ -128,7 +200,7 @@ public sealed class TrendTests : IDisposable
         }.Build();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddDays(day);
         RunFolder folder = RunFolder.Create(_temporary.In("runs"), time, strategy, "b", "none");
-        folder.Write(run.Manifest with
+        folder.Write((change?.Invoke(run.Manifest) ?? run.Manifest) with
         {
             RunId = folder.RunId,
             StartedUtc = time.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", System.Globalization.CultureInfo.InvariantCulture),

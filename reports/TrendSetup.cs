@@ -1,0 +1,70 @@
+using System.Globalization;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// The cell <c>setup</c> of a trend: what must be the same for the metrics of two runs to be one series.
+/// Store, cluster and rate come first; details of the load follow behind a semicolon. Version 0.1.0 wrote no
+/// details, so its rows match any.
+/// </summary>
+internal static class TrendSetup
+{
+    // Each with the value at which it is left out, so that a key can be added without breaking a series.
+    private static readonly (string Key, string Default)[] Properties =
+    [
+        ("recordcount", ""), ("valuesize", ""), ("valuesizedistribution", "constant"), ("minvaluesize", "32"),
+        ("readproportion", "0"), ("updateproportion", "0"), ("insertproportion", "0"),
+        ("scanproportion", "0"), ("readmodifywriteproportion", "0"), ("deleteproportion", "0"),
+        ("requestdistribution", ""), ("hotspotdatafraction", "0.2"), ("hotspotopnfraction", "0.8"),
+        ("exponential.percentile", "95"), ("exponential.frac", "0.8571428571"), ("insertorder", "hashed"),
+        ("minscanlength", "1"), ("maxscanlength", "1000"), ("scanlengthdistribution", "uniform"),
+    ];
+
+    private static readonly (string Key, string Default)[] Options =
+    [
+        ("arrival", "poisson"), ("clients", "64"), ("connections", "1"), ("generators", "0"),
+        ("timeout_ns", "1000000000"), ("tls", "false"), ("transport", "raw"), ("node_cpus", ""),
+        ("node_memory_bytes", ""), ("reads", "index"), ("width", ""), ("rebuild_bytes_per_second", ""),
+    ];
+
+    public static string Of(RunData run)
+    {
+        Manifest m = run.Manifest;
+        string rate = m.OfferedRate is double offered
+            ? Units.Three(offered).Replace(",", "", StringComparison.Ordinal) : "max";
+        string head = string.Create(CultureInfo.InvariantCulture,
+            $"{m.Strategy} {m.Nodes}/{m.DataElements} workload {m.Workload} at {rate}/s ")
+            + $"{m.Durability} {m.Cluster} {m.NodeBuild}";
+        return $"{head.TrimEnd()}; " + string.Join(' ',
+            [.. Given(Properties, m.WorkloadProperties), .. Given(Options, m.Options), "faults=" + Faults(run)]);
+    }
+
+    /// <summary>The first two setups that do not belong to one series; null: all do.</summary>
+    public static (string One, string Other)? Conflict(IEnumerable<string> setups)
+    {
+        List<string> distinct = [.. setups.Select(setup => setup.Trim()).Distinct(StringComparer.Ordinal)];
+        string fullest = Fullest(distinct);
+        return distinct.Find(setup => setup != fullest && !fullest.StartsWith(setup + ";", StringComparison.Ordinal))
+            is { } other ? (fullest, other) : null;
+    }
+
+    /// <summary>The first setup with details, if one has them.</summary>
+    public static string Fullest(IEnumerable<string> setups) =>
+        setups.OrderByDescending(setup => setup.Contains(';', StringComparison.Ordinal)).First().Trim();
+
+    private static IEnumerable<string> Given(
+        (string Key, string Default)[] keys, IReadOnlyDictionary<string, string> values) =>
+        from key in keys
+        let value = values.GetValueOrDefault(key.Key, "")
+        where value.Length > 0 && value != key.Default
+        select $"{key.Key}={value}";
+
+    /// <summary>Random faults differ from seed to seed, and are one setup all the same.</summary>
+    private static string Faults(RunData run) =>
+        (run.Manifest.Arguments ?? run.Manifest.Argv).Any(word => word.Split('=')[0] == "--chaos") ? "chaos"
+        : run.Summary.Faults.Count == 0 ? "none"
+        : string.Join('+', run.Summary.Faults.CountBy(fault => fault.Kind)
+            .Select(kind => string.Create(CultureInfo.InvariantCulture, $"{kind.Value}x{kind.Key}"))
+            .Order(StringComparer.Ordinal));
+}
