@@ -85,7 +85,7 @@ public sealed class ForeignStoreTests
     public async Task Operations_mean_in_nats_what_they_mean_in_our_stores_through_the_example_program()
     {
         RealStore.Require("nats-server", "nats-server");
-        Assert.SkipUnless(RealStore.IsInstalled("python3"), "python3 is not installed");
+        Installed.Program("python3");
         var address = StartedNode.FreeAddresses(1)[0];
         using var server = new RealStore("nats-server", "--addr", "127.0.0.1", "--port", address.Split(':')[1],
             "--jetstream", "--store_dir", "{data}");
@@ -104,7 +104,7 @@ public sealed class ForeignStoreTests
     public async Task An_example_program_is_a_store_like_others_until_it_is_told_to_read_stale_values(
         string interpreter, string example)
     {
-        Assert.SkipUnless(RealStore.IsInstalled(interpreter), $"{interpreter} is not installed");
+        Installed.Program(interpreter);
         await using (var client = ConnectTo(interpreter, example))
         {
             await ClientContract.HoldsAsync(client, ForeignClients.CanScan("exec"));

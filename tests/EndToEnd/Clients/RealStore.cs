@@ -23,22 +23,13 @@ internal sealed class RealStore : IDisposable
         _process = Process.Start(info)!;
     }
 
-    public static bool IsInstalled(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Any(folder => File.Exists(Path.Combine(folder, program)));
+    public static bool IsInstalled(string program) => Installed.Find(program) is not null;
 
     /// <summary>
     /// Skips the test, by name, where the program is missing; continuous integration has it.
     /// </summary>
-    public static void Require(string program, string package)
-    {
-        if (!IsInstalled(program))
-        {
-            Assert.True(Environment.GetEnvironmentVariable("CI") != "true",
-                $"no {program} in continuous integration, which installs it");
-            Assert.Skip($"{program} is not installed (package {package})");
-        }
-    }
+    public static void Require(string program, string package) =>
+        Installed.Require(IsInstalled(program), $"{program} is not installed (package {package})");
 
     /// <summary>Ends the store as a crash would; its folder stays.</summary>
     public void Kill()

@@ -9,7 +9,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_compose_cluster_becomes_healthy_serves_runs_and_leaves_nothing()
     {
-        Tool.Require("docker-compose");
+        Installed.Program("docker-compose");
         DockerEngine.Require();
         var image = await ImageAsync();
         using var results = new ResultsFolder();

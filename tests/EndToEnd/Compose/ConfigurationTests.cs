@@ -14,7 +14,7 @@ public sealed partial class ConfigurationTests
     [MemberData(nameof(Combinations))]
     public async Task Compose_accepts_the_files_and_publishes_to_this_machine_only(string files)
     {
-        Tool.Require("docker-compose");
+        Installed.Program("docker-compose");
         var words = files.Split(' ').SelectMany(f => new[] { "-f", Path.Combine(Folder, f) }).ToList();
         var resolved = await Tool.MustAsync("docker-compose", [.. words, "config"]);
         var published = Published().Matches(resolved).Select(m => m.Groups[1].Value).ToList();
@@ -26,7 +26,7 @@ public sealed partial class ConfigurationTests
     [Fact]
     public async Task Both_clusters_have_ports_of_their_own()
     {
-        Tool.Require("docker-compose");
+        Installed.Program("docker-compose");
         var ports = new List<string>();
         foreach (var file in new[] { "raft.yml", "ecc.yml" })
         {
@@ -60,7 +60,7 @@ public sealed partial class ConfigurationTests
     public async Task Promtool_accepts_the_configuration_and_the_rules_do_what_their_tests_say(
         string verb, string noun, string file)
     {
-        Tool.Require("promtool");
+        Installed.Program("promtool");
         await Tool.MustAsync("promtool", [verb, noun, file], folder: Path.Combine(Folder, "prometheus"));
     }
 

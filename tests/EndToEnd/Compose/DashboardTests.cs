@@ -62,7 +62,7 @@ public sealed partial class DashboardTests : IDisposable
     [InlineData("ecc")]
     public async Task Prometheus_answers_every_question_of_the_dashboard(string strategy)
     {
-        Tool.Require("prometheus");
+        Installed.Program("prometheus");
         var addresses = StartedNode.FreeAddresses(Nodes * 2);
         var nodes = await Task.WhenAll(Enumerable.Range(0, Nodes).Select(id => StartedNode.StartAsync(
             strategy, addresses[..Nodes], id, _folder.Of(id), "--metrics", addresses[Nodes + id])));

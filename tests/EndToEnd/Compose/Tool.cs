@@ -12,16 +12,6 @@ internal static class Tool
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    /// <summary>Goes on only where the program is on the path.</summary>
-    public static void Require(string program)
-    {
-        var found = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Any(folder => File.Exists(Path.Combine(folder, program)));
-        Assert.True(found || Environment.GetEnvironmentVariable("CI") != "true",
-            $"no {program} in continuous integration");
-        Assert.SkipUnless(found, $"skipped: no {program}");
-    }
-
     /// <summary>Runs a program to its end.</summary>
     public static async Task<(int ExitCode, string Out, string Error)> RunAsync(
         string program, IReadOnlyList<string> arguments,

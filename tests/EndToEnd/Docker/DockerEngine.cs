@@ -12,15 +12,8 @@ internal static class DockerEngine
     /// <summary>
     /// Skips the test where there is no engine; fails it in continuous integration, which installs one.
     /// </summary>
-    public static void Require()
-    {
-        if (Missing.Value is { } why)
-        {
-            Assert.True(Environment.GetEnvironmentVariable("CI")
-                != "true", "no Docker engine in continuous integration: " + why);
-            Assert.Skip("no Docker engine: " + why);
-        }
-    }
+    public static void Require() =>
+        Installed.Require(Missing.Value is null, "no Docker engine: " + Missing.Value);
 
     /// <summary>Containers, networks and volumes that carry the label of this run.</summary>
     public static async Task<IReadOnlyList<string>> LeftOfAsync(string runId)

@@ -46,7 +46,7 @@ public sealed class GarnetTests
         Assert.Empty(results.Orphans());
     }
 
-    private static void RequireGarnet() => Assert.SkipUnless(
-        RealStore.IsInstalled(Program),
+    private static void RequireGarnet() => Installed.Require(
+        Installed.Find(Program) is not null,
         $"{Program} is not installed (dotnet tool install --global {Program})");
 }

@@ -11,6 +11,7 @@ namespace Testbed.Tests.Unit.Benchmarks;
 /// Every benchmark runs once with its smallest parameters, so that none is found broken on the day of
 /// measuring.
 /// </summary>
+[Slow]
 public sealed class BenchmarkTests
 {
     public static TheoryData<string, string> Methods()

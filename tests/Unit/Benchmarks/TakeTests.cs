@@ -7,6 +7,7 @@ namespace Testbed.Tests.Unit.Benchmarks;
 /// <c>take.sh</c> puts what benchmarks print into docs/BENCHMARKS.md. They take half an hour, so scripts that
 /// print at once stand in their place.
 /// </summary>
+[Slow]
 public sealed class TakeTests : IDisposable
 {
     private const string Before = "Taken long ago.";

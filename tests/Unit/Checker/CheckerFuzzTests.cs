@@ -15,17 +15,27 @@ public sealed class CheckerFuzzTests(ITestOutputHelper output)
     private static readonly KeyChecker Absent = Checker(0);
     private static readonly KeyChecker Present = Checker(100);
 
+    /// <summary>Fixed, so that no unrelated change turns red.</summary>
+    internal static ulong Seed => Number("TESTBED_CHECKER_SEED", 20_261_226);
+
     /// <summary>
     /// One million in all; <c>TESTBED_CHECKER_HISTORIES=10000000</c> judges ten million.
     /// </summary>
-    [Theory]
+    [Theory, Slow]
     [InlineData(6, 700_000)]
     [InlineData(12, 270_000)]
     [InlineData(28, 30_000)]
+    public void So_it_does_on_a_million_histories(int maxOperations, int histories) =>
+        The_fast_check_agrees_with_the_exhaustive_search(
+            maxOperations, (int)(histories * (Number("TESTBED_CHECKER_HISTORIES", 1_000_000) / 1e6)));
+
+    [Theory]
+    [InlineData(6, 14_000)]
+    [InlineData(12, 5_400)]
+    [InlineData(28, 600)]
     public void The_fast_check_agrees_with_the_exhaustive_search(int maxOperations, int histories)
     {
-        var seed = Number("TESTBED_CHECKER_SEED", (ulong)Random.Shared.NextInt64());
-        histories = (int)(histories * (Number("TESTBED_CHECKER_HISTORIES", 1_000_000) / 1e6));
+        var seed = Seed;
         output.WriteLine($"TESTBED_CHECKER_SEED={seed}");
         var invalid = 0;
         var undecided = 0;
@@ -62,7 +72,7 @@ public sealed class CheckerFuzzTests(ITestOutputHelper output)
     [Fact]
     public void What_a_register_really_did_is_always_valid()
     {
-        var seed = Number("TESTBED_CHECKER_SEED", (ulong)Random.Shared.NextInt64());
+        var seed = Seed;
         output.WriteLine($"TESTBED_CHECKER_SEED={seed}");
         for (var i = 0; i < 2_000; i++)
         {

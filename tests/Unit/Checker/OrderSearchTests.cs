@@ -17,7 +17,7 @@ public sealed class OrderSearchTests(ITestOutputHelper output)
     public void The_search_finds_an_order_exactly_where_there_is_one(bool appends)
     {
         const int Histories = 60_000;
-        var seed = CheckerFuzzTests.Number("TESTBED_CHECKER_SEED", (ulong)Random.Shared.NextInt64());
+        var seed = CheckerFuzzTests.Seed;
         output.WriteLine($"TESTBED_CHECKER_SEED={seed}");
         var invalid = 0;
         for (var i = 0; i < Histories; i++)

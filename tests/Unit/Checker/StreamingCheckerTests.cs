@@ -14,13 +14,20 @@ public sealed class StreamingCheckerTests(ITestOutputHelper output)
     private static readonly CheckOptions Present =
         new() { InitialValues = new Dictionary<long, ulong> { [7] = 100 } };
 
-    [Theory]
+    [Theory, Slow]
     [InlineData(6, 150_000)]
     [InlineData(14, 100_000)]
     [InlineData(60, 10_000)]
+    public void So_they_are_in_many_more_histories(int maxOperations, int histories) =>
+        Reads_and_writes_are_judged_as_in_the_whole_history(maxOperations, histories);
+
+    [Theory]
+    [InlineData(6, 6_000)]
+    [InlineData(14, 4_000)]
+    [InlineData(60, 400)]
     public void Reads_and_writes_are_judged_as_in_the_whole_history(int maxOperations, int histories)
     {
-        var seed = CheckerFuzzTests.Number("TESTBED_CHECKER_SEED", (ulong)Random.Shared.NextInt64());
+        var seed = CheckerFuzzTests.Seed;
         output.WriteLine($"TESTBED_CHECKER_SEED={seed}");
         var small = new SmallHistories(seed);
         var (plain, invalid, mixed, found) = (0, 0, 0, 0);

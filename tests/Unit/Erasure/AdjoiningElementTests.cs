@@ -13,6 +13,7 @@ public sealed class AdjoiningElementTests
 
     [Theory]
     [MemberData(nameof(KernelTests.Names), MemberType = typeof(KernelTests))]
+    [Slow]
     public void Every_length_to_512_gives_what_the_scalar_kernel_gives_beside_pages_without_access(string name)
     {
         var kernel = KernelTests.Take(name);

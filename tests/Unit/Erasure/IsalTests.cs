@@ -5,6 +5,7 @@ using Testbed.Erasure;
 namespace Testbed.Tests.Unit.Erasure;
 
 /// <summary>Intel's library, given our matrices, computes the same bytes.</summary>
+[Slow]
 public sealed class IsalTests
 {
     private static readonly int[] BlockBytes =
@@ -17,7 +18,7 @@ public sealed class IsalTests
     [MemberData(nameof(Kernels))]
     public void ISA_L_with_our_matrix_gives_identical_parity_and_rebuilt_blocks(string name)
     {
-        Assert.SkipUnless(IsalLibrary.IsPresent, "skipped: " + IsalLibrary.Absent);
+        Installed.Require(IsalLibrary.IsPresent, IsalLibrary.Absent);
         foreach (var (data,
             parity) in new[] { (1, 2), (2, 1), (3, 2), (4, 2), (6, 3), (10, 4), (12, 8), (20, 12) })
         {

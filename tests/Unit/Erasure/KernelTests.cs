@@ -50,6 +50,7 @@ public sealed class KernelTests
     }
 
     [Fact]
+    [Slow]
     public void Tiles_of_512_bits_are_right_on_processors_without_them_too() =>
         AssertTiles(new VectorKernel<EmulatedLanes512, Vector512<byte>, byte>());
 

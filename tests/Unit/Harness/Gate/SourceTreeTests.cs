@@ -5,6 +5,7 @@ using Testbed.Tests.Unit.Results;
 namespace Testbed.Tests.Unit.Gates;
 
 /// <summary>Which source a gate builds, and how.</summary>
+[Slow]
 public sealed class SourceTreeTests : IDisposable
 {
     private readonly TemporaryFolder _temporary = new();

@@ -45,6 +45,7 @@ public sealed class RateSearchTests(ITestOutputHelper output)
     [InlineData(0.1, 0, 98, 22)]
     [InlineData(0.45, 0, 95, 30)]
     [InlineData(0.45, 0.5, 90, 30)]
+    [Slow]
     public void On_a_machine_that_disturbs_runs_searches_agree_within_10_percent(
         double disturbed, double staysAsItWas, int leastPercent, int mostRuns)
     {
@@ -92,6 +93,7 @@ public sealed class RateSearchTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Slow]
     public void Searches_on_a_machine_that_is_uneven_by_2_percent_agree_within_10_percent() => Gen.Select(
         Gen.Double[50, 1_000_000], Gen.Double[10, 100_000], Gen.Double[10, 100_000], Gen.Int)
         .Sample((highest, first, other, seed) =>

@@ -3,6 +3,7 @@ namespace Testbed.Tests.Unit.Raft.Conformance;
 /// <summary>
 /// etcd's own data-driven files, byte for byte: quorums and configuration changes decide as etcd's do.
 /// </summary>
+[Slow]
 public sealed class EtcdConformanceTests
 {
     private const string Quorum = "quorum/testdata";

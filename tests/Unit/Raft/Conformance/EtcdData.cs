@@ -7,17 +7,17 @@ namespace Testbed.Tests.Unit.Raft.Conformance;
 internal static class EtcdData
 {
     public const string Variable = "TESTBED_ETCD_TESTDATA";
-    public const string Installed = "/usr/share/gocode/src/go.etcd.io/etcd/raft";
+    public const string DebianRoot = "/usr/share/gocode/src/go.etcd.io/etcd/raft";
 
     /// <summary>Stands for the files of a folder that is not there.</summary>
     private const string Absent = "(absent)";
 
     public static string Root => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named
         ? named
-        : Installed;
+        : DebianRoot;
 
     /// <summary>True when what is read is the package as Debian ships it.</summary>
-    public static bool IsInstalled => Root == Installed;
+    public static bool IsInstalled => Root == DebianRoot;
 
     /// <summary>
     /// Files of a part such as quorum/testdata by name; one that stands for all when absent.
@@ -38,12 +38,7 @@ internal static class EtcdData
     {
         var why = $"no files in {Path.Combine(Root, part)} "
             + $"(Debian: golang-etcd-server-dev, elsewhere: {Variable} names the folder)";
-        if (file == Absent && Environment.GetEnvironmentVariable("CI") == "true")
-        {
-            Assert.Fail(why);
-        }
-
-        Assert.SkipWhen(file == Absent, why);
+        Installed.Require(file != Absent, why);
         return DataDrivenReader.ReadFile(At(part, file));
     }
 

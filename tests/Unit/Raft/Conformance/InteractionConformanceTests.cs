@@ -10,6 +10,7 @@ namespace Testbed.Tests.Unit.Raft.Conformance;
 /// releases run as well. Nobody has judged how they differ, so such a test is skipped, and its reason shows
 /// the differences or names the command that has no counterpart here.
 /// </summary>
+[Slow]
 public sealed partial class InteractionConformanceTests
 {
     private const string Part = "testdata";

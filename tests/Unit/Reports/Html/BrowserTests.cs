@@ -8,6 +8,7 @@ using Testbed.Tests.Unit.Support;
 namespace Testbed.Tests.Unit.Reports;
 
 /// <summary>The pages in a real browser, which is started once for all of these tests.</summary>
+[Slow]
 public sealed class BrowserTests
 {
     private static readonly Lazy<Visit> Once = new(Look);
@@ -83,7 +84,7 @@ public sealed class BrowserTests
 
     private static void NeedBrowser()
     {
-        Assert.SkipUnless(Programs.Find("chromium") is not null, "chromium is not on the path");
+        Installed.Program("chromium");
         Programs.NeedNodePackage("playwright-core");
     }
 
@@ -123,7 +124,7 @@ public sealed class BrowserTests
         using Stream script = typeof(BrowserTests).Assembly.GetManifestResourceStream("browser.js")!;
         using StreamReader reader = new(script);
         (int exitCode, string text) = Programs.Run(
-            "node", "-e", reader.ReadToEnd(), Programs.Find("chromium")!, page, comparison, sweep);
+            "node", "-e", reader.ReadToEnd(), Installed.Program("chromium"), page, comparison, sweep);
         Assert.Equal(0, exitCode);
         return new Visit(JsonNode.Parse(text)!, File.ReadAllLines(folder.WindowsPath), findings.Clock);
     }

@@ -28,6 +28,7 @@ public sealed class SeriesRuleTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1, 10)]
     [InlineData(2, 40)]
+    [Slow]
     public void A_build_against_itself_is_called_worse_in_at_most_one_of_a_hundred_series(
         double noise, int undecided)
     {

@@ -95,10 +95,11 @@ public sealed class HistogramLogTests
     }
 
     [Fact]
+    [Slow]
     public void The_log_is_read_by_HdrHistograms_own_processor()
     {
-        Assert.SkipUnless(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
-        Assert.SkipUnless(Programs.Find("java") is not null, "java is not on the path");
+        Installed.Require(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
+        Installed.Program("java");
         using var run = new RecordedRun();
         RecordThreeSeconds(run);
         var all = Processor(run);
@@ -109,10 +110,11 @@ public sealed class HistogramLogTests
     }
 
     [Fact]
+    [Slow]
     public void HdrHistograms_own_processor_finds_late_operations_in_a_range_of_time()
     {
-        Assert.SkipUnless(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
-        Assert.SkipUnless(Programs.Find("java") is not null, "java is not on the path");
+        Installed.Require(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
+        Installed.Program("java");
         using var run = new RecordedRun();
         RecordWithLateOnes(run);
         // The slowest of seconds 1 and 2 took 8 s, and its second was written before it ended.
@@ -121,6 +123,7 @@ public sealed class HistogramLogTests
     }
 
     [Fact]
+    [Slow]
     public void The_log_is_read_by_the_reader_for_JavaScript()
     {
         Programs.NeedNodePackage("hdr-histogram-js");
