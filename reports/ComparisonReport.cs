@@ -42,9 +42,11 @@ public static class ComparisonReport
     /// <param name="force">Compares what differs, too.</param>
     /// <param name="judge">Holds a finished run against limits of today; null: it stays as it was.</param>
     /// <param name="rules">How strict; of a sweep each size has its own verdicts, and nothing fails.</param>
+    /// <param name="painter">Draws the PNG files; null: there are none.</param>
     public static ComparisonResult Write(
         IReadOnlyList<string> baselineFolders, IReadOnlyList<string> candidateFolders, string outFolder,
-            bool force, Func<Summary, Summary>? judge = null, ComparisonRules? rules = null)
+        bool force, Func<Summary, Summary>? judge = null, ComparisonRules? rules = null,
+        ChartPainter? painter = null)
     {
         RunData[] baseline = [.. baselineFolders.Select(Load)];
         RunData[] candidate = [.. candidateFolders.Select(Load)];
@@ -62,8 +64,8 @@ public static class ComparisonReport
 
         ComparisonResult result = ResultsException.Guard(outFolder, () =>
             isSweep
-                ? SweepReport.Write(baseline, candidate, outFolder, force)
-                : Write(baseline, candidate, outFolder, force, rules));
+                ? SweepReport.Write(baseline, candidate, outFolder, force, painter)
+                : Write(baseline, candidate, outFolder, force, rules, painter));
         return result.Refused ? result
             : result with { Runs = [.. baseline.Concat(candidate).Select(r => r.Summary)] };
 
@@ -91,7 +93,7 @@ public static class ComparisonReport
     /// <summary>Compares runs that are in memory.</summary>
     public static ComparisonResult Write(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outFolder, bool force,
-        ComparisonRules? rules = null)
+        ComparisonRules? rules = null, ChartPainter? painter = null)
     {
         if (baseline.Count == 0 || candidate.Count == 0)
         {
@@ -104,15 +106,15 @@ public static class ComparisonReport
             return RefuseFor(model.Comparability);
         }
 
-        return Write(model, outFolder);
+        return Write(model, outFolder, painter);
     }
 
     /// <summary>Writes what a model says.</summary>
-    internal static ComparisonResult Write(ComparisonModel model, string outFolder)
+    internal static ComparisonResult Write(ComparisonModel model, string outFolder, ChartPainter? painter)
     {
         Directory.CreateDirectory(outFolder);
         IReadOnlyList<Figure> figures = ComparisonCharts.All(model);
-        List<string> files = [.. figures.Select(f => PngRenderer.Write(f, outFolder))];
+        List<string> files = ChartPainter.Write(painter, figures, outFolder);
         string text = CompareText.Render(model);
         string markdown = CompareText.Markdown(model);
         files.Add(WriteText(outFolder, "compare.txt", text));

@@ -12,7 +12,7 @@ public static class CounterexampleReport
     /// <param name="counterexamples">What to draw; empty makes a page that says so.</param>
     /// <param name="path">The page.</param>
     public static void Write(
-        string title, string verdict, IReadOnlyList<Counterexample> counterexamples, string path)
+        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path)
     {
         if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder)
         {
@@ -23,12 +23,16 @@ public static class CounterexampleReport
     }
 
     /// <summary>The page.</summary>
-    internal static string Render(string title, string verdict, IReadOnlyList<Counterexample> counterexamples)
+    internal static string Render(
+        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples)
     {
         HtmlText html = PageStyle.Start($"Counterexamples: {title}");
         html.Element("h1", "Counterexamples").Element("p", title, "muted");
-        Look look = verdict switch { "valid" => Look.Good, "invalid" => Look.Bad, _ => Look.Open };
-        html.Raw($"<div class=\"{PageStyle.ClassOf(look)}\">").Element("b", verdict.ToUpperInvariant())
+        Look look = verdict switch
+        {
+            VerdictKind.Valid => Look.Good, VerdictKind.Invalid => Look.Bad, _ => Look.Open,
+        };
+        html.Raw($"<div class=\"{PageStyle.ClassOf(look)}\">").Element("b", verdict.Headline())
             .Raw("</div>\n");
         if (counterexamples.Count == 0)
         {

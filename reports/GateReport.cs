@@ -13,13 +13,13 @@ public static class GateReport
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, where there were runs, the page that
     /// compares them. Returns the text for a screen with so many columns.
     /// </summary>
-    public static string Write(GateFindings gate, string folder, int width)
+    public static string Write(GateFindings gate, string folder, int width, ChartPainter? painter = null)
     {
         ArgumentNullException.ThrowIfNull(gate);
         Directory.CreateDirectory(folder);
         if (gate.Series.Model is { } model)
         {
-            ComparisonReport.Write(model, folder);
+            ComparisonReport.Write(model, folder, painter);
         }
 
         ComparisonReport.WriteText(

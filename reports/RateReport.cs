@@ -12,7 +12,7 @@ public static class RateReport
     /// Writes <c>find-rate.csv</c>, <c>find-rate.txt</c>, <c>find-rate.png</c> and <c>index.html</c>. Returns
     /// the text for a screen with so many columns.
     /// </summary>
-    public static string Write(RateFindings search, string folder, int width)
+    public static string Write(RateFindings search, string folder, int width, ChartPainter? painter = null)
     {
         ArgumentNullException.ThrowIfNull(search);
         return ResultsException.Guard(folder, () =>
@@ -20,7 +20,7 @@ public static class RateReport
             Directory.CreateDirectory(folder);
             Figure figure = RateChart.Build(search);
             CsvRows.Write(Path.Combine(folder, "find-rate.csv"), RateText.Rows(search));
-            PngRenderer.Write(figure, folder);
+            ChartPainter.Write(painter, [figure], folder);
             ComparisonReport.WriteText(folder, "find-rate.txt", RateText.Render(search, 100));
             ComparisonReport.WriteText(folder, "index.html", RatePage.Render(search, figure));
             return RateText.Render(search, width);

@@ -7,21 +7,21 @@ public static class RunReport
 {
     /// <summary>Writes <c>report/*.png</c> and <c>report/index.html</c> into the folder.</summary>
     /// <returns>Paths of the files written.</returns>
-    public static IReadOnlyList<string> Write(string runFolder) =>
-        Write(RunData.Load(runFolder), Path.Combine(runFolder, "report"));
+    public static IReadOnlyList<string> Write(string runFolder, ChartPainter? painter = null) =>
+        Write(RunData.Load(runFolder), Path.Combine(runFolder, "report"), painter);
 
     /// <summary>
     /// Writes the report of data that is in memory into a folder; throws <see cref="ResultsException"/> when
     /// that cannot be written.
     /// </summary>
-    public static IReadOnlyList<string> Write(RunData run, string outFolder)
+    public static IReadOnlyList<string> Write(RunData run, string outFolder, ChartPainter? painter = null)
     {
         Findings findings = new(run);
         IReadOnlyList<Figure> figures = Figures(findings);
         string text = RunPage.Render(findings, figures);
         return ResultsException.Guard(outFolder, () =>
         {
-            List<string> files = [.. figures.Select(f => PngRenderer.Write(f, outFolder))];
+            List<string> files = ChartPainter.Write(painter, figures, outFolder);
             string page = Path.Combine(outFolder, "index.html");
             File.WriteAllText(page, text);
             files.Add(page);

@@ -14,8 +14,10 @@ public static class SeveralReport
     /// <param name="sides">Run folders of each system, those of the first one first.</param>
     /// <param name="outFolder">Where it goes.</param>
     /// <param name="force">Compares what differs, too.</param>
+    /// <param name="painter">Draws the PNG files; null: there are none.</param>
     public static ComparisonResult Write(
-        IReadOnlyList<IReadOnlyList<string>> sides, string outFolder, bool force)
+        IReadOnlyList<IReadOnlyList<string>> sides, string outFolder, bool force,
+        ChartPainter? painter = null)
     {
         RunData[][] runs = [.. sides.Select(side => (RunData[])[.. side.Select(RunData.Load)])];
         SeveralModel model = new(runs);
@@ -25,21 +27,22 @@ public static class SeveralReport
             return ComparisonReport.RefuseFor(refused.Comparison.Comparability);
         }
 
-        return ResultsException.Guard(outFolder, () => Write(model, outFolder)) with
+        return ResultsException.Guard(outFolder, () => Write(model, outFolder, painter)) with
         {
             Runs = [.. runs.SelectMany(side => side).Select(run => run.Summary)],
         };
     }
 
     /// <summary>Writes what a model says.</summary>
-    internal static ComparisonResult Write(SeveralModel model, string outFolder)
+    internal static ComparisonResult Write(SeveralModel model, string outFolder, ChartPainter? painter)
     {
         Directory.CreateDirectory(outFolder);
         List<string> files = [];
         foreach (ComparedSystem other in model.Others)
         {
             files.AddRange(
-                ComparisonReport.Write(other.Comparison, Path.Combine(outFolder, other.Folder)).Files);
+                ComparisonReport.Write(other.Comparison, Path.Combine(outFolder, other.Folder), painter)
+                    .Files);
         }
 
         string text = SeveralText.Render(model);

@@ -25,7 +25,8 @@ internal static class SweepReport
     /// Writes the sweep, and the comparison of each size into a folder below. Refused like a comparison.
     /// </summary>
     public static ComparisonResult Write(
-        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outFolder, bool force)
+        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outFolder, bool force,
+        ChartPainter? painter = null)
     {
         Comparability together = Comparability.Of(baseline, candidate);
         if (together.Refusals.Count > 0 && !force)
@@ -41,13 +42,14 @@ internal static class SweepReport
             RunData[] right = [.. candidate.Where(r => BytePrediction.ValueBytes(r.Manifest) == size)];
             SweepCell cell = new(size, new ComparisonModel(left, right, new ComparisonRules()));
             cells.Add(cell);
-            files.AddRange(ComparisonReport.Write(cell.Model, Path.Combine(outFolder, FolderOf(cell))).Files);
+            files.AddRange(
+                ComparisonReport.Write(cell.Model, Path.Combine(outFolder, FolderOf(cell)), painter).Files);
         }
 
         SweepModel model = new(cells);
         IReadOnlyList<Figure> figures = SweepCharts.All(model);
         string text = SweepText.Render(model);
-        files.AddRange(figures.Select(f => PngRenderer.Write(f, outFolder)));
+        files.AddRange(ChartPainter.Write(painter, figures, outFolder));
         files.Add(ComparisonReport.WriteText(outFolder, "sweep.txt", text));
         files.Add(ComparisonReport.WriteText(outFolder, "sweep.csv", SweepText.Csv(model)));
         files.Add(

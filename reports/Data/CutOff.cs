@@ -20,7 +20,7 @@ internal static class CutOff
         {
             RunId = manifest.RunId,
             Complete = false,
-            Verdict = "unchecked",
+            Verdict = VerdictKind.Unchecked,
             VerdictReason = "the run was cut off before it summed up; its history was not checked",
             ExitCode = 130,
             MeasuredNs = phases.Where(p => PhaseNames.IsMeasured(p.Name))

@@ -7,7 +7,12 @@ namespace Testbed.Reports;
 /// <param name="Operations">Kinds of operations it has, by name.</param>
 /// <param name="Phases">Phases of the measured time.</param>
 public sealed record LimitScope(
-    string Workload, IReadOnlyList<string> Operations, IReadOnlyList<string> Phases);
+    string Workload, IReadOnlyList<string> Operations, IReadOnlyList<string> Phases)
+{
+    /// <summary>Why a source of metrics is missing in this run; those that it has are not listed.</summary>
+    public IReadOnlyDictionary<MetricSource, string> Lacks { get; init; } =
+        new Dictionary<MetricSource, string>();
+}
 
 /// <summary>A limit that a run must keep.</summary>
 /// <param name="Text">As people wrote it.</param>
@@ -46,7 +51,11 @@ public sealed record Limit(string Text, LimitFigure Figure, string Comparison, d
             ? $"this run has no phase {Phase}, only {List(scope.Phases)}"
             : Figure.Thing is string thing && !scope.Operations.Any(Figure.IsAbout)
                 ? $"{scope.Workload} has no {thing}, only {List(scope.Operations)}"
-                : null;
+            : IsRelative && !scope.Phases.Contains(PhaseNames.Steady)
+                ? $"this run has no phase {PhaseNames.Steady} to compare with"
+            : scope.Lacks.TryGetValue(Figure.Source, out string? why)
+                ? $"{Figure.Name} cannot be measured: {why}"
+            : null;
 
         static string List(IReadOnlyList<string> words) => words.Count < 2 ? string.Concat(words)
             : $"{string.Join(", ", words.SkipLast(1))} and {words[^1]}";

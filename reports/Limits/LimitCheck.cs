@@ -13,7 +13,7 @@ public static class LimitCheck
     {
         ArgumentNullException.ThrowIfNull(run);
         ArgumentNullException.ThrowIfNull(limits);
-        bool isValid = Standing.Counts(run.Verdict);
+        bool isValid = run.Verdict.Counts();
         (LimitFinding Finding, string? Missed)[] held = [.. limits.Select(limit => limit.Hold(run))];
         string missed = string.Join(" and ", held.Select(one => one.Missed).OfType<string>());
         Summary judged = run with

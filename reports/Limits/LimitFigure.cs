@@ -26,6 +26,9 @@ public sealed record LimitFigure(
     /// <summary>It is known for each phase, and not only for the measured time as a whole.</summary>
     public bool HasPhases { get; init; } = true;
 
+    /// <summary>Who measures it.</summary>
+    public MetricSource Source { get; init; }
+
     /// <summary>What it is about, one of them: a read; null: nothing that a workload could lack.</summary>
     public string? Thing { get; init; }
 

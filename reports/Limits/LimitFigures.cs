@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Operations;
 using Testbed.Results;
 
@@ -53,11 +52,12 @@ public static class LimitFigures
             run => run.Check.AcknowledgedWrites == 0 ? null
                 : (double?)Findings.LostWritesOf(run) / run.Check.AcknowledgedWrites),
         Whole("node_cpu_us_per_op", "processor time of all nodes per operation", LimitUnit.Micros,
-            run => run.Bytes.CpuMicrosPerOperation) with { Also = ["cpu_us_per_op"] },
+            run => run.Bytes.CpuMicrosPerOperation)
+            with { Also = ["cpu_us_per_op"], Source = MetricSource.Host },
         Whole("sent_bytes_per_op", "bytes that clients and nodes sent per operation", LimitUnit.Bytes,
-            run => run.Bytes.SentPerOperation),
+            run => run.Bytes.SentPerOperation) with { Source = MetricSource.Store },
         Whole("stored_per_byte", "bytes that all nodes store per byte of the values", LimitUnit.Ratio,
-            run => run.Bytes.StoredPerLogical),
+            run => run.Bytes.StoredPerLogical) with { Source = MetricSource.Store },
         .. NodeFigure.All.Where(figure => figure.IsSummarised).Select(figure => Whole(
             figure.SummaryName,
             $"{figure.Header ?? figure.Compared} of {(figure.IsCounter ? "all nodes together" : "the node with most")}",
@@ -67,7 +67,7 @@ public static class LimitFigures
                 FigureUnit.CpuSeconds => LimitUnit.Seconds,
                 _ => LimitUnit.Count,
             },
-            run => figure.Over(run.Nodes))),
+            run => figure.Over(run.Nodes)) with { Source = figure.Source }),
     ];
 
     /// <summary>The names, short where many differ in one part: <c>(reads|writes).(p50|p99)</c>.</summary>
@@ -134,15 +134,8 @@ public static class LimitFigures
 
         OperationFigures slowest = offered.MaxBy(point.Of)!;
         double micros = point.Of(slowest);
-        if (double.IsFinite(micros))
-        {
-            return new FigureValue(micros, $"{subject.Thing} {point.Name}");
-        }
-
-        long bad = slowest.Offered - slowest.Ok - slowest.NotFound;
-        return new FigureValue(micros, $"their {point.Name}", string.Create(CultureInfo.InvariantCulture,
-            $"{bad:N0} of {slowest.Offered:N0} {slowest.Operation}s failed")
-            + (slowest.Unknown > 0 ? " or are unknown" : ""));
+        return double.IsFinite(micros) ? new FigureValue(micros, $"{subject.Thing} {point.Name}")
+            : new FigureValue(micros, $"their {point.Name}", SuccessRule.Failures(slowest));
     }
 
     private static FigureValue Goodput(Summary run, string phase) =>

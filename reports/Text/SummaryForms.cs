@@ -53,13 +53,13 @@ public static class SummaryForms
         Summary summary = run.Summary;
         string suite = run.Manifest.Labels is [string label, ..]
             ? label : $"{run.Manifest.Strategy} {run.Manifest.Workload}";
-        string standing = $"{summary.Verdict.ToUpperInvariant()}: {summary.VerdictReason}";
-        bool isValid = summary.Verdict == "valid";
+        string standing = $"{summary.Verdict.Headline()}: {summary.VerdictReason}";
+        bool isValid = summary.Verdict == VerdictKind.Valid;
         return
         [
             new JUnitCase(
                 suite, "history is linearizable", summary.MeasuredNs / 1e9,
-                Standing.Counts(summary.Verdict) ? null : standing,
+                summary.Verdict.Counts() ? null : standing,
 
                 // What a store never promised fails nobody, but it did not hold either.
                 isValid ? null : standing)
@@ -68,7 +68,8 @@ public static class SummaryForms
             },
             .. summary.Limits.Select(limit => new JUnitCase(
                 suite, limit.Limit, 0, limit.IsMet == false ? $"missed: {limit.Found}" : null,
-                limit.IsMet is null ? $"not judged, for the run is {summary.Verdict}: {limit.Found}" : null)
+                limit.IsMet is null ? $"not judged, for the run is {summary.Verdict.Word()}: {limit.Found}"
+                    : null)
             {
                 Output = limit.Found,
             }),

@@ -195,7 +195,7 @@ public static class SummaryText
         return $"{Units.Count(check.Operations)} operations on {Units.Count(check.Keys)} "
             + $"{(check.Keys == 1 ? "key" : "keys")} in "
             + $"{Units.Seconds(check.CheckSeconds)}: "
-            + (summary.Verdict == "found" ? "not linearizable" : check.Result);
+            + (summary.Verdict == VerdictKind.Found ? "not linearizable" : check.Result);
     }
 
     /// <summary>What became of acknowledged writes, and wrong answers.</summary>

@@ -30,29 +30,20 @@ public sealed record Standing(string Word, Look Look)
     /// <summary>The standing of a run, also of one whose summary was written by an earlier release.</summary>
     public static Standing Of(Summary summary)
     {
-        var word = summary.Verdict.ToUpperInvariant();
+        var word = summary.Verdict.Headline();
         var isMissed = summary.ExitCode == MissedExitCode;
-        if (summary.Verdict != "valid")
+        if (summary.Verdict != VerdictKind.Valid)
         {
             return new Standing(
                 isMissed ? $"{word}, {LimitMissed}" : word,
-                summary.Verdict == "invalid" ? Look.Bad : Look.Open);
+                summary.Verdict == VerdictKind.Invalid ? Look.Bad : Look.Open);
         }
 
         var spoiled = isMissed ? LimitMissed
             : summary.DeclaredLost is not null ? "DATA LOST"
             : !summary.Complete ? "NOT COMPLETE"
-            : !AnySuccess(summary.Operations) ? "NO SUCCESS"
+            : SuccessRule.WhyNoProof(summary.Operations) is not null ? "NO SUCCESS"
             : null;
         return spoiled is null ? new Standing(word, Look.Good) : new Standing($"{word}, {spoiled}", Look.Open);
     }
-
-    /// <summary>
-    /// True for verdicts under which figures count: every answer was one that the system may give.
-    /// </summary>
-    public static bool Counts(string verdict) => verdict is "valid" or "found";
-
-    /// <summary>Whether anything that was asked in the measured time got an answer.</summary>
-    public static bool AnySuccess(IEnumerable<OperationFigures> operations) =>
-        operations.Any(o => o.Phase == PhaseNames.Measured && o.Ok + o.NotFound > 0);
 }

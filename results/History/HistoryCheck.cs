@@ -34,12 +34,12 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// valid, invalid or unknown; corrupt reads make it invalid. Never valid where a part of the history is
     /// missing.
     /// </summary>
-    public string Verdict => CorruptReads > 0 ? "invalid" : Result.Verdict switch
+    public VerdictKind Verdict => CorruptReads > 0 ? VerdictKind.Invalid : Result.Verdict switch
     {
-        Checker.Verdict.Valid when Missing is not null => "unknown",
-        Checker.Verdict.Valid => "valid",
-        Checker.Verdict.Invalid => "invalid",
-        _ => "unknown",
+        Checker.Verdict.Valid when Missing is not null => VerdictKind.Unknown,
+        Checker.Verdict.Valid => VerdictKind.Valid,
+        Checker.Verdict.Invalid => VerdictKind.Invalid,
+        _ => VerdictKind.Unknown,
     };
 
     /// <summary>Checks the history of a run folder.</summary>
@@ -136,7 +136,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
 
     /// <summary>The figures for the summary.</summary>
     public CheckFigures ToFigures() => new(
-        Verdict, Result.Counts.Operations, Result.Counts.Keys, Result.Counts.AcknowledgedWrites,
+        Verdict.Word(), Result.Counts.Operations, Result.Counts.Keys, Result.Counts.AcknowledgedWrites,
         Result.Counts.LostWrites, Result.Counts.StaleReads, CorruptReads, Result.Counts.IndefiniteWrites,
         Result.Counts.IndefiniteSeen, Math.Round(Seconds, 3),
         Result.Violations is [var first, ..] ? first.Explanation : null)
@@ -148,7 +148,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// <summary>The file <c>checks/verdict.json</c>.</summary>
     public VerdictFile ToFile() => new()
     {
-        Result = Verdict,
+        Result = Verdict.Word(),
         Counts = ToFigures(),
         InvalidKeys = Result.Counts.InvalidKeys,
         UnknownKeys = Result.Counts.UnknownKeys,

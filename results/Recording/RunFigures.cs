@@ -15,6 +15,9 @@ public sealed record RunFigures
     /// <summary>Time without answers, per measured phase and over all of them.</summary>
     public IReadOnlyList<DowntimeFigures> Downtime { get; init; } = [];
 
+    /// <summary>Every operation by itself; null where the recorder did not keep them.</summary>
+    public OperationTimes? Times { get; init; }
+
     /// <summary>Schedule lag p99 over the measured phases; null when nothing was sent.</summary>
     public required long? ScheduleLagP99Ns { get; init; }
 

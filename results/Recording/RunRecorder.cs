@@ -33,6 +33,7 @@ public sealed class RunRecorder : IDisposable
     private readonly PhaseBook _phases = new();
     private readonly LiveMeter _meter = new();
     private readonly DowntimeMeter _downtime = new();
+    private readonly OperationTimes _times = new();
     private readonly Dictionary<string, long> _reasons = [];
     private readonly Lock _chunkGate = new();
     private readonly Stack<WorkerRecorder.Chunk> _chunks = new(MaxChunks);
@@ -62,6 +63,11 @@ public sealed class RunRecorder : IDisposable
 
     /// <summary>The newest figures for a status line; any thread may ask.</summary>
     public LiveFigures Live => Volatile.Read(ref _live);
+
+    /// <summary>
+    /// Keeps when each operation was due and how long it took, for <see cref="RunFigures.Times"/>.
+    /// </summary>
+    public bool KeepsOperations { get; init; }
 
     /// <summary>A recorder for one worker; any thread may ask for one at any time.</summary>
     public WorkerRecorder CreateWorker()
@@ -116,6 +122,7 @@ public sealed class RunRecorder : IDisposable
             return summing.ToFigures(_reasons, _clamped, _problem) with
             {
                 Downtime = _downtime.Figures(_phases.Spans(endNanos), endNanos),
+                Times = KeepsOperations ? _times : null,
             };
         }
     }
@@ -221,6 +228,12 @@ public sealed class RunRecorder : IDisposable
             var service = shed ? 0 : Clamp(operation.EndNanos - operation.StartNanos);
             _meter.Add(operation.Type, operation.Outcome, latency);
             _downtime.Add(operation.Type, operation.Outcome, operation.IntendedNanos, latency);
+            if (KeepsOperations)
+            {
+                _times.Add(OperationNames.IsRead(operation.Type), operation.IntendedNanos,
+                    operation.Outcome is Outcome.Ok or Outcome.NotFound ? latency : null);
+            }
+
             if (operation.Reason is { } reason)
             {
                 _reasons[reason] = _reasons.GetValueOrDefault(reason) + 1;

@@ -33,6 +33,19 @@ public sealed partial record NodeRow(
     [CsvColumn("rebuild_read_bytes")] long? RebuildReadBytes = null,
     [CsvColumn("full_redundancy_seconds")] double? FullRedundancySeconds = null);
 
+/// <summary>Who measures a metric.</summary>
+public enum MetricSource : byte
+{
+    /// <summary>The load generator and the checker: every run has it.</summary>
+    Load = 0,
+
+    /// <summary>The operating system that the nodes run on.</summary>
+    Host = 1,
+
+    /// <summary>The store's own counters.</summary>
+    Store = 2,
+}
+
 /// <summary>What a figure of nodes is counted in.</summary>
 public enum FigureUnit : byte
 {
@@ -60,6 +73,9 @@ public sealed record NodeFigure(string Name, Func<NodeRow, double?> Of, FigureUn
     /// highest value does.
     /// </summary>
     public bool IsCounter { get; init; }
+
+    /// <summary>Who measures it.</summary>
+    public MetricSource Source { get; init; } = MetricSource.Host;
 
     /// <summary>What is counted, for the axis of its panel.</summary>
     public string Things { get; init; } = "";
@@ -105,12 +121,13 @@ public sealed record NodeFigure(string Name, Func<NodeRow, double?> Of, FigureUn
     /// <summary>Bytes sent on sockets.</summary>
     public static NodeFigure Sent { get; } =
         new("network_tx_bytes", r => r.NetworkTxBytes, FigureUnit.Bytes)
-            { IsCounter = true, Panel = "Network sent", Header = "net sent" };
+            { IsCounter = true, Panel = "Network sent", Header = "net sent", Source = MetricSource.Store };
 
     /// <summary>Bytes received on sockets.</summary>
     public static NodeFigure Received { get; } =
         new("network_rx_bytes", r => r.NetworkRxBytes, FigureUnit.Bytes)
-            { IsCounter = true, Panel = "Network received", Header = "net received" };
+            { IsCounter = true, Panel = "Network received", Header = "net received",
+                Source = MetricSource.Store };
 
     /// <summary>Bytes written to disk.</summary>
     public static NodeFigure DiskWritten { get; } =

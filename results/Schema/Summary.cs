@@ -16,11 +16,8 @@ public sealed record Summary
     /// <summary>False when the run was interrupted.</summary>
     public required bool Complete { get; init; }
 
-    /// <summary>
-    /// valid, invalid, unknown, inconclusive, void, unchecked; found: anomalies that the system under test
-    /// never promised to keep away.
-    /// </summary>
-    public required string Verdict { get; init; }
+    /// <summary>What it proves.</summary>
+    public required VerdictKind Verdict { get; init; }
 
     /// <summary>One sentence that says why.</summary>
     public required string VerdictReason { get; init; }
@@ -126,6 +123,10 @@ public sealed record OperationFigures(
     /// <summary>Every operation the schedule wanted, whatever became of it.</summary>
     [JsonIgnore]
     public long Offered => Ok + NotFound + Failed + Unknown + Corrupt + Shed;
+
+    /// <summary>Those that were answered, with a value or without.</summary>
+    [JsonIgnore]
+    public long Succeeded => Ok + NotFound;
 }
 
 /// <summary>

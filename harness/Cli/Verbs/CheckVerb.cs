@@ -74,8 +74,8 @@ internal static class CheckVerb
 
                 return check.Verdict switch
                 {
-                    "valid" => ExitCodes.Ok,
-                    "invalid" => ExitCodes.Invalid,
+                    VerdictKind.Valid => ExitCodes.Ok,
+                    VerdictKind.Invalid => ExitCodes.Invalid,
                     _ => ExitCodes.Undecided,
                 };
             });
@@ -119,7 +119,7 @@ internal static class CheckVerb
         var counts = check.Result.Counts;
         var seen = counts.SearchedKeys > 0 ? "" : $" ({Number(counts.IndefiniteSeen)} of them seen)";
         context.Out.WriteLine(
-            $"{check.Verdict}: {Count(counts.Operations, "operation")} on {Count(counts.Keys, "key")}, "
+            $"{check.Verdict.Word()}: {Count(counts.Operations, "operation")} on {Count(counts.Keys, "key")}, "
             + $"{Count(counts.AcknowledgedWrites, "acknowledged write")}, "
             + $"{Number(counts.IndefiniteWrites)} indefinite{seen}, "
             + string.Create(CultureInfo.InvariantCulture, $"checked in {check.Seconds:F2} s"));
@@ -130,7 +130,7 @@ internal static class CheckVerb
 
         context.Out.WriteLine($"read as {check.Form}"
             + (check.PassedOver == 0 ? "" : $"; {Count(check.PassedOver, "event")} of the nemesis passed over"));
-        if (check.Verdict == "invalid")
+        if (check.Verdict == VerdictKind.Invalid)
         {
             context.Out.WriteLine(
                 $"{Count(counts.InvalidKeys, "key")} invalid, {Count(counts.Violations, "violation")}: "

@@ -53,7 +53,8 @@ internal static class ListVerb
                 run.RunId, manifest.Strategy, manifest.Workload,
                 summary is null
                     ? "incomplete" : summary.Complete
-                        ? Standing.Of(summary).Word.ToLowerInvariant() : summary.Verdict + ", incomplete",
+                        ? Standing.Of(summary).Word.ToLowerInvariant()
+                        : summary.Verdict.Word() + ", incomplete",
                 measured.Count == 0 ? "" : Number(measured.Sum(o => o.GoodputPerSecond), "F0"),
                 P99(measured.Where(o => OperationNames.IsRead(o.Operation))),
                 P99(measured.Where(o => OperationNames.IsWrite(o.Operation))),

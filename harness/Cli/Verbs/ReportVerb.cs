@@ -28,7 +28,7 @@ internal static class ReportVerb
                     return ExitCodes.Ok;
                 }
 
-                foreach (var file in RunReport.Write(run.FullPath))
+                foreach (var file in RunReport.Write(run.FullPath, new PngRenderer()))
                 {
                     context.Out.WriteLine(file);
                 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using Testbed.Harness.Runs;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Views;
 
@@ -48,6 +49,9 @@ internal sealed class LiveView : IRunView
 
     /// <inheritdoc/>
     public int Width { get; init; } = 100;
+
+    /// <inheritdoc/>
+    public ChartPainter? Painter => new PngRenderer();
 
     /// <inheritdoc/>
     public void Phase(string name)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Harness.Runs;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Views;
 
@@ -14,6 +15,9 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
 
     /// <inheritdoc/>
     public int Width { get; init; } = 100;
+
+    /// <inheritdoc/>
+    public ChartPainter? Painter => new PngRenderer();
 
     /// <summary>All that is done is said as well.</summary>
     public bool IsVerbose { get; init; }

@@ -1,4 +1,5 @@
 using Testbed.Harness.Runs;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Views;
 
@@ -7,6 +8,9 @@ internal sealed class QuietView(TextWriter output) : IRunView
 {
     /// <inheritdoc/>
     public int Width { get; init; } = 100;
+
+    /// <inheritdoc/>
+    public ChartPainter? Painter => new PngRenderer();
 
     /// <inheritdoc/>
     public void Phase(string name)

@@ -27,7 +27,7 @@ internal static class GateCommand
             .FindSameAsync(options.Baseline, options.Candidate, cancel).ConfigureAwait(false) is { } same
                 ? Same(options, same.Baseline, same.Candidate)
                 : await CompareAsync(options, builds, folder, view, cancel).ConfigureAwait(false);
-        var text = GateReport.Write(findings, folder, view.Width);
+        var text = GateReport.Write(findings, folder, view.Width, view.Painter);
         if (options.SummaryFile is { } summary)
         {
             GateReport.AppendTo(summary, findings);

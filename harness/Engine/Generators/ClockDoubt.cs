@@ -22,13 +22,13 @@ internal static class ClockDoubt
     public static HistoryCheck Settle(
         HistoryCheck check, long errorNanos, int generators, Func<IReadOnlyList<HistoryOperation>> read)
     {
-        if (check.Verdict != "invalid" || check.CorruptReads > 0 || errorNanos == 0)
+        if (check.Verdict != VerdictKind.Invalid || check.CorruptReads > 0 || errorNanos == 0)
         {
             return check;
         }
 
         var widened = HistoryCheck.Run(Widen(read(), errorNanos, generators));
-        return widened.Verdict == "invalid" ? check : widened with
+        return widened.Verdict == VerdictKind.Invalid ? check : widened with
         {
             Missing = string.Create(CultureInfo.InvariantCulture,
                 $"the clocks of the generators are known to {errorNanos / 1e6:0.##} ms, and the verdict hangs on less"),

@@ -9,9 +9,6 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal static class Anomalies
 {
-    /// <summary>The verdict on a run that found what its system never promised to keep away.</summary>
-    public const string Verdict = "found";
-
     /// <summary>The gravest kind that there is, with its number.</summary>
     public static string Of(in CheckCounts counts) =>
         counts.LostWrites > 0 ? "lost " + Count(counts.LostWrites, "acknowledged write")

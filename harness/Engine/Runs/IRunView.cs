@@ -1,3 +1,4 @@
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -9,6 +10,9 @@ public interface IRunView : IAsyncDisposable
 {
     /// <summary>Columns that a summary may have.</summary>
     int Width => 100;
+
+    /// <summary>Draws the charts of reports as PNG files; null: only the pages have them.</summary>
+    ChartPainter? Painter => null;
 
     /// <summary>A phase begins: start, one of <see cref="PhaseNames"/>, check, report.</summary>
     void Phase(string name);

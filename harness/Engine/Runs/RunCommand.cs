@@ -76,7 +76,7 @@ internal static class RunCommand
         else if (options.Report)
         {
             view.Phase("report");
-            kept.Keep(() => RunReport.Write(folder.FullPath));
+            kept.Keep(() => RunReport.Write(folder.FullPath, view.Painter));
         }
 
         var run = kept.Keep(() => RunData.Load(folder.FullPath)) ?? new RunData

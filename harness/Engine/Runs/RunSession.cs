@@ -50,7 +50,10 @@ internal sealed class RunSession(
     /// <summary>Makes the run; returns its summary, also when it was cut short.</summary>
     public async Task<Summary> RunAsync(CancellationToken cancel)
     {
-        using var recorder = new RunRecorder(folder, started, () => _clock.NowNanos);
+        using var recorder = new RunRecorder(folder, started, () => _clock.NowNanos)
+        {
+            KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
+        };
         using var history = new HistoryWriter(folder.HistoryPath, _failFast);
         using var nodes = new CsvAppender<NodeRow>(folder.NodesPath);
         using var certificates = options.Tls ? new CertificateFolder() : null;
@@ -104,19 +107,14 @@ internal sealed class RunSession(
         }
 
         _found.Check = check;
-        if (check.Verdict == "invalid" && RunVerdict.BeyondLevel(options, _found)?.AppliedNanos is { } lossAt)
+        if (check.Verdict == VerdictKind.Invalid
+            && RunVerdict.BeyondLevel(options, _found)?.AppliedNanos is { } lossAt)
         {
             _found.WrongBeforeLoss = _found.Keep(
                 () => check.IsWrongBefore(HistoryReader.Read(folder.HistoryPath), lossAt));
         }
 
         _found.Keep(() => folder.Write(check.ToFile()));
-        if (check.Counterexamples.Count > 0)
-        {
-            _found.Keep(() => CounterexampleReport.Write(
-                folder.RunId, check.Verdict, check.Counterexamples, folder.TimelinePath));
-        }
-
         _found.VoidReasons.AddRange(_crashes.Told);
 
         return RunSummary.Build(options, folder, _found);

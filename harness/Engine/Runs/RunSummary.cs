@@ -19,6 +19,12 @@ internal static class RunSummary
         var notes = Notes(options, found, figures);
         var loss = Loss(options, found, check);
         var (verdict, reason, exitCode) = RunVerdict.Of(options, found, figures, check, loss);
+        if (check.Counterexamples.Count > 0)
+        {
+            found.Keep(() => CounterexampleReport.Write(
+                folder.RunId, verdict, check.Counterexamples, folder.TimelinePath));
+        }
+
         return LimitCheck.Judge(new Summary
         {
             RunId = folder.RunId,

@@ -16,39 +16,41 @@ internal static class RunVerdict
     /// What a system, or its level of durability, never promised to keep away does not make a run invalid; it
     /// is what the run found.
     /// </summary>
-    public static (string Verdict, string Reason, int ExitCode) Of(
+    public static (VerdictKind Verdict, string Reason, int ExitCode) Of(
         RunOptions options, RunFindings found, RunFigures figures, HistoryCheck check, LossFigures? loss)
     {
         var facts = options.System.Facts;
         var beyond = found.WrongBeforeLoss ? null : BeyondLevel(options, found)?.Fault.Kind;
-        var isFound = check.Verdict == "invalid" && check.CorruptReads == 0
+        var isFound = check.Verdict == VerdictKind.Invalid && check.CorruptReads == 0
             && (!facts.IsLinearizable || beyond is not null);
-        if (check.Verdict == "invalid" && !isFound)
+        if (check.Verdict == VerdictKind.Invalid && !isFound)
         {
             var why = check.CorruptReads > 0
                 ? string.Create(
                     CultureInfo.InvariantCulture, $"{check.CorruptReads} reads returned corrupt values")
                 : "the history is not linearizable";
-            return ("invalid", why, found.Interrupted ? ExitCodes.Interrupted : ExitCodes.Invalid);
+            return (VerdictKind.Invalid, why, found.Interrupted ? ExitCodes.Interrupted : ExitCodes.Invalid);
         }
 
         if (found.Interrupted)
         {
-            return ("unchecked", "interrupted; what was recorded until then is "
-                + check.Verdict, ExitCodes.Interrupted);
+            return (VerdictKind.Unchecked, "interrupted; what was recorded until then is "
+                + check.Verdict.Word(), ExitCodes.Interrupted);
         }
 
         AddVoidReasons(options, found, figures, isFound);
         if (found.VoidReasons.Count > 0)
         {
-            return ("void", string.Join("; ", found.VoidReasons), ExitCodes.Void);
+            return (VerdictKind.Void, string.Join("; ", found.VoidReasons), ExitCodes.Void);
         }
 
+        var failures = SuccessRule.Failures(figures.Operations) is { } failed ? "; " + failed : "";
         if (isFound)
         {
             var promise = beyond is null ? $"{facts.Title} promises no more"
                 : $"level {options.Durability} does not promise to survive a {beyond}";
-            return (Anomalies.Verdict, $"{Anomalies.Of(check.Result.Counts)}; {promise}", ExitCodes.Ok);
+            return (VerdictKind.Found, $"{Anomalies.Of(check.Result.Counts)}; {promise}{failures}",
+                ExitCodes.Ok);
         }
 
         var isExpectedLoss = loss is not null && options.AllowOutage;
@@ -59,18 +61,20 @@ internal static class RunVerdict
                 : string.Create(CultureInfo.InvariantCulture,
                     $"{final.Unfinished} keys gave no answer after all faults were healed")
                     + string.Concat(found.Losses.Select(lost => "; " + lost));
-            return ("unknown", why, ExitCodes.Undecided);
+            return (VerdictKind.Unknown, why, ExitCodes.Undecided);
         }
 
-        if (check.Verdict != "valid")
+        if (check.Verdict != VerdictKind.Valid)
         {
-            return ("unknown", check.Missing ?? "the checker reached its limit before it could decide",
-                ExitCodes.Undecided);
+            return (VerdictKind.Unknown,
+                check.Missing ?? "the checker reached its limit before it could decide", ExitCodes.Undecided);
         }
 
-        if (!options.AllowOutage && !Standing.AnySuccess(figures.Operations))
+        if (!options.AllowOutage && SuccessRule.WhyNoProof(figures.Operations) is { } noProof)
         {
-            return ("void", NoSuccess(figures), ExitCodes.Void);
+            var advice = figures.Offered == 0 ? "; raise --rate or --duration"
+                : ", and no outage was allowed";
+            return (VerdictKind.Void, $"in the measured time {noProof}{advice}", ExitCodes.Void);
         }
 
         var operations = check.Result.Counts.Operations;
@@ -79,7 +83,7 @@ internal static class RunVerdict
             + (facts.IsLinearizable ? "" : $", which {facts.Title} does not promise")
             + (loss is null ? "" : "; " + Declared(loss, options)
                 + (loss.AnsweredKeys == 0 ? "" : ", nothing else was lost"));
-        return ("valid", reason, ExitCodes.Ok);
+        return (VerdictKind.Valid, reason + failures, ExitCodes.Ok);
     }
 
     /// <summary>
@@ -90,9 +94,9 @@ internal static class RunVerdict
         summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted or ExitCodes.Void ? summary
             : summary with
             {
-                Verdict = "void", ExitCode = ExitCodes.Void,
+                Verdict = VerdictKind.Void, ExitCode = ExitCodes.Void,
                 VerdictReason = $"the run's files are not whole: {problem}; else it would be "
-                    + $"{summary.Verdict}: {summary.VerdictReason}",
+                    + $"{summary.Verdict.Word()}: {summary.VerdictReason}",
             };
 
     /// <summary>
@@ -124,13 +128,6 @@ internal static class RunVerdict
             found.VoidReasons.AddRange(LoadLimits(options, found.Processors, figures));
         }
     }
-
-    /// <summary>Why a run whose measured time brought no success proves nothing.</summary>
-    private static string NoSuccess(RunFigures figures) => figures.Offered == 0
-        ? "no operation was offered in the measured time; raise --rate or --duration"
-        : string.Create(CultureInfo.InvariantCulture,
-            $"none of the {figures.Offered:N0} operations of the measured time succeeded, ")
-            + "and no outage was allowed";
 
     /// <summary>What the cluster said it had lost, in words that stand in a sentence.</summary>
     private static string Declared(LossFigures loss, RunOptions options) => string.Create(

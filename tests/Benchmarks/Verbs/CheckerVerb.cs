@@ -71,7 +71,7 @@ internal static class CheckerVerb
     /// <summary>What <see cref="FileVerb"/> does: says verdict, CPU seconds and most bytes.</summary>
     public static int CheckFile(string path)
     {
-        var verdict = HistoryCheck.RunFile(path).Verdict;
+        var verdict = HistoryCheck.RunFile(path).Verdict.Word();
         using var process = Process.GetCurrentProcess();
         Console.Out.Write(string.Create(CultureInfo.InvariantCulture,
             $"{verdict} {process.TotalProcessorTime.TotalSeconds} {process.PeakWorkingSet64}"));

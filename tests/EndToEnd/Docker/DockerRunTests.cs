@@ -220,7 +220,7 @@ public sealed class DockerRunTests
             Assert.Contains(undone, row.HealEvidence, StringComparison.Ordinal);
         });
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal("valid", summary.Verdict);
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Equal(0, summary.Check.LostWrites);
         return summary;
     }

@@ -30,7 +30,7 @@ public sealed class HarnessImageTests
 
         Assert.Contains(said, line => line.Contains("VALID", StringComparison.Ordinal));
         var run = Assert.Single(RunFolder.List(Path.Combine(results.Root, "results", "runs")));
-        Assert.Equal("valid", run.ReadSummary()!.Verdict);
+        Assert.Equal(VerdictKind.Valid, run.ReadSummary()!.Verdict);
         Assert.True(File.Exists(Path.Combine(run.ReportFolder, "timeline.png")));
         Assert.Equal(await OwnerAsync(results.Root), await OwnerAsync(run.SummaryPath));
     }

@@ -19,7 +19,7 @@ public sealed class AnswerTests
         Assert.Contains("3 of 3 nodes went to another build one by one", output, StringComparison.Ordinal);
         var run = results.Run;
         var summary = run.ReadSummary()!;
-        Assert.Equal(("valid", 0), (summary.Verdict, summary.Check.LostWrites));
+        Assert.Equal((VerdictKind.Valid, 0), (summary.Verdict, summary.Check.LostWrites));
         Assert.All(run.ReadFaults(), fault => Assert.NotNull(fault.HealedNs));
         Assert.Equal((1, 1), (summary.Budget!.UntilOutage.Most, summary.Budget.UntilLoss.Most));
         Assert.NotEmpty(run.ReadBudget());

@@ -73,6 +73,6 @@ public sealed class ChaosTests
         var folder = Assert.Single(Directory.GetDirectories(results.Root, "shrink-*"));
         var kept = Assert.Single(RunFolder.List(folder));
         Assert.Equal(kept.FullPath, RunFolder.Open(Path.Combine(folder, RunFolder.LatestName)).FullPath);
-        Assert.Equal("invalid", kept.ReadSummary()!.Verdict);
+        Assert.Equal(VerdictKind.Invalid, kept.ReadSummary()!.Verdict);
     }
 }

@@ -1,3 +1,5 @@
+using Testbed.Results;
+
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>What goes wrong within nodes, done to real ones: disks, clocks, processors and power.</summary>
@@ -31,16 +33,16 @@ public sealed class InnerFaultTests
             Assert.True(row.HealedNs is not null, $"{row.Kind} of {row.Node}: {row.HealEvidence}");
         });
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal("valid", summary.Verdict);
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Equal(0, summary.Check.LostWrites);
         Assert.Empty(results.Orphans());
     }
 
     [Theory]
-    [InlineData("lease", 2, "invalid")]
-    [InlineData("index", 0, "valid")]
+    [InlineData("lease", 2, VerdictKind.Invalid)]
+    [InlineData("index", 0, VerdictKind.Valid)]
     public async Task A_leader_that_is_cut_off_while_its_clock_is_slow_gives_stale_reads_only_by_lease(
-        string reads, int expected, string verdict)
+        string reads, int expected, VerdictKind verdict)
     {
         using var results = new ResultsFolder();
 

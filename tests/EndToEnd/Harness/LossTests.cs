@@ -58,7 +58,7 @@ public sealed class LossTests
         ]);
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal("valid", summary.Verdict);
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Contains("declared its data LOST", summary.VerdictReason, StringComparison.Ordinal);
         Assert.Equal((2, 1, 200, 0), (summary.DeclaredLost!.EmptyNodes, summary.DeclaredLost.Tolerance,
             summary.DeclaredLost.RefusedKeys, summary.DeclaredLost.AnsweredKeys));
@@ -77,7 +77,7 @@ public sealed class LossTests
         var summary = await RunAsync(
             results, durability, 200, "5s", "--kill", "2", "--kill-at", "500ms", "--restart-at", "3500ms",
             "--allow-outage");
-        Assert.Equal("valid", summary.Verdict);
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Equal(0, summary.Check.LostWrites);
         Assert.All(summary.Faults,
             f => Assert.True(f.UnavailableReadNs > 0 && f.UnavailableWriteNs > 0, $"no outage: {f}"));

@@ -133,7 +133,7 @@ public sealed class MembershipTests
         ]);
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal("valid", summary.Verdict);
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Equal(0, summary.Check.LostWrites);
         Assert.All(summary.Nodes, n => Assert.True(n.CaughtUp, $"{n.Node} did not catch up"));
         var faults = results.Run.ReadFaults();

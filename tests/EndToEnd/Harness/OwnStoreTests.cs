@@ -1,3 +1,4 @@
+using Testbed.Results;
 using Testbed.Tests.EndToEnd.Clients;
 
 namespace Testbed.Tests.EndToEnd.Harness;
@@ -6,10 +7,10 @@ namespace Testbed.Tests.EndToEnd.Harness;
 public sealed class OwnStoreTests
 {
     [Theory]
-    [InlineData("", 0, "valid")]
-    [InlineData(", \"--stale\"", 2, "invalid")]
+    [InlineData("", 0, VerdictKind.Valid)]
+    [InlineData(", \"--stale\"", 2, VerdictKind.Invalid)]
     public async Task The_dictionary_that_comes_with_the_harness_is_valid_unless_it_reads_stale_values(
-        string arguments, int expected, string verdict)
+        string arguments, int expected, VerdictKind verdict)
     {
         Assert.SkipUnless(RealStore.IsInstalled("python3"), "python3 is not installed");
         const string program = "\"{here}/dictionary.py\"";

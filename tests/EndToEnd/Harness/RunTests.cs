@@ -48,7 +48,7 @@ public sealed class RunTests
         }
 
         var summary = run.ReadSummary()!;
-        Assert.Equal("valid", summary.Verdict);
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.True(summary.Complete);
         Assert.Equal(0, summary.Check.LostWrites);
         Assert.Equal(kills, summary.Faults.Count(f => f.AppliedNs is not null && f.HealedNs is not null));

@@ -1,3 +1,4 @@
+using Testbed.Results;
 using Testbed.Tests.EndToEnd.Harness;
 
 namespace Testbed.Tests.EndToEnd.Kubernetes;
@@ -27,7 +28,7 @@ public sealed class KubernetesRunTests
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal(("valid", 0), (summary.Verdict, summary.Check.LostWrites));
+        Assert.Equal((VerdictKind.Valid, 0), (summary.Verdict, summary.Check.LostWrites));
         var row = Assert.Single(results.Run.ReadFaults());
         Assert.Contains(evidence, row.Evidence, StringComparison.Ordinal);
         Assert.Contains(undone, row.HealEvidence, StringComparison.Ordinal);
@@ -47,7 +48,7 @@ public sealed class KubernetesRunTests
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains("the load came from 2 generators", output, StringComparison.Ordinal);
-        Assert.Equal("valid", results.Run.ReadSummary()!.Verdict);
+        Assert.Equal(VerdictKind.Valid, results.Run.ReadSummary()!.Verdict);
         Assert.Empty(await KubeCluster.LeftOfAsync(results.Run.RunId));
     }
 

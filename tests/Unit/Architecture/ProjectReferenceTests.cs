@@ -32,12 +32,14 @@ public sealed class ProjectReferenceTests
         ["Simulator"] = ["Raft", "Ecc", "Store", "Erasure", "Wire", "Log", "Faults", "Workloads", "Checker"],
         ["Results"] = ["Checker"],
         ["Reports"] = ["Results", "Faults"],
+        ["Reports.Png"] = ["Reports"],
         ["Engine"] =
         [
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
         ],
         ["Harness"] =
         [
+            "Reports.Png",
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
             "Engine",
         ],

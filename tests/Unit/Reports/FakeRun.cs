@@ -26,7 +26,7 @@ internal sealed class FakeRun
     public int Seconds { get; init; } = 30;
     public double Slowness { get; init; } = 1;
     public bool Gap { get; init; }
-    public string Verdict { get; init; } = "valid";
+    public VerdictKind Verdict { get; init; } = VerdictKind.Valid;
     public string Durability { get; init; } = "os";
 
     public RunData Build()
@@ -259,10 +259,10 @@ internal sealed class FakeRun
             RunId = "20260301T101500Z-" + Strategy + "-b-kill2-7f3a",
             Complete = true,
             Verdict = Verdict,
-            VerdictReason = Verdict == "valid"
+            VerdictReason = Verdict == VerdictKind.Valid
                 ? "all 60,012 operations on 9,931 keys are linearizable and no acknowledged write was lost"
                 : "key user42: a read returned a value that was overwritten 1.2 s before it started",
-            ExitCode = Verdict == "valid" ? 0 : 2,
+            ExitCode = Verdict == VerdictKind.Valid ? 0 : 2,
             MeasuredNs = Seconds * Second,
             Phases = [new PhaseSpan("load", 0, Origin - (5 * Second)),
                 .. PhaseTimes().Select(p => new PhaseSpan(p.Name, At(p.Start), At(p.End))),
@@ -272,9 +272,10 @@ internal sealed class FakeRun
             ScheduleLagP99Ns = 210_000,
             AttemptedShare = 1,
             Check = new CheckFigures(
-                Verdict, 60_012, 9_931, HasWrites ? 3_021 : 0, 0, Verdict == "valid" ? 0 : 1, 0, HasWrites
+                Verdict.Word(), 60_012, 9_931,
+                HasWrites ? 3_021 : 0, 0, Verdict == VerdictKind.Valid ? 0 : 1, 0, HasWrites
                     && Kills > 0 ? 4 : 0, 1, 0.21,
-                Verdict == "valid" ? null
+                Verdict == VerdictKind.Valid ? null
                     : "key user42\nwrite w1 ok [1.000 s, 1.001 s]\nread of w0 [2.201 s, 2.202 s]"),
             Bytes = new ByteFigures(
                 logical, (long)(logical * theory * 1.003), (long)(logical * theory * 1.16), theory * 1.003,

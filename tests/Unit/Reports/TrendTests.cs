@@ -124,7 +124,8 @@ public sealed class TrendTests : IDisposable
         }
 
         Assert.Contains("already", TrendReport.Add(file, runs[3]), StringComparison.Ordinal);
-        Assert.Contains("is INVALID", TrendReport.Add(file, Save(99, 1, "invalid")), StringComparison.Ordinal);
+        Assert.Contains(
+            "is INVALID", TrendReport.Add(file, Save(99, 1, VerdictKind.Invalid)), StringComparison.Ordinal);
         string[] lines = File.ReadAllLines(file);
         Assert.Equal("time,commit,run,setup,node_cpu_us_per_op,goodput_per_s,read_p50_us,read_p99_us,write_p50_us,"
             + "write_p99_us", lines[0]);
@@ -191,7 +192,7 @@ public sealed class TrendTests : IDisposable
     }
 
     private string Save(
-        int day, double cpu, string verdict = "valid", string strategy = "ecc",
+        int day, double cpu, VerdictKind verdict = VerdictKind.Valid, string strategy = "ecc",
         Func<Manifest, Manifest>? change = null)
     {
         RunData run = new FakeRun(day + 1)

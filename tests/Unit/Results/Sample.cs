@@ -34,7 +34,7 @@ internal static class Sample
     {
         RunId = id,
         Complete = complete,
-        Verdict = "valid",
+        Verdict = VerdictKind.Valid,
         VerdictReason = "Every read is explained.",
         ExitCode = 0,
         Limits = [new LimitFinding("read.p99 < 20ms", true, "1.90 ms", 1900, "us")],

@@ -47,7 +47,7 @@ internal sealed class ShrinkCommand
         else if (options.Run.Report)
         {
             view.Phase("report");
-            RunReport.Write(kept);
+            RunReport.Write(kept, view.Painter);
         }
 
         view.Done(command.Describe(best, shrinker.IsThrough), command._kept);

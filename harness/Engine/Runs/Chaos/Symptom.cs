@@ -14,17 +14,19 @@ internal sealed record Symptom(string Text, bool IsOfAnswers, Func<Summary, bool
     public static Symptom? Of(Summary run)
     {
         string[] missed = [.. run.Limits.Where(limit => limit.IsMet == false).Select(limit => limit.Limit)];
-        return HasWrongAnswers(run) ? new Symptom("wrong answers", run.Verdict == "invalid", HasWrongAnswers)
+        return HasWrongAnswers(run)
+            ? new Symptom("wrong answers", run.Verdict == VerdictKind.Invalid, HasWrongAnswers)
             : HasEndedNode(run) ? new Symptom(
                 "a node that ended by itself or did not come back", false, HasEndedNode)
-            : run.Verdict == "unknown" ? new Symptom(
-                "an undecided verdict", false, other => other.Verdict == "unknown")
+            : run.Verdict == VerdictKind.Unknown ? new Symptom(
+                "an undecided verdict", false, other => other.Verdict == VerdictKind.Unknown)
             : missed.Length == 0 ? null : new Symptom(
                 "a missed limit: " + string.Join(", ", missed), false,
                 other => other.Limits.Any(limit => limit.IsMet == false && missed.Contains(limit.Limit)));
     }
 
-    private static bool HasWrongAnswers(Summary run) => run.Verdict is "invalid" or Anomalies.Verdict;
+    private static bool HasWrongAnswers(Summary run) =>
+        run.Verdict is VerdictKind.Invalid or VerdictKind.Found;
 
     // A node that a fault ended is up again when the nodes are asked for the last time.
     private static bool HasEndedNode(Summary run) => run.Nodes.Any(node => node.State == Down);

@@ -36,7 +36,7 @@ internal static class CompareCommand
         var limits = options.Run.Thresholds;
         var result = ComparisonReport.Write(baseline, candidate, folder, options.Force,
             options.Strategies.Count > 0 ? null : summary => Held(summary, limits),
-            new ComparisonRules { FailOn = options.FailOn });
+            new ComparisonRules { FailOn = options.FailOn }, view.Painter);
         view.Done(result.TextFor(view.Width), result.Refused ? null : folder, result.Line);
         return result.Refused ? ExitCodes.Usage
             : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails))
@@ -56,7 +56,7 @@ internal static class CompareCommand
             // Whoever interrupted it did not interrupt this comparison; wrong answers stay wrong.
             return summary with
             {
-                ExitCode = summary.Verdict == "invalid" ? ExitCodes.Invalid : ExitCodes.Void,
+                ExitCode = summary.Verdict == VerdictKind.Invalid ? ExitCodes.Invalid : ExitCodes.Void,
             };
         }
 

@@ -51,7 +51,7 @@ internal static class SeveralCommand
         var folder = Path.Combine(options.Run.ResultsRoot, name);
         view.Phase("report");
         var compared = SeveralReport.Write(
-            [.. folders.Select(side => side[..rounds])], folder, options.Force);
+            [.. folders.Select(side => side[..rounds])], folder, options.Force, view.Painter);
         view.Done(compared.TextFor(view.Width), compared.Refused ? null : folder);
         return compared.Refused ? ExitCodes.Usage : worst;
     }

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Runs.Planning;
 /// <summary>What a run will have, as its workload and its plan of faults tell before it starts.</summary>
 internal static class RunScope
 {
-    /// <summary>Its operations and phases.</summary>
+    /// <summary>Its operations, phases and metrics.</summary>
     public static LimitScope Of(WorkloadSpec workload, FaultPlan plan, RunOptions options)
     {
         var planned = PlannedPhases.Of(plan, 0, options.DurationNanos, options.UpgradeAtNanos)
@@ -30,6 +30,25 @@ internal static class RunScope
             workload.Name,
             [.. Enum.GetValues<OperationType>().Where(type => workload.Weights[(int)type] > 0)
                 .Select(OperationNames.Of)],
-            [.. PhaseNames.OfMeasured.Where(planned.Contains)]);
+            [.. PhaseNames.OfMeasured.Where(planned.Contains)])
+        {
+            Lacks = Lacks(options),
+        };
+    }
+
+    private static Dictionary<MetricSource, string> Lacks(RunOptions options)
+    {
+        var facts = options.System.Facts;
+        Dictionary<MetricSource, string> lacks = [];
+        if (facts.HidesStored)
+        {
+            lacks[MetricSource.Store] = $"{facts.Title} does not report the bytes that it stores and sends";
+            if (options.Nodes == 0 || options.AttachTo.Count > 0)
+            {
+                lacks[MetricSource.Host] = "this run starts no nodes";
+            }
+        }
+
+        return lacks;
     }
 }

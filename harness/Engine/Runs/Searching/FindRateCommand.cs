@@ -89,7 +89,7 @@ internal static class FindRateCommand
         view.Phase("report");
         try
         {
-            text = RateReport.Write(findings, folder, view.Width);
+            text = RateReport.Write(findings, folder, view.Width, view.Painter);
         }
         catch (ResultsException)
         {
@@ -102,8 +102,8 @@ internal static class FindRateCommand
     }
 
     /// <summary>
-    /// Null: the run proves nothing. One whose load came late or in part, or that got no answer at all, shows
-    /// that the rate is too high.
+    /// Null: the run proves nothing. One whose load came late or in part, or in which a kind of operation
+    /// never succeeded, shows that the rate is too high.
     /// </summary>
     private static RateResult? ResultOf(Summary summary, RunOptions options) => summary.ExitCode switch
     {
@@ -111,7 +111,7 @@ internal static class FindRateCommand
         ExitCodes.Missed => RateResult.Missed,
         ExitCodes.Void when summary.ScheduleLagP99Ns > options.MaxLagNanos
             || summary.AttemptedShare < RunVerdict.MinAttemptedShare
-            || (summary.Operations.Count > 0 && !Standing.AnySuccess(summary.Operations)) =>
+            || (summary.Operations.Count > 0 && SuccessRule.WhyNoProof(summary.Operations) is not null) =>
             RateResult.Overloaded,
         _ => null,
     };

@@ -68,7 +68,7 @@ public sealed class ChaosTests
     public async Task A_run_is_made_again_with_the_faults_that_were_drawn_then(string given, string faults)
     {
         using var cli = new CliRun();
-        _ = Write(cli, "valid");
+        _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(0, await cli.Run(
             ["rerun", "latest", .. given.Split(' ', StringSplitOptions.RemoveEmptyEntries)]));
         Assert.Equal(faults, string.Join('|', cli.Captured!.Faults.Faults));
@@ -78,7 +78,7 @@ public sealed class ChaosTests
     public async Task Faults_are_drawn_anew_for_another_seed()
     {
         using var cli = new CliRun();
-        _ = Write(cli, "valid");
+        _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(0, await cli.Run("rerun", "latest", "--seed", "8"));
         Assert.True(cli.Captured!.Faults.Faults.Count > 1);
         Assert.Contains("the drawn faults are not those of then", cli.Captured.Notes[0], StringComparison.Ordinal);
@@ -88,7 +88,7 @@ public sealed class ChaosTests
     public async Task A_run_that_showed_something_is_made_again_with_fewer_faults()
     {
         using var cli = new CliRun();
-        var run = Write(cli, "invalid");
+        var run = Write(cli, VerdictKind.Invalid);
         Assert.Equal(0, await cli.Run("shrink", "latest", "--tries", "7", "--rate", "50"));
         var options = cli.Shrunk!;
         Assert.Equal((run.RunId, 7, 3600 * Second), (options.RunId, options.Tries, options.BudgetNanos));
@@ -97,7 +97,7 @@ public sealed class ChaosTests
             "run --seed 4711 --fault kill:n2@7s for 2s if possible --rate 50",
             string.Join(' ', options.Run.Arguments));
 
-        _ = Write(cli, "valid");
+        _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(64, await cli.Run("shrink", "latest"));
         Assert.Contains("showed nothing that faults could be to blame for", cli.ErrorLines[^1],
             StringComparison.Ordinal);
@@ -107,7 +107,7 @@ public sealed class ChaosTests
     public async Task The_faults_of_a_run_come_in_the_simulator_too()
     {
         using var cli = new CliRun();
-        _ = Write(cli, "valid");
+        _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(0, await cli.Run("simulate", "--strategy", "ecc", "--seed", "3", "--plan", "latest"));
         Assert.Contains(" answered, 1 faults, trace hash ", cli.Out, StringComparison.Ordinal);
     }
@@ -125,7 +125,7 @@ public sealed class ChaosTests
     public async Task Faults_of_a_leader_are_refused_for_a_simulated_cluster_without_one()
     {
         using var cli = new CliRun();
-        _ = Write(cli, "valid", FaultTarget.Leader);
+        _ = Write(cli, VerdictKind.Valid, FaultTarget.Leader);
         Assert.Equal(64, await cli.Run("simulate", "--strategy", "ecc", "--seed", "3", "--plan", "latest"));
         Assert.Contains(" had faults of a leader, and ecc has none; use --strategy ", cli.ErrorLines[0],
             StringComparison.Ordinal);
@@ -140,7 +140,7 @@ public sealed class ChaosTests
     }
 
     /// <summary>A run whose faults were drawn, and had been others in the version that drew them.</summary>
-    private static RunFolder Write(CliRun cli, string verdict, FaultTarget? target = null)
+    private static RunFolder Write(CliRun cli, VerdictKind verdict, FaultTarget? target = null)
     {
         var folder = RunFolder.Create(
             Path.Combine(cli.Folder, "results", "runs"), DateTimeOffset.UtcNow, "ecc", "a", "faults1");

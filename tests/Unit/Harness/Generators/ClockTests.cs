@@ -73,16 +73,16 @@ public sealed class ClockTests
 
             var widened = ClockDoubt.Widen(history, errorNanos: 5, Generators);
 
-            Assert.Equal("valid", HistoryCheck.Run(widened).Verdict);
+            Assert.Equal(VerdictKind.Valid, HistoryCheck.Run(widened).Verdict);
             Assert.All(history.Zip(widened), pair => Assert.Equal(
                 GeneratorTrail.IsOfHarness(pair.First.Process, Generators) ? 5 : 0,
                 pair.First.InvokeNanos - pair.Second.InvokeNanos));
         });
 
     [Theory]
-    [InlineData(48, "invalid")]
-    [InlineData(50, "unknown")]
-    public void A_verdict_that_hangs_on_clocks_is_undecided(long errorMillis, string verdict)
+    [InlineData(48, VerdictKind.Invalid)]
+    [InlineData(50, VerdictKind.Unknown)]
+    public void A_verdict_that_hangs_on_clocks_is_undecided(long errorMillis, VerdictKind verdict)
     {
         // A generator's clock is 50 ms behind: what it wrote seems to come before the record was loaded.
         HistoryOperation[] history =
@@ -96,6 +96,6 @@ public sealed class ClockTests
             HistoryCheck.Run(history), errorMillis * Milli, Generators, () => history);
 
         Assert.Equal(verdict, check.Verdict);
-        Assert.Equal(verdict == "unknown", check.Missing is not null);
+        Assert.Equal(verdict == VerdictKind.Unknown, check.Missing is not null);
     }
 }

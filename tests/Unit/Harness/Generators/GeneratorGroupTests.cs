@@ -74,7 +74,8 @@ public sealed class GeneratorGroupTests
             HistoryCheck.RunFile(folder.HistoryPath), group.ClockErrorNanos, Generators,
             () => HistoryReader.Read(folder.HistoryPath).Operations);
         Assert.True(
-            check.Verdict == "valid" || (isSetLater && check is { Verdict: "unknown", Missing: not null }),
+            check.Verdict == VerdictKind.Valid
+                || (isSetLater && check is { Verdict: VerdictKind.Unknown, Missing: not null }),
             check.Result.Violations.FirstOrDefault()?.Explanation);
 
         // Half of it may hide in what was not known of the clock before.

@@ -101,7 +101,7 @@ public sealed class GeneratorTrailTests
             new(delete.Process, HistoryKind.Delete, 7, 0, delete.TimeNanos, 90, Outcome.Unknown),
             new(4, HistoryKind.Read, 7, 0, 80, 90, Outcome.Ok),
         ];
-        Assert.Equal("valid", HistoryCheck.Run(history).Verdict);
+        Assert.Equal(VerdictKind.Valid, HistoryCheck.Run(history).Verdict);
     }
 
     [Fact]

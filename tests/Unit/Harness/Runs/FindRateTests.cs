@@ -57,7 +57,7 @@ public sealed class FindRateTests : IDisposable
     {
         Assert.Equal(ExitCodes.Ok, await FindAsync(run => run.ExitCode == ExitCodes.Ok ? run : run with
         {
-            Verdict = "void", ExitCode = ExitCodes.Void, ScheduleLagP99Ns = 1_000_000_000,
+            Verdict = VerdictKind.Void, ExitCode = ExitCodes.Void, ScheduleLagP99Ns = 1_000_000_000,
         }));
         Assert.Equal("2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s could not be offered in full",
             Said[0]);
@@ -90,7 +90,7 @@ public sealed class FindRateTests : IDisposable
     {
         Assert.Equal(ExitCodes.Invalid, await FindAsync(run => _made.Count == 1 ? run : run with
         {
-            Verdict = "invalid", VerdictReason = "a stale read", ExitCode = ExitCodes.Invalid,
+            Verdict = VerdictKind.Invalid, VerdictReason = "a stale read", ExitCode = ExitCodes.Invalid,
         }));
         Assert.Equal(2, _made.Count);
         Assert.Equal("not done, for run r2 is INVALID: a stale read; so far: 1,000/s keeps reads.p99 < 10ms, "
@@ -100,7 +100,8 @@ public sealed class FindRateTests : IDisposable
         _said.GetStringBuilder().Clear();
         Assert.Equal(ExitCodes.Void, await FindAsync(run => run with
         {
-            Verdict = "void", VerdictReason = "the cluster did not start", ExitCode = ExitCodes.Void,
+            Verdict = VerdictKind.Void, VerdictReason = "the cluster did not start",
+            ExitCode = ExitCodes.Void,
             Operations = [],
         }));
         Assert.Equal(4, _made.Count);

@@ -25,22 +25,27 @@ public sealed class FoundTests
     public void A_lost_write_is_found_where_nothing_was_promised_and_invalid_where_it_was()
     {
         Assert.Equal(
-            ("found", "lost 1 acknowledged write; Redis-like promises no more", ExitCodes.Ok), Judge("nothing", LostWrite));
-        Assert.Equal(("invalid", "the history is not linearizable", ExitCodes.Invalid), Judge("linearizable", LostWrite));
+            (VerdictKind.Found, "lost 1 acknowledged write; Redis-like promises no more", ExitCodes.Ok),
+            Judge("nothing", LostWrite));
+        Assert.Equal((VerdictKind.Invalid, "the history is not linearizable", ExitCodes.Invalid),
+            Judge("linearizable", LostWrite));
         Assert.Equal(
-            ("found", "2 stale reads; Redis-like promises no more", ExitCodes.Ok), Judge("nothing", StaleRead));
+            (VerdictKind.Found, "2 stale reads; Redis-like promises no more", ExitCodes.Ok),
+            Judge("nothing", StaleRead));
         Assert.Equal(
-            ("valid", "all 2 operations are linearizable, which Redis-like does not promise", ExitCodes.Ok),
+            (VerdictKind.Valid, "all 2 operations are linearizable, which Redis-like does not promise",
+                ExitCodes.Ok),
             Judge("nothing", LostWrite[..2]));
     }
 
     [Theory]
     [InlineData(
-        "os", false, "found", "lost 1 acknowledged write; level os does not promise to survive a power-off")]
-    [InlineData("os", true, "invalid", "the history is not linearizable")]
-    [InlineData("fsync", false, "invalid", "the history is not linearizable")]
+        "os", false, VerdictKind.Found,
+        "lost 1 acknowledged write; level os does not promise to survive a power-off")]
+    [InlineData("os", true, VerdictKind.Invalid, "the history is not linearizable")]
+    [InlineData("fsync", false, VerdictKind.Invalid, "the history is not linearizable")]
     public void What_a_loss_of_power_took_is_held_against_the_level_of_durability(
-        string level, bool wrongBefore, string verdict, string reason)
+        string level, bool wrongBefore, VerdictKind verdict, string reason)
     {
         using var folder = new Results.TemporaryFolder();
         var options = new RunOptions
@@ -74,13 +79,14 @@ public sealed class FoundTests
     [Fact]
     public void It_stands_first_and_is_neither_good_nor_bad()
     {
-        var summary = Results.Sample.Summary("r", complete: true) with { Verdict = "found", ExitCode = 0 };
+        var summary = Results.Sample.Summary("r", complete: true) with { Verdict = VerdictKind.Found,
+        ExitCode = 0 };
         Assert.Equal(new Standing("FOUND", Look.Open), Standing.Of(summary));
         Assert.Equal(
             new Standing("FOUND, LIMIT MISSED", Look.Open), Standing.Of(summary with { ExitCode = 1 }));
     }
 
-    private static (string Verdict, string Reason, int ExitCode) Judge(
+    private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(
         string promises, HistoryOperation[] history, RunFindings? found = null, long corrupt = 0)
     {
         var file = SystemFile.Read("mystore", $$"""
@@ -91,7 +97,7 @@ public sealed class FoundTests
             found ?? Findings(), corrupt);
     }
 
-    private static (string Verdict, string Reason, int ExitCode) Judge(
+    private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(
         RunOptions options, HistoryOperation[] history, RunFindings found, long corrupt = 0)
     {
         var figures = new RunFigures

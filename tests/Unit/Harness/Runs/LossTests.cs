@@ -100,7 +100,7 @@ public sealed class LossTests : IDisposable
     public async Task A_loss_that_was_allowed_is_a_finding_and_says_what_was_refused()
     {
         var summary = await LostAsync(allowOutage: true);
-        Assert.Equal(("valid", ExitCodes.Ok), (summary.Verdict, summary.ExitCode));
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (summary.Verdict, summary.ExitCode));
         Assert.Equal(
             "all 0 operations are linearizable; the cluster declared its data LOST, for 3 of 5 nodes came back empty "
             + "and it survives 2: it refused 990 of 1,000 keys, nothing else was lost",
@@ -113,7 +113,7 @@ public sealed class LossTests : IDisposable
     public async Task A_loss_that_was_not_allowed_leaves_the_run_undecided()
     {
         var summary = await LostAsync(allowOutage: false);
-        Assert.Equal(("unknown", ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
+        Assert.Equal((VerdictKind.Unknown, ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
         Assert.StartsWith("the cluster declared its data LOST, for 3 of 5 nodes", summary.VerdictReason,
             StringComparison.Ordinal);
     }
@@ -123,7 +123,7 @@ public sealed class LossTests : IDisposable
     {
         var summary = Build(
             new RunOptions { AllowOutage = true }, new RunFindings { FinalRead = Read(990, 10) });
-        Assert.Equal(("unknown", ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
+        Assert.Equal((VerdictKind.Unknown, ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
         Assert.Equal("990 keys gave no answer after all faults were healed", summary.VerdictReason);
         Assert.Null(summary.DeclaredLost);
     }
@@ -140,7 +140,7 @@ public sealed class LossTests : IDisposable
         var borne = Build(
             new RunOptions { AllowOutage = true },
             new RunFindings { FinalRead = Read(0, 1000), Losses = losses });
-        Assert.Equal(("valid", ExitCodes.Ok), (borne.Verdict, borne.ExitCode));
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (borne.Verdict, borne.ExitCode));
         Assert.Contains(losses[0], borne.Notes);
     }
 

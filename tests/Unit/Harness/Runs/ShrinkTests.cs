@@ -71,13 +71,13 @@ public sealed class ShrinkTests
     public void The_gravest_thing_that_a_run_showed_is_looked_for()
     {
         var calm = Sample.Summary("r", complete: true);
-        var wrong = calm with { Verdict = "invalid" };
-        var ended = calm with { Verdict = "void", Nodes = [Node("up"), Node("down")] };
+        var wrong = calm with { Verdict = VerdictKind.Invalid };
+        var ended = calm with { Verdict = VerdictKind.Void, Nodes = [Node("up"), Node("down")] };
         var missed = calm with { Limits = [new LimitFinding("read.p99 < 20ms", false, "30 ms", 30_000, "us")] };
         Assert.Null(Symptom.Of(calm));
-        Assert.Null(Symptom.Of(calm with { Verdict = "void" }));
+        Assert.Null(Symptom.Of(calm with { Verdict = VerdictKind.Void }));
         Assert.Equal("wrong answers", Symptom.Of(wrong with { Nodes = ended.Nodes })!.Text);
-        foreach (var run in (Summary[])[wrong, ended, missed, calm with { Verdict = "unknown" }])
+        foreach (var run in (Summary[])[wrong, ended, missed, calm with { Verdict = VerdictKind.Unknown }])
         {
             var symptom = Symptom.Of(run)!;
             Assert.True(symptom.IsIn(run));

@@ -25,13 +25,13 @@ public sealed class VerdictTests : IDisposable
     {
         var silent = Reads(ok: 0, failed: 5009, p99Us: null);
         var summary = Summarise(new RunOptions(), silent);
-        Assert.Equal(("void", ExitCodes.Void), (summary.Verdict, summary.ExitCode));
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
         Assert.Equal(
-            "none of the 5,009 operations of the measured time succeeded, and no outage was allowed",
+            "in the measured time no operation succeeded (5,009 tried), and no outage was allowed",
             summary.VerdictReason);
 
         var allowed = Summarise(new RunOptions { AllowOutage = true }, silent);
-        Assert.Equal(("valid", ExitCodes.Ok), (allowed.Verdict, allowed.ExitCode));
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (allowed.Verdict, allowed.ExitCode));
         Assert.Equal(new Standing("VALID, NO SUCCESS", Look.Open), Standing.Of(allowed));
 
         var one = Summarise(new RunOptions(), Reads(ok: 1, failed: 5008, p99Us: 400));
@@ -56,7 +56,7 @@ public sealed class VerdictTests : IDisposable
         var summary = Summarise(
             new RunOptions { RatePerSecond = 100 }, Reads(attempted, 0, 100),
             change: f => f with { ScheduleLagP99Ns = lagMillis * 1_000_000L, Offered = 1000 });
-        Assert.Equal(why is null ? "valid" : "void", summary.Verdict);
+        Assert.Equal(why is null ? VerdictKind.Valid : VerdictKind.Void, summary.Verdict);
         Assert.Equal(why ?? summary.VerdictReason, summary.VerdictReason);
     }
 
@@ -115,10 +115,10 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Theory]
-    [InlineData("invalid", ExitCodes.Invalid)]
-    [InlineData("unchecked", ExitCodes.Void)]
+    [InlineData(VerdictKind.Invalid, ExitCodes.Invalid)]
+    [InlineData(VerdictKind.Unchecked, ExitCodes.Void)]
     public void A_comparison_of_a_run_that_was_cut_short_says_whether_its_answers_were_wrong(
-        string verdict, int expected)
+        VerdictKind verdict, int expected)
     {
         var summary = Summarise(new RunOptions(), Reads(100, 0, 100)) with
         {
@@ -134,7 +134,7 @@ public sealed class VerdictTests : IDisposable
         found.Keep(() => throw new IOException("No space left on device"));
         found.Keep(() => throw new IOException("a second one"));
         var summary = Summarise(new RunOptions(), Reads(100, 0, 100), found);
-        Assert.Equal(("void", ExitCodes.Void), (summary.Verdict, summary.ExitCode));
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
         Assert.Equal("the run's files are not whole: No space left on device", summary.VerdictReason);
         Assert.Equal(100, summary.Operations[0].Ok);
         Assert.Equal(ExitCodes.Invalid,

@@ -60,7 +60,7 @@ public sealed class CompareRunsTests : IDisposable
         };
         Assert.Equal(("NOT ALL RUNS ARE GOOD", Look.Open), Model([good], [silent]).Banner);
         Assert.Equal(("COMPARED", null), Model([good], [new FakeRun { Seconds = 3 }.Build()]).Banner);
-        RunData invalid = new FakeRun { Seconds = 3, Verdict = "invalid" }.Build();
+        RunData invalid = new FakeRun { Seconds = 3, Verdict = VerdictKind.Invalid }.Build();
         Assert.Equal(Look.Bad, Model([good], [invalid]).Banner.Look);
     }
 

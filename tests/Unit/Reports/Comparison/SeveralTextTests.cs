@@ -26,7 +26,7 @@ public sealed class SeveralTextTests
     [Fact]
     public void A_run_with_wrong_answers_is_named_above_the_figures()
     {
-        SeveralModel model = new([Runs("raft"), Runs("ecc"), Runs("store", "invalid")]);
+        SeveralModel model = new([Runs("raft"), Runs("ecc"), Runs("store", VerdictKind.Invalid)]);
 
         Assert.Contains("\nA RUN IS INVALID\n\nmetric ", SeveralText.Render(model), StringComparison.Ordinal);
     }
@@ -42,7 +42,7 @@ public sealed class SeveralTextTests
             SeveralText.Render(new SeveralModel([Runs("raft"), larger, Runs("store")])), StringComparison.Ordinal);
     }
 
-    private static RunData[] Runs(string system, string verdict = "valid")
+    private static RunData[] Runs(string system, VerdictKind verdict = VerdictKind.Valid)
     {
         RunData run = new FakeRun { Seconds = 6, Strategy = system, Verdict = verdict }.Build();
         return

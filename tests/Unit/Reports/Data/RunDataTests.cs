@@ -28,7 +28,7 @@ public sealed class RunDataTests : IDisposable
     {
         string folder = Save(new FakeRun { Seconds = 6, Kills = 1 }.Build(), withSummary: true);
 
-        IReadOnlyList<string> files = RunReport.Write(folder);
+        IReadOnlyList<string> files = RunReport.Write(folder, new PngRenderer());
 
         Assert.Contains(Path.Combine(folder, "report", "index.html"), files);
         Assert.All(files, f => Assert.True(File.Exists(f)));

@@ -16,7 +16,8 @@ public sealed class PageTests : IDisposable
     [Fact]
     public void A_run_gives_four_pictures_and_one_page()
     {
-        IReadOnlyList<string> files = RunReport.Write(new FakeRun { Seconds = 12 }.Build(), folder);
+        IReadOnlyList<string> files =
+            RunReport.Write(new FakeRun { Seconds = 12 }.Build(), folder, new PngRenderer());
 
         Assert.Equal(
             ["bytes.png", "index.html", "latency-spectrum.png", "resources.png", "timeline.png"],
@@ -198,7 +199,8 @@ public sealed class PageTests : IDisposable
         RunData raft = new FakeRun(5) { Seconds = 6, Strategy = "raft" }.Build();
         RunData ecc = new FakeRun(6) { Seconds = 6, Slowness = 1.2 }.Build();
 
-        ComparisonResult result = ComparisonReport.Write([raft], [ecc], folder, force: false);
+        ComparisonResult result =
+            ComparisonReport.Write([raft], [ecc], folder, false, painter: new PngRenderer());
 
         Assert.Equal(
             ["compare-bytes.png", "compare-latency.png", "compare-ratios.png", "compare-timeline.png",
@@ -247,7 +249,7 @@ public sealed class PageTests : IDisposable
     [Fact]
     public void The_font_ships_with_its_licence()
     {
-        using Stream licence = typeof(RunReport).Assembly.GetManifestResourceStream(
+        using Stream licence = typeof(PngRenderer).Assembly.GetManifestResourceStream(
             "Testbed.Reports.Fonts.OFL.txt")!;
         using StreamReader reader = new(licence);
 

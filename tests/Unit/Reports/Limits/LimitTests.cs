@@ -160,7 +160,7 @@ public sealed class LimitTests
         Assert.Equal((1, "Every read is explained., but read p99 2.60 ms is above 1.00 ms"),
             (valid.ExitCode, valid.VerdictReason));
 
-        var isVoid = LimitCheck.Judge(Run with { Verdict = "void", ExitCode = 4 }, limits);
+        var isVoid = LimitCheck.Judge(Run with { Verdict = VerdictKind.Void, ExitCode = 4 }, limits);
         Assert.Equal([null, null], isVoid.Limits.Select(limit => limit.IsMet));
         Assert.Equal((4, "Every read is explained."), (isVoid.ExitCode, isVoid.VerdictReason));
     }

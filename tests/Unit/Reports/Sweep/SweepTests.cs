@@ -16,7 +16,8 @@ public sealed class SweepTests : IDisposable
     [Fact]
     public void A_sweep_gives_two_pictures_its_tables_one_page_and_a_comparison_of_each_size()
     {
-        ComparisonResult result = SweepReport.Write(Side("raft"), Side("ecc"), folder, force: false);
+        ComparisonResult result =
+            SweepReport.Write(Side("raft"), Side("ecc"), folder, false, new PngRenderer());
 
         Assert.False(result.Refused);
         Assert.Equal(["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep.csv", "sweep.txt"],

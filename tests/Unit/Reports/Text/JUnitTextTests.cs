@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Testbed.Reports;
+using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -44,10 +45,10 @@ public sealed class JUnitTextTests
     }
 
     [Theory]
-    [InlineData("valid", null)]
-    [InlineData("invalid", "failure")]
-    [InlineData("found", "skipped")]
-    public void Only_a_linearizable_history_passes(string verdict, string? element)
+    [InlineData(VerdictKind.Valid, null)]
+    [InlineData(VerdictKind.Invalid, "failure")]
+    [InlineData(VerdictKind.Found, "skipped")]
+    public void Only_a_linearizable_history_passes(VerdictKind verdict, string? element)
     {
         var run = new FakeRun { Verdict = verdict }.Build();
         var report = XDocument.Parse(JUnitText.Render("harness run", SummaryForms.Cases(run)));

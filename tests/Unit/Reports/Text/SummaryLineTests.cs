@@ -1,4 +1,5 @@
 using Testbed.Reports;
+using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -22,7 +23,8 @@ public sealed class SummaryLineTests
         var run = FakeRun.Nothing();
         run = run with
         {
-            Summary = run.Summary with { Verdict = "void", VerdictReason = "the cluster did not start:\nno port" },
+            Summary = run.Summary with { Verdict = VerdictKind.Void,
+            VerdictReason = "the cluster did not start:\nno port" },
         };
         Assert.Equal(
             "VOID  the cluster did not start: no port; ECC (5,3), workload b: nothing was measured",

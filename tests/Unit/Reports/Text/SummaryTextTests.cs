@@ -18,7 +18,8 @@ public class SummaryTextTests
     public void No_line_is_wider_than_asked_except_paths_and_commands()
     {
         foreach (RunData run in new[] { new FakeRun().Build(),
-            new FakeRun(3) { Verdict = "invalid", Gap = true, WriteOperation = "read-modify-write" }.Build(
+            new FakeRun(3) { Verdict = VerdictKind.Invalid, Gap = true,
+            WriteOperation = "read-modify-write" }.Build(
                 ) })
         {
             foreach (int width in new[] { 80, 100 })
@@ -65,7 +66,7 @@ public class SummaryTextTests
     [Fact]
     public void A_counterexample_stands_between_blank_lines()
     {
-        RunData run = new FakeRun { Verdict = "invalid" }.Build();
+        RunData run = new FakeRun { Verdict = VerdictKind.Invalid }.Build();
         run = run with
         {
             Summary = run.Summary with
@@ -147,7 +148,7 @@ public class SummaryTextTests
     [Fact]
     public void A_violation_brings_its_counterexample()
     {
-        string text = SummaryText.Render(new FakeRun { Verdict = "invalid" }.Build());
+        string text = SummaryText.Render(new FakeRun { Verdict = VerdictKind.Invalid }.Build());
 
         Assert.StartsWith("INVALID  ", text, StringComparison.Ordinal);
         Assert.Contains("  read of w0 [2.201 s, 2.202 s]", text, StringComparison.Ordinal);

@@ -283,9 +283,9 @@ public sealed class HistoryFileTests
     }
 
     [Theory]
-    [InlineData("ab", "valid")]
-    [InlineData("ba", "invalid")]
-    public void Appends_join_texts_in_the_model_kv(string read, string verdict)
+    [InlineData("ab", VerdictKind.Valid)]
+    [InlineData("ba", VerdictKind.Invalid)]
+    public void Appends_join_texts_in_the_model_kv(string read, VerdictKind verdict)
     {
         using var folder = new TemporaryFolder();
         var path = folder.In("history.jsonl");
@@ -309,11 +309,11 @@ public sealed class HistoryFileTests
         using var folder = new TemporaryFolder();
         var path = folder.In("history.jsonl.gz");
         Write(path, Sample[..3]);
-        Assert.Equal("valid", HistoryCheck.RunFile(path).Verdict);
-        Assert.Equal("invalid", HistoryCheck.RunFile(path, corruptReads: 1).Verdict);
+        Assert.Equal(VerdictKind.Valid, HistoryCheck.RunFile(path).Verdict);
+        Assert.Equal(VerdictKind.Invalid, HistoryCheck.RunFile(path, corruptReads: 1).Verdict);
         var lost = Sample[0] with { Value = 77, InvokeNanos = 2_500, CompleteNanos = 2_600 };
         var check = HistoryCheck.Run([.. Sample[..3], lost]);
-        Assert.Equal("invalid", check.Verdict);
+        Assert.Equal(VerdictKind.Invalid, check.Verdict);
         Assert.Equal(1, check.ToFigures().LostWrites);
         Assert.Contains(
             "lost acknowledged write", check.ToFigures().Counterexample, StringComparison.Ordinal);
@@ -335,7 +335,7 @@ public sealed class HistoryFileTests
             new(3, HistoryKind.Read, 1, 2, 100, 101, Outcome.Ok),
         ];
         var check = HistoryCheck.Run(operations);
-        Assert.Equal("invalid", check.Verdict);
+        Assert.Equal(VerdictKind.Invalid, check.Verdict);
         Assert.Equal(isWrong, check.IsWrongBefore(new History(operations, Truncated: false, Open: 0), nanos));
     }
 

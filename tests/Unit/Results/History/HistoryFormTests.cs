@@ -88,7 +88,7 @@ public sealed class HistoryFormTests
             history.Operations.OrderBy(o => o.Process).Select(o =>
                 $"{o.Kind} {HistoryTexts.Spelling(history.Texts, o.Value)} {o.Outcome} "
                 + $"{o.InvokeNanos}-{o.CompleteNanos}"));
-        Assert.Equal("valid", HistoryCheck.Run(history).Verdict);
+        Assert.Equal(VerdictKind.Valid, HistoryCheck.Run(history).Verdict);
     }
 
     [Fact]
@@ -173,12 +173,12 @@ public sealed class HistoryFormTests
                 // A file of lines that ends with a line is whole, as far as anybody can tell.
                 var isWhole = text == Lines && length > 0
                     && (whole[length] == '\n' || whole[length - 1] == '\n');
-                Assert.True(isWhole || Verdict(whole[..length]) != "valid", $"{length} of {text}");
+                Assert.True(isWhole || Verdict(whole[..length]) != VerdictKind.Valid, $"{length} of {text}");
             }
 
             for (var length = 3; length < zipped.Length; length++)
             {
-                Assert.NotEqual("valid", Verdict(zipped[..length]));
+                Assert.NotEqual(VerdictKind.Valid, Verdict(zipped[..length]));
             }
         }
     }
@@ -191,7 +191,7 @@ public sealed class HistoryFormTests
     public void A_history_without_operations_is_not_valid(string text)
     {
         var check = HistoryCheck.Run(Read(Encoding.UTF8.GetBytes(text)));
-        Assert.Equal("unknown", check.Verdict);
+        Assert.Equal(VerdictKind.Unknown, check.Verdict);
         Assert.Equal("the history has no operations", check.ToFile().Missing);
     }
 
@@ -222,7 +222,7 @@ public sealed class HistoryFormTests
     [InlineData(":write, :value \"red\"", ":write, :value {:text \"red\", :revision 1}")]
     [InlineData(":cas, :value [nil \"red\"]", ":cas, :value [nil {:text \"red\", :revision 1}]")]
     public void In_a_history_of_Jepsen_a_write_has_the_value_of_its_completion(string invoked, string ok) =>
-        Assert.Equal("valid", Verdict(Encoding.UTF8.GetBytes(
+        Assert.Equal(VerdictKind.Valid, Verdict(Encoding.UTF8.GetBytes(
             $$$"""
             {:process 0, :type :invoke, :f {{{invoked}}} }
             {:process 0, :type :ok, :f {{{ok}}} }
@@ -251,7 +251,7 @@ public sealed class HistoryFormTests
     }
 
     /// <summary>The verdict; a refusal is none.</summary>
-    private static string Verdict(byte[] file)
+    private static VerdictKind Verdict(byte[] file)
     {
         try
         {
@@ -259,7 +259,7 @@ public sealed class HistoryFormTests
         }
         catch (ResultsException)
         {
-            return "refused";
+            return VerdictKind.Unchecked;
         }
     }
 

@@ -73,7 +73,7 @@ public sealed class HistoryValueTests
         Assert.StartsWith("Key users/7: phantom", violation.Explanation, StringComparison.Ordinal);
         Assert.Equal("users/7", violation.KeyName);
         Assert.Null(Assert.Single(Check("1", "2", "\"7\"").ToFile().Violations).KeyName);
-        Assert.Equal("valid", Check("1", "1", "-9007199254740990").Verdict);
+        Assert.Equal(VerdictKind.Valid, Check("1", "1", "-9007199254740990").Verdict);
     }
 
     [Theory]
@@ -124,8 +124,8 @@ public sealed class HistoryValueTests
     private static bool AreSame(string written, string read)
     {
         var verdict = Check(written, read).Verdict;
-        Assert.Contains(verdict, (string[])["valid", "invalid"]);
-        return verdict == "valid";
+        Assert.Contains(verdict, (VerdictKind[])[VerdictKind.Valid, VerdictKind.Invalid]);
+        return verdict == VerdictKind.Valid;
     }
 
     private static HistoryCheck Check(string written, string read, string key = "1") =>

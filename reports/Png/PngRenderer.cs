@@ -7,25 +7,17 @@ namespace Testbed.Reports;
 /// <summary>
 /// Draws figures as PNG, headless: axes and data by ScottPlot, titles and legends around them by Skia.
 /// </summary>
-internal static class PngRenderer
+public sealed class PngRenderer : ChartPainter
 {
     /// <summary>Device pixels per CSS pixel.</summary>
-    public const int Scale = 2;
+    internal const int Scale = 2;
 
     private const float RightOfData = 20;
     private const float AboveData = 8;
 
-    /// <summary>Writes the figure into the folder as <c>name.png</c>; returns the path.</summary>
-    public static string Write(Figure figure, string folder)
-    {
-        Directory.CreateDirectory(folder);
-        string path = Path.Combine(folder, figure.Name + ".png");
-        File.WriteAllBytes(path, Render(figure));
-        return path;
-    }
+    internal override byte[] Png(Figure figure) => Render(figure);
 
-    /// <summary>The PNG's bytes.</summary>
-    public static byte[] Render(Figure figure)
+    internal static byte[] Render(Figure figure)
     {
         FigureLayout layout = FigureLayout.Of(figure);
         SKImageInfo info = new(Figure.Width * Scale, (int)Math.Ceiling(layout.Height) * Scale);

@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace Testbed.Results;
+
+/// <summary>
+/// What operations without success mean, for every command: a kind of operation that never succeeds proves
+/// nothing, and others that fail are named. <see cref="LatencyPoint.Of"/> counts them against latency.
+/// </summary>
+public static class SuccessRule
+{
+    /// <summary>Why these operations prove nothing; null: each kind that was tried succeeded.</summary>
+    /// <param name="kinds">Each kind by its name in the singular, how often it was tried and
+    /// succeeded.</param>
+    public static string? WhyNoProof(IEnumerable<(string Name, long Tried, long Succeeded)> kinds)
+    {
+        var tried = kinds.Where(kind => kind.Tried > 0).ToList();
+        var never = tried.FindAll(kind => kind.Succeeded == 0);
+        return tried.Count == 0 ? "no operation was offered"
+            : never.Count == 0 ? null
+            : never.Count == tried.Count ? None("operation", tried.Sum(kind => kind.Tried))
+            : string.Join(" and ", never.Select(kind => None(kind.Name, kind.Tried)));
+
+        static string None(string name, long count) =>
+            string.Create(CultureInfo.InvariantCulture, $"no {name} succeeded ({count:N0} tried)");
+    }
+
+    /// <summary>The same for the measured time of a run.</summary>
+    public static string? WhyNoProof(IEnumerable<OperationFigures> operations) =>
+        WhyNoProof(Measured(operations).Select(o => (o.Operation, o.Offered, o.Succeeded)));
+
+    /// <summary>How many of each kind had no success in the measured time; null: all succeeded.</summary>
+    public static string? Failures(IEnumerable<OperationFigures> operations) =>
+        string.Join(", ", Measured(operations).Where(o => o.Succeeded < o.Offered).Select(o => string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Failures(o)} ({100 - (100.0 * o.Succeeded / o.Offered):0.###} %)")))
+            is { Length: > 0 } text ? text : null;
+
+    /// <summary>Such as <c>3 of 13 updates failed or are unknown</c>.</summary>
+    public static string Failures(OperationFigures kind) => string.Create(CultureInfo.InvariantCulture,
+        $"{kind.Offered - kind.Succeeded:N0} of {kind.Offered:N0} {kind.Operation}s failed")
+        + (kind.Unknown > 0 ? " or are unknown" : "");
+
+    private static IEnumerable<OperationFigures> Measured(IEnumerable<OperationFigures> operations) =>
+        operations.Where(o => o.Phase == PhaseNames.Measured);
+}
