@@ -13,7 +13,7 @@ namespace Testbed.Workloads;
 /// read that comes too early all the same finds nothing, which is an answer like any other.
 /// </para>
 /// </summary>
-public sealed class OperationStream
+public sealed class OperationStream : IOperationStream
 {
     /// <summary>Operations drawn after an insert before its record may be asked for.</summary>
     public const int AcknowledgementLag = 256;
@@ -74,6 +74,8 @@ public sealed class OperationStream
             : -1;
         return new WorkloadOperation(_sequence++, type, key, scanLength, valueBytes, field);
     }
+
+    WorkloadOperation IOperationStream.Draw() => Next();
 
     private void FillCumulative()
     {

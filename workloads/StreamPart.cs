@@ -8,7 +8,7 @@ namespace Testbed.Workloads;
 /// <param name="stream">The stream.</param>
 /// <param name="part">Which generator this is, from 0.</param>
 /// <param name="parts">How many there are.</param>
-public sealed class StreamPart(OperationStream stream, int part = 0, int parts = 1)
+public sealed class StreamPart(IOperationStream stream, int part = 0, int parts = 1)
 {
     /// <summary>So many operations of others in a row: this part has none.</summary>
     private const int MostPassed = 1_000_000;
@@ -26,7 +26,7 @@ public sealed class StreamPart(OperationStream stream, int part = 0, int parts =
 
         if (!_isDrawn)
         {
-            _next = stream.Next();
+            _next = stream.Draw();
         }
 
         _isDrawn = _next.Key % parts == part;
@@ -38,7 +38,7 @@ public sealed class StreamPart(OperationStream stream, int part = 0, int parts =
     {
         if (!_isDrawn)
         {
-            return stream.Next();
+            return stream.Draw();
         }
 
         _isDrawn = false;

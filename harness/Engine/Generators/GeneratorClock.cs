@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using Testbed.Harness.Load;
 
 namespace Testbed.Harness.Generators;
 
 /// <summary>The clock of a generator: its machine's, from the moment that is time 0 of the run.</summary>
-internal sealed class GeneratorClock : LoadClock
+internal sealed class GeneratorClock : RunClock
 {
     private const long NanosPerSecond = 1_000_000_000;
 

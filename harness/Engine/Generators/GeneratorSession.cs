@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Testbed.Client;
 using Testbed.Harness.Load;
+using Testbed.Harness.Workloads;
 
 namespace Testbed.Harness.Generators;
 
@@ -92,7 +93,7 @@ internal sealed class GeneratorSession(
                 throw new UsageException(OtherBuild);
             }
 
-            var workload = job.ReadWorkload();
+            var workload = KnownWorkloads.Of(job.ReadWorkload());
             _client = new Connections(job.Connections, job.Client, one => connect(job with { Client = one }));
             _sink = new SendingSink(stream);
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);

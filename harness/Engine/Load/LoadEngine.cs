@@ -1,6 +1,6 @@
 using System.Runtime.ExceptionServices;
+using Testbed.Checker;
 using Testbed.Client;
-using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
@@ -20,7 +20,6 @@ internal sealed class LoadEngine
     private readonly LoadOptions _options;
     private readonly KeyTable _keys;
     private readonly int _maxKeyBytes;
-    private readonly int _fieldCount;
     private readonly LoadSlot[] _slots;
     private readonly Stack<LoadSlot> _free;
     private LoadSlot? _finished;
@@ -30,11 +29,10 @@ internal sealed class LoadEngine
     private int _owner;
     private int _inFlight;
     private int _nextProcess;
-    private long _writes;
     private long _latestEndNanos = long.MinValue;
 
     public LoadEngine(
-        IKvClient client, WorkloadSpec spec, LoadOptions options, IOperationSink sink, LoadClock clock,
+        IKvClient client, IWorkload workload, LoadOptions options, IOperationSink sink, RunClock clock,
         int slots)
     {
         _client = client;
@@ -42,10 +40,10 @@ internal sealed class LoadEngine
         _reporter = new OperationReporter(sink);
         _options = options;
         Clock = clock;
-        Keys = spec.CreateKeyFormat();
-        _keys = new KeyTable(Keys, spec.RecordCount);
-        _maxKeyBytes = Keys.MaxKeyBytes;
-        _fieldCount = spec.FieldCount;
+        Shape = workload.CreateShape(options.Writer);
+        var keys = workload.Spec.CreateKeyFormat();
+        _keys = new KeyTable(keys, workload.Spec.RecordCount);
+        _maxKeyBytes = keys.MaxKeyBytes;
         _slots = new LoadSlot[slots];
         _free = new Stack<LoadSlot>(slots);
         for (var i = slots - 1; i >= 0; i--)
@@ -57,10 +55,9 @@ internal sealed class LoadEngine
         _nextProcess = slots;
     }
 
-    public LoadClock Clock { get; }
+    public RunClock Clock { get; }
 
-    /// <summary>How the keys of this run are named.</summary>
-    public KeyFormat Keys { get; }
+    public IOperationShape Shape { get; }
 
     public LoadCounters Counters => _reporter.Counters;
 
@@ -169,46 +166,8 @@ internal sealed class LoadEngine
         slot.FirstDegraded = false;
         slot.Key = _keys.Name(operation.Key, slot.KeyBuffer, out slot.KeyHash);
         Counters.Attempted++;
-        switch (operation.Type)
-        {
-            case OperationType.Read or OperationType.ReadModifyWrite:
-            case OperationType.Update when operation.IsPartial:
-                slot.Kind = RequestKind.Get;
-                break;
-            case OperationType.Scan:
-                slot.Kind = RequestKind.Scan;
-                slot.ScanLimit = operation.ScanLength;
-                break;
-            case OperationType.Delete:
-                slot.Kind = RequestKind.Delete;
-                Written.Mark(operation.Key);
-                break;
-            default:
-                PreparePut(slot, partial: false);
-                break;
-        }
-
+        Shape.Begin(slot);
         Send(slot, startNanos);
-    }
-
-    private void PreparePut(LoadSlot slot, bool partial)
-    {
-        slot.Kind = RequestKind.Put;
-        slot.WriteIdentity = RecordValue.Identity(_options.Writer, ++_writes);
-        Written.Mark(slot.Work.Key);
-        if (partial)
-        {
-            // The record read lies in the slot's buffer already.
-            var record = slot.ValueBuffer(slot.Result.Length);
-            RecordValue.Merge(
-                record.Span, slot.Work.Field, _fieldCount, slot.WriteIdentity, slot.KeyHash);
-            slot.Value = record;
-            return;
-        }
-
-        var value = slot.ValueBuffer(slot.Work.ValueBytes);
-        RecordValue.Fill(value.Span, slot.WriteIdentity, slot.KeyHash);
-        slot.Value = value;
     }
 
     private void Send(LoadSlot slot, long nowNanos)
@@ -217,6 +176,11 @@ internal sealed class LoadEngine
         // before an end it has been told, and the request is sent later than any of those.
         slot.RequestNanos = Math.Max(nowNanos, _latestEndNanos);
         slot.TimeoutMicros = _options.TimeoutMicros;
+        if (slot.RecordedAs is not (null or HistoryKind.Read))
+        {
+            Written.Mark(slot.Work.Key);
+        }
+
         _reporter.Sending(slot);
         slot.InFlight = true;
         Volatile.Write(ref _inFlight, _inFlight + 1);
@@ -311,10 +275,9 @@ internal sealed class LoadEngine
             slot.Process = _nextProcess++;
         }
 
-        if (slot.Kind == RequestKind.Get && slot.Work.Type != OperationType.Read && GoesOn(slot))
+        if (Shape.TryContinue(slot))
         {
-            slot.FirstDegraded = slot.Degraded;
-            PreparePut(slot, slot.Work.IsPartial && slot.Outcome == Outcome.Ok);
+            slot.FirstDegraded |= slot.Degraded;
             Send(slot, slot.EndNanos);
             return;
         }
@@ -322,13 +285,6 @@ internal sealed class LoadEngine
         var outcome = _reporter.Ended(slot);
         _phase!.Ended(slot, outcome);
     }
-
-    // After the read of two: a read-modify-write needs the record; an update of one field writes a whole
-    // record if there is none.
-    private static bool GoesOn(LoadSlot slot) =>
-        slot.Outcome == Outcome.Ok
-            ? slot.Check == RecordCheck.Whole
-            : slot.Outcome == Outcome.NotFound && slot.Work.Type == OperationType.Update;
 
     private void AbandonAll()
     {

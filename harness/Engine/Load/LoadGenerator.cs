@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Client;
 using Testbed.Workloads;
 
@@ -9,9 +8,11 @@ namespace Testbed.Harness.Load;
 /// keys in the end. One phase at a time; the stream of operations goes on from run to run. Cancelling ends a
 /// phase early, with its report, once what is in flight has ended.
 /// </summary>
-public sealed class LoadGenerator
+internal sealed class LoadGenerator
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(2);
+
+    // Beside a pacer the pump only watches for the end.
     private static readonly TimeSpan PacedTick = TimeSpan.FromMilliseconds(100);
     private readonly LoadOptions _options;
     private readonly WorkloadSpec _spec;
@@ -23,25 +24,18 @@ public sealed class LoadGenerator
     private int _busy;
 
     /// <summary>A generator; it uses the client and sink but owns neither.</summary>
-    public LoadGenerator(IKvClient client, WorkloadSpec spec, LoadOptions options, IOperationSink sink)
-        : this(client, spec, options, sink, new StopwatchClock(
-            options.OriginTimestamp == 0 ? Stopwatch.GetTimestamp() : options.OriginTimestamp))
-    {
-    }
-
-    internal LoadGenerator(
-        IKvClient client, WorkloadSpec spec, LoadOptions options, IOperationSink sink, LoadClock clock)
+    public LoadGenerator(
+        IKvClient client, IWorkload workload, LoadOptions options, IOperationSink sink, RunClock clock)
     {
         Validate(options);
         _options = options;
-        _spec = spec;
-        var most = (int)Math.Clamp(options.MaxBufferBytes / spec.MaxValueBytes, 1, int.MaxValue);
+        _spec = workload.Spec;
+        var most = (int)Math.Clamp(options.MaxBufferBytes / _spec.MaxValueBytes, 1, int.MaxValue);
         _maxInFlight = Math.Min(most, options.MaxInFlight);
         _clients = Math.Min(most, options.Clients);
         _loadConcurrency = Math.Min(most, options.LoadConcurrency);
-        var slots = Math.Max(_loadConcurrency, IsOpenLoop ? _maxInFlight : _clients);
-        _engine = new LoadEngine(client, spec, options, sink, clock, slots);
-        _stream = new StreamPart(new OperationStream(spec, options.Seed), options.Part, options.Parts);
+        _engine = new LoadEngine(client, workload, options, sink, clock, MostInFlight);
+        _stream = new StreamPart(workload.CreateStream(options.Seed), options.Part, options.Parts);
     }
 
     /// <summary>
@@ -72,7 +66,7 @@ public sealed class LoadGenerator
 
     /// <summary>Runs the workload for a time, then waits for what is in flight.</summary>
     public Task<LoadReport> RunAsync(TimeSpan duration, CancellationToken cancel) =>
-        RunAsync(duration, countFromNanos: 0, cancel);
+        RunAsync(duration, countFromNanos: 0, startNanos: null, cancel);
 
     /// <summary>
     /// Runs the workload for a time, or until <see cref="LoadOptions.OperationCount"/> operations have begun
@@ -80,19 +74,15 @@ public sealed class LoadGenerator
     /// </summary>
     /// <param name="duration">The longest time.</param>
     /// <param name="countFromNanos">Operations before this time (a warm-up) do not count.</param>
+    /// <param name="startNanos">When it begins; null: at once.</param>
     /// <param name="cancel">Ends it early.</param>
-    public Task<LoadReport> RunAsync(TimeSpan duration, long countFromNanos, CancellationToken cancel) =>
-        RunAsync(duration, countFromNanos, startNanos: null, cancel);
-
-    /// <summary>The same from a moment on that is yet to come; null: at once.</summary>
     public async Task<LoadReport> RunAsync(
         TimeSpan duration, long countFromNanos, long? startNanos, CancellationToken cancel)
     {
         var nanos = duration.Ticks * 100;
         if (!IsOpenLoop && startNanos is { } start)
         {
-            var wait = Math.Max(0, start - _engine.Clock.NowNanos);
-            await Task.Delay(TimeSpan.FromMicroseconds(wait / 1000), cancel)
+            await _engine.Clock.DelayUntilAsync(start, cancel)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -149,17 +139,19 @@ public sealed class LoadGenerator
             var phase = create();
             _engine.Start(phase);
             await using var registration = cancel.Register(phase.Stop).ConfigureAwait(false);
-            if (phase is OpenLoopPhase open)
+
+            // The pacer sleeps on the machine's clock. On any other, the ticks of the pump send what is due.
+            if (phase is OpenLoopPhase open && _engine.Clock.Time == TimeProvider.System)
             {
                 var rate = _options.RatePerSecond ?? _options.Steps.Max(step => step.RatePerSecond);
                 var pacer = new OpenLoopPacer(_engine, open, rate / _options.Parts);
                 pacer.Start();
-                await PumpAsync(phase).ConfigureAwait(false);
+                await PumpAsync(phase, PacedTick).ConfigureAwait(false);
                 pacer.Join();
             }
             else
             {
-                await PumpAsync(phase).ConfigureAwait(false);
+                await PumpAsync(phase, Tick).ConfigureAwait(false);
             }
 
             _engine.ThrowIfFailed();
@@ -171,7 +163,7 @@ public sealed class LoadGenerator
         }
     }
 
-    private async Task PumpAsync(LoadPhase phase)
+    private async Task PumpAsync(LoadPhase phase, TimeSpan tick)
     {
         long? giveUpNanos = null;
         while (!_engine.IsQuiet())
@@ -187,10 +179,7 @@ public sealed class LoadGenerator
             }
 
             _engine.Pump();
-
-            // In an open loop the pacer does the work; this only watches for the end.
-            var tick = phase is OpenLoopPhase ? PacedTick : Tick;
-            await Task.Delay(tick, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(tick, _engine.Clock.Time, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

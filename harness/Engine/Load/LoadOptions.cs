@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
@@ -63,11 +62,6 @@ public sealed record LoadOptions
 
     /// <summary>Most bytes in value buffers; the operations in flight are bounded to keep it.</summary>
     public long MaxBufferBytes { get; init; } = 1L << 30;
-
-    /// <summary>
-    /// The <see cref="Stopwatch"/> timestamp that is time 0 of the run; 0: when the generator is made.
-    /// </summary>
-    public long OriginTimestamp { get; init; }
 
     /// <summary>The schedule of the open loop; throws when there is none.</summary>
     internal ArrivalSchedule CreateSchedule() => Arrival switch

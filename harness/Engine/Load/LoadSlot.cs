@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Operations;
 using Testbed.Workloads;
@@ -33,11 +34,11 @@ internal sealed class LoadSlot(LoadEngine engine, int process, int maxKeyBytes) 
     /// <summary>Hash of the key's name.</summary>
     public ulong KeyHash;
 
-    /// <summary>Identity of the value being written.</summary>
-    public ulong WriteIdentity;
+    /// <summary>What the history calls the request under way; null: it is left out.</summary>
+    public HistoryKind? RecordedAs;
 
-    /// <summary>Identity read; written on the client's loop.</summary>
-    public ulong ReadIdentity;
+    /// <summary>Identity of the value being written, or of the value read; 0 for none.</summary>
+    public ulong Identity;
 
     /// <summary>What the value read looks like; written on the client's loop.</summary>
     public RecordCheck Check;
@@ -76,50 +77,20 @@ internal sealed class LoadSlot(LoadEngine engine, int process, int maxKeyBytes) 
         return new Memory<byte>(_value, 0, bytes);
     }
 
+    /// <summary>Says what the next request is, to the client and to the history.</summary>
+    public void Request(RequestKind kind, HistoryKind? recordedAs, ulong identity = 0) =>
+        (Kind, RecordedAs, Identity, Check) = (kind, recordedAs, identity, RecordCheck.Whole);
+
     /// <inheritdoc/>
     protected override void OnCompleted()
     {
         EndNanos = engine.Clock.NowNanos;
-        if (Outcome == Outcome.Ok && Kind == RequestKind.Get)
+        if (Outcome == Outcome.Ok)
         {
             // Here rather than under the owner: values are checked on the client's loops, and none is kept.
-            Check = RecordValue.Check(Result.Span, KeyHash, out ReadIdentity);
-            if (Work.IsPartial && Check == RecordCheck.Whole)
-            {
-                Result.CopyTo(ValueBuffer(Result.Length));
-            }
-        }
-        else if (Outcome == Outcome.Ok && Kind == RequestKind.Scan)
-        {
-            Check = CheckEntries();
+            engine.Shape.Inspect(this);
         }
 
         engine.Finished(this);
-    }
-
-    private RecordCheck CheckEntries()
-    {
-        if (Entries is not { } entries)
-        {
-            return RecordCheck.Whole;
-        }
-
-        for (var i = 0; i < entries.Count; i++)
-        {
-            var entry = entries[i];
-            if (!engine.Keys.IsOwn(entry.Key.Span))
-            {
-                // Past the last key of this run: what others wrote there need not look like ours.
-                continue;
-            }
-
-            var check = RecordValue.Check(entry.Value.Span, RecordValue.HashKey(entry.Key.Span), out _);
-            if (check != RecordCheck.Whole)
-            {
-                return check;
-            }
-        }
-
-        return RecordCheck.Whole;
     }
 }

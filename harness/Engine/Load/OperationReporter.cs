@@ -19,11 +19,11 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// <summary>A request is about to be sent.</summary>
     public void Sending(LoadSlot slot)
     {
-        if (slot.Kind != RequestKind.Scan)
+        if (slot.RecordedAs is { } kind)
         {
             sink.Invoked(new HistoryEvent(
-                slot.Process, HistoryEventType.Invoke, KindOf(slot), slot.Work.Key,
-                slot.Kind == RequestKind.Put ? slot.WriteIdentity : 0, slot.RequestNanos));
+                slot.Process, HistoryEventType.Invoke, kind, slot.Work.Key, slot.Identity,
+                slot.RequestNanos));
         }
     }
 
@@ -33,31 +33,14 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// </summary>
     public bool Answered(LoadSlot slot)
     {
-        Outcome outcome;
-        ulong value = 0;
-        switch (slot.Kind)
+        // "Not found" is an answer. A value of another key has an identity, which the checker will trace.
+        var outcome = OutcomeOf(slot) switch
         {
-            case RequestKind.Get:
-                var answered = slot.Outcome == Outcome.NotFound
-                    || (slot.Outcome == Outcome.Ok && slot.Check != RecordCheck.Corrupt);
-                outcome = answered ? Outcome.Ok : Outcome.Failed;
-                value = answered && slot.Outcome == Outcome.Ok ? slot.ReadIdentity : 0;
-                break;
-            case RequestKind.Put:
-                value = slot.WriteIdentity;
-                outcome = OutcomeOf(slot);
-                break;
-            case RequestKind.Delete:
-                // The key is absent now, whether or not it was there.
-                outcome = slot.Outcome == Outcome.NotFound ? Outcome.Ok : OutcomeOf(slot);
-                break;
-            default:
-                // No claim is made on scans.
-                return false;
-        }
-
-        sink.History(new HistoryOperation(
-            slot.Process, KindOf(slot), slot.Work.Key, value, slot.RequestNanos, slot.EndNanos, outcome));
+            Outcome.NotFound => Outcome.Ok,
+            Outcome.Corrupt => slot.Check == RecordCheck.OtherKey ? Outcome.Ok : Outcome.Failed,
+            var other => other,
+        };
+        Record(slot, slot.EndNanos, outcome);
         return outcome == Outcome.Unknown;
     }
 
@@ -79,16 +62,7 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// <summary>The client never ended the request: a write counts as unknown for good.</summary>
     public void Abandoned(LoadSlot slot, long nowNanos)
     {
-        if (slot.Kind != RequestKind.Scan)
-        {
-            // A read that gave no answer says nothing.
-            var isRead = slot.Kind == RequestKind.Get;
-            sink.History(new HistoryOperation(
-                slot.Process, KindOf(slot), slot.Work.Key,
-                slot.Kind == RequestKind.Put ? slot.WriteIdentity : 0,
-                slot.RequestNanos, nowNanos, isRead ? Outcome.Failed : Outcome.Unknown));
-        }
-
+        Record(slot, nowNanos, IsWrite(slot) ? Outcome.Unknown : Outcome.Failed);
         Figures(slot, Outcome.Unknown, nowNanos, degraded: false, NeverEnded);
     }
 
@@ -124,25 +98,26 @@ internal sealed class OperationReporter(IOperationSink sink)
         });
     }
 
-    private static HistoryKind KindOf(LoadSlot slot) => slot.Kind switch
+    private void Record(LoadSlot slot, long endNanos, Outcome outcome)
     {
-        RequestKind.Get => HistoryKind.Read,
-        RequestKind.Put => HistoryKind.Write,
-        _ => HistoryKind.Delete,
-    };
-
-    private static Outcome OutcomeOf(LoadSlot slot)
-    {
-        var isWrite = slot.Kind is RequestKind.Put or RequestKind.Delete;
-        return slot.Outcome switch
+        if (slot.RecordedAs is { } kind)
         {
-            Outcome.Ok when !isWrite && slot.Check != RecordCheck.Whole => Outcome.Corrupt,
-            Outcome.Ok => Outcome.Ok,
-            Outcome.NotFound when slot.Kind != RequestKind.Put => Outcome.NotFound,
-            Outcome.Failed => Outcome.Failed,
-
-            // A read has no effect that could be unknown.
-            _ => isWrite ? Outcome.Unknown : Outcome.Failed,
-        };
+            // A read that gave no answer says nothing.
+            var value = kind == HistoryKind.Read && outcome != Outcome.Ok ? 0 : slot.Identity;
+            sink.History(new HistoryOperation(
+                slot.Process, kind, slot.Work.Key, value, slot.RequestNanos, endNanos, outcome));
+        }
     }
+
+    private static bool IsWrite(LoadSlot slot) => slot.Kind is not (RequestKind.Get or RequestKind.Scan);
+
+    private static Outcome OutcomeOf(LoadSlot slot) => slot.Outcome switch
+    {
+        Outcome.Ok => slot.Check == RecordCheck.Whole ? Outcome.Ok : Outcome.Corrupt,
+        Outcome.NotFound when slot.Kind != RequestKind.Put => Outcome.NotFound,
+        Outcome.Failed => Outcome.Failed,
+
+        // A read has no effect that could be unknown.
+        _ => IsWrite(slot) ? Outcome.Unknown : Outcome.Failed,
+    };
 }

@@ -9,6 +9,7 @@ using Testbed.Harness.Runs.Budgets;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Upgrades;
+using Testbed.Harness.Workloads;
 using Testbed.Injectors;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -188,7 +189,8 @@ internal sealed class RunSession(
         _found.Generators = group;
         await using var client = new Connections(options.Connections, ClientOptionsOf(cluster),
             one => options.System.Connect(one, options.Settings, cluster.FurtherAddresses));
-        var generator = new LoadGenerator(client, workload, LoadOptionsOf(), group?.Over(sink) ?? sink);
+        var generator = new LoadGenerator(
+            client, KnownWorkloads.Of(workload), LoadOptionsOf(), group?.Over(sink) ?? sink, _clock);
         using var sampling = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var live = new LiveStatusFeed(
             options, view, recorder, sampler, budget, tracker,
@@ -360,7 +362,7 @@ internal sealed class RunSession(
             BeginMeasuringAsync(client, tracker, sampler, executor, faultsEnd.Token));
         var nanos = options.WarmupNanos + options.DurationNanos;
         var load = group?.RunAsync(warmupFrom, nanos, _measuredFrom, end.Token)
-            ?? generator.RunAsync(TimeSpan.FromMicroseconds(nanos / 1000), _measuredFrom, end.Token);
+            ?? generator.RunAsync(TimeSpan.FromMicroseconds(nanos / 1000), _measuredFrom, null, end.Token);
 
         // What is still in flight when the measured time ends counts for its operation, not for the time.
         await Task.WhenAny(load, Task.Delay(TimeUntil(MeasuredUntil), CancellationToken.None))
@@ -537,6 +539,5 @@ internal sealed class RunSession(
         LoadConcurrency = (int)Math.Clamp(
             LoadedAtOnceBytes / workload.MaxValueBytes, FewestLoaded, MostLoaded),
         Seed = options.Seed,
-        OriginTimestamp = _clock.OriginTimestamp,
     };
 }

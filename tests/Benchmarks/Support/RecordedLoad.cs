@@ -1,3 +1,4 @@
+using Testbed.Harness;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
 using Testbed.Results;
@@ -10,7 +11,6 @@ namespace Testbed.Benchmarks.Support;
 internal sealed class RecordedLoad : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("testbed-load-");
-    private readonly RunClock _clock = new();
     private readonly RunRecorder _recorder;
     private readonly HistoryWriter _history;
 
@@ -18,15 +18,14 @@ internal sealed class RecordedLoad : IDisposable
     {
         var begun = DateTimeOffset.UtcNow;
         var run = RunFolder.Create(_folder.FullName, begun, "none", "b", "none");
-        _recorder = new RunRecorder(run, begun, () => _clock.NowNanos);
+        _recorder = new RunRecorder(run, begun, () => Clock.NowNanos);
         _history = new HistoryWriter(run.HistoryPath);
         _recorder.SetPhase(PhaseNames.Steady, 0);
         _recorder.Start();
         Sink = new RecorderSink(_recorder.CreateWorker(), _history);
     }
 
-    /// <summary>Time 0 of all that is recorded.</summary>
-    public long OriginTimestamp => _clock.OriginTimestamp;
+    public RunClock Clock { get; } = new();
 
     /// <summary>Where the load generator reports.</summary>
     public IOperationSink Sink { get; }
@@ -35,7 +34,7 @@ internal sealed class RecordedLoad : IDisposable
     public void Finish()
     {
         _history.Complete();
-        _recorder.Finish(_clock.NowNanos);
+        _recorder.Finish(Clock.NowNanos);
     }
 
     public void Dispose()

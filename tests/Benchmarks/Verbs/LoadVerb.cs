@@ -2,7 +2,9 @@ using System.Diagnostics;
 using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Harness;
 using Testbed.Harness.Load;
+using Testbed.Harness.Workloads;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -69,11 +71,9 @@ internal static class LoadVerb
         await using var owned = client.ConfigureAwait(false);
         using var record = isRecorded ? new RecordedLoad() : null;
         var counts = new CountingSink();
-        var options = new LoadOptions
-        {
-            Seed = 1, RatePerSecond = rate, OriginTimestamp = record?.OriginTimestamp ?? 0,
-        };
-        var generator = new LoadGenerator(client, spec, options, record?.Sink ?? counts);
+        var generator = new LoadGenerator(
+            client, new YcsbWorkload(spec), new LoadOptions { Seed = 1, RatePerSecond = rate },
+            record?.Sink ?? counts, record?.Clock ?? new RunClock());
         await generator.LoadRecordsAsync(cancel).ConfigureAwait(false);
 
         var cpu = Environment.CpuUsage.TotalTime;

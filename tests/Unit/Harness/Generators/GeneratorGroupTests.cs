@@ -1,10 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using Testbed.Client;
+using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Workloads;
 using Testbed.Results;
 using Testbed.Tests.Unit.Load;
 using Testbed.Workloads;
@@ -31,7 +33,7 @@ public sealed class GeneratorGroupTests
         var clock = new RunClock();
         var load = new LoadOptions
         {
-            RatePerSecond = 2_000, Seed = 7, OriginTimestamp = clock.OriginTimestamp, LoadConcurrency = 8,
+            RatePerSecond = 2_000, Seed = 7, LoadConcurrency = 8,
         };
         using var root = new Unit.Results.TemporaryFolder();
         var folder = RunFolder.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");
@@ -44,7 +46,8 @@ public sealed class GeneratorGroupTests
         await using var group = new GeneratorGroup(
             Generators, places, () => clock.NowNanos, recorder.CreateWorker(), history);
         var own = new LoadGenerator(
-            store, spec, load, group.Over(new RecorderSink(recorder.CreateWorker(), history)));
+            store, new YcsbWorkload(spec), load,
+            group.Over(new RecorderSink(recorder.CreateWorker(), history)), clock);
         group.Written = own.MarkWritten;
 
         await group.StartAsync(Job(spec, load), Cancel);

@@ -1,7 +1,9 @@
 using System.Text;
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Harness;
 using Testbed.Harness.Load;
+using Testbed.Harness.Workloads;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -9,7 +11,7 @@ using Testbed.Workloads;
 namespace Testbed.Tests.Unit.Load;
 
 /// <summary>A clock moved by hand.</summary>
-internal sealed class ManualClock : LoadClock
+internal sealed class ManualClock : RunClock
 {
     public long Nanos { get; set; }
 
@@ -180,7 +182,7 @@ internal sealed class Bench
     public Bench(WorkloadSpec spec, LoadOptions options)
     {
         Spec = spec;
-        Generator = new LoadGenerator(Client, Spec, options, Sink, Clock);
+        Generator = new LoadGenerator(Client, new YcsbWorkload(spec), options, Sink, Clock);
     }
 
     public ManualClock Clock { get; } = new();

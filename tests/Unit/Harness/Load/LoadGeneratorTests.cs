@@ -1,9 +1,11 @@
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Harness;
 using Testbed.Harness.Load;
+using Testbed.Harness.Workloads;
 using Testbed.Results;
-using Testbed.Workloads;
 using Testbed.Tests.Unit.Support;
+using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Load;
 
@@ -37,7 +39,8 @@ public sealed class LoadGeneratorTests
             ["recordcount=500", "fieldcount=1", "fieldlengthdistribution=uniform", "minfieldlength=1",
                 "fieldlength=200"]).Spec!;
         var generator = new LoadGenerator(
-            client, spec, new LoadOptions { RatePerSecond = 100, Seed = 1 }, new CountingSink());
+            client, new YcsbWorkload(spec), new LoadOptions { RatePerSecond = 100, Seed = 1 },
+            new CountingSink(), new RunClock());
         await generator.LoadRecordsAsync(TestContext.Current.CancellationToken);
         var read = await generator.ReadAllAsync(null, TestContext.Current.CancellationToken);
         var lengths = client.Records.Values.Select(v => (long)v.Length).ToList();
@@ -120,7 +123,7 @@ public sealed class LoadGeneratorTests
         var clock = new CountedClock();
         var sink = new CountingSink();
         var options = new LoadOptions { Clients = 16, LoadConcurrency = 16, Seed = 1 };
-        var generator = new LoadGenerator(new NoOpClient(valueBytes), Spec(workload), options, sink, clock);
+        var generator = new LoadGenerator(new NoOpClient(valueBytes), Ycsb(workload), options, sink, clock);
         long Allocated(long operations)
         {
             var phase = generator.CreateClosedPhase(operations);
@@ -147,8 +150,9 @@ public sealed class LoadGeneratorTests
     {
         var options = new LoadOptions { RatePerSecond = 10, MaxInFlight = 1000, MaxBufferBytes = 10
             << 20, Seed = 1 };
-        var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, ["valuesize=1048576"]).Spec!;
-        Assert.Equal(10, new LoadGenerator(new NoOpClient(), spec, options, new CountingSink()).MostInFlight);
+        var generator = new LoadGenerator(
+            new NoOpClient(), Ycsb("a", "valuesize=1048576"), options, new CountingSink(), new RunClock());
+        Assert.Equal(10, generator.MostInFlight);
     }
 
     [Theory]
@@ -162,13 +166,13 @@ public sealed class LoadGeneratorTests
 
     private static LoadGenerator Generator(
         string workload, LoadOptions options, IOperationSink sink, IKvClient client) =>
-        new(client, Spec(workload), options, sink);
+        new(client, Ycsb(workload), options, sink, new RunClock());
 
-    private static WorkloadSpec Spec(string workload) =>
-        WorkloadSpec.Parse(WorkloadFile.Shipped(workload)!, []).Spec!;
+    private static YcsbWorkload Ycsb(string workload, params string[] properties) =>
+        new(WorkloadSpec.Parse(WorkloadFile.Shipped(workload)!, properties).Spec!);
 
     /// <summary>Moves by one with every look, so that a phase of n ns does about n operations.</summary>
-    private sealed class CountedClock : LoadClock
+    private sealed class CountedClock : RunClock
     {
         private long _now;
 

@@ -1,3 +1,4 @@
+using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 using Testbed.Results;

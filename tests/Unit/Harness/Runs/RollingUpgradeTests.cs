@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Testbed.Faults;
+using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;

@@ -1,0 +1,24 @@
+namespace Testbed.Harness;
+
+/// <summary>The clock of one run: nanoseconds since it began. All that a run waits for waits on it.</summary>
+internal class RunClock
+{
+    private readonly long _origin;
+    private readonly double _nanosPerTick;
+
+    /// <param name="time">Null for the machine's.</param>
+    public RunClock(TimeProvider? time = null)
+    {
+        Time = time ?? TimeProvider.System;
+        _origin = Time.GetTimestamp();
+        _nanosPerTick = 1e9 / Time.TimestampFrequency;
+    }
+
+    public TimeProvider Time { get; }
+
+    public virtual long NowNanos => (long)((Time.GetTimestamp() - _origin) * _nanosPerTick);
+
+    /// <summary>Waits until a time of this clock, rounded up to the milliseconds that timers know.</summary>
+    public Task DelayUntilAsync(long nanos, CancellationToken cancel) => Task.Delay(
+        TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(0, nanos - NowNanos) / 1e6)), Time, cancel);
+}

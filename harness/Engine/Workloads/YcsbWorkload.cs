@@ -1,0 +1,114 @@
+using Testbed.Checker;
+using Testbed.Client;
+using Testbed.Harness.Load;
+using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Workloads;
+
+/// <summary>
+/// YCSB's core workload. Every write has a value of its own, so each key is checked as a register.
+/// </summary>
+internal sealed class YcsbWorkload(WorkloadSpec spec) : IWorkload
+{
+    public WorkloadSpec Spec => spec;
+
+    public IOperationStream CreateStream(ulong seed) => new OperationStream(spec, seed);
+
+    public IOperationShape CreateShape(uint writer) =>
+        new Shape(spec.CreateKeyFormat(), spec.FieldCount, writer);
+
+    public HistoryCheck Check(History history) => HistoryCheck.Run(history);
+
+    /// <summary>A read-modify-write, and an update of one field, are a get and then a put.</summary>
+    private sealed class Shape(KeyFormat keys, int fieldCount, uint writer) : IOperationShape
+    {
+        private long _writes;
+
+        public void Begin(LoadSlot slot)
+        {
+            switch (slot.Work.Type)
+            {
+                case OperationType.Read or OperationType.ReadModifyWrite:
+                case OperationType.Update when slot.Work.IsPartial:
+                    slot.Request(RequestKind.Get, HistoryKind.Read);
+                    break;
+                case OperationType.Scan:
+                    // No claim is made on scans.
+                    slot.Request(RequestKind.Scan, recordedAs: null);
+                    slot.ScanLimit = slot.Work.ScanLength;
+                    break;
+                case OperationType.Delete:
+                    slot.Request(RequestKind.Delete, HistoryKind.Delete);
+                    break;
+                default:
+                    Put(slot, isPartial: false);
+                    break;
+            }
+        }
+
+        public void Inspect(LoadSlot slot)
+        {
+            if (slot.Kind == RequestKind.Get)
+            {
+                slot.Check = RecordValue.Check(slot.Result.Span, slot.KeyHash, out slot.Identity);
+                if (slot.Work.IsPartial && slot.Check == RecordCheck.Whole)
+                {
+                    slot.Result.CopyTo(slot.ValueBuffer(slot.Result.Length));
+                }
+            }
+            else if (slot is { Kind: RequestKind.Scan, Entries: { } entries })
+            {
+                slot.Check = Check(entries);
+            }
+        }
+
+        public bool TryContinue(LoadSlot slot)
+        {
+            // A read-modify-write needs the record; an update writes a whole one if there is none.
+            var goesOn = slot.Kind == RequestKind.Get && slot.Work.Type != OperationType.Read
+                && (slot.Outcome == Outcome.Ok ? slot.Check == RecordCheck.Whole
+                    : slot.Outcome == Outcome.NotFound && slot.Work.Type == OperationType.Update);
+            if (goesOn)
+            {
+                Put(slot, slot.Work.IsPartial && slot.Outcome == Outcome.Ok);
+            }
+
+            return goesOn;
+        }
+
+        private void Put(LoadSlot slot, bool isPartial)
+        {
+            slot.Request(RequestKind.Put, HistoryKind.Write, RecordValue.Identity(writer, ++_writes));
+            var value = slot.ValueBuffer(isPartial ? slot.Result.Length : slot.Work.ValueBytes);
+            if (isPartial)
+            {
+                // The record read lies in the slot's buffer already.
+                RecordValue.Merge(value.Span, slot.Work.Field, fieldCount, slot.Identity, slot.KeyHash);
+            }
+            else
+            {
+                RecordValue.Fill(value.Span, slot.Identity, slot.KeyHash);
+            }
+
+            slot.Value = value;
+        }
+
+        private RecordCheck Check(IReadOnlyList<KvEntry> entries)
+        {
+            var check = RecordCheck.Whole;
+            for (var i = 0; i < entries.Count && check == RecordCheck.Whole; i++)
+            {
+                // Past the last key of this run, what others wrote need not look like ours.
+                var entry = entries[i];
+                if (keys.IsOwn(entry.Key.Span))
+                {
+                    check = RecordValue.Check(entry.Value.Span, RecordValue.HashKey(entry.Key.Span), out _);
+                }
+            }
+
+            return check;
+        }
+    }
+}
