@@ -105,7 +105,7 @@ internal sealed class CasChains(ValueClusters clusters)
     /// Adds to a counterexample what gives a block its m and M, and the compare-and-sets in between.
     /// </summary>
     public void AddLinks(
-        List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, in Cluster block)
+        List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, in ValueCluster block)
     {
         var first = ClusterOf(operations, block.FirstEndBy, clusters.Find(block.Value));
         var last = ClusterOf(operations, block.LastStartBy, clusters.Find(block.Value));

@@ -276,7 +276,7 @@ internal sealed class Culprits(
             read.InvokeNanos - overwrittenAt, versions, Fate(kind, b, read)));
     }
 
-    private static string Fate(ViolationKind kind, in Cluster newer, in HistoryOperation read) =>
+    private static string Fate(ViolationKind kind, in ValueCluster newer, in HistoryOperation read) =>
         kind == ViolationKind.LostAcknowledgedWrite ? "was acknowledged and is not seen again"
         : newer.LastSeen >= read.InvokeNanos ? "is seen again later"
         : newer.Acknowledged ? "is not seen again, but may have been overwritten in due order"
@@ -359,7 +359,7 @@ internal sealed class Culprits(
     }
 
     private void AddCluster(
-        List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, in Cluster cluster)
+        List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, in ValueCluster cluster)
     {
         if (chains.Any)
         {

@@ -150,7 +150,7 @@ public sealed class KeyChecker
             }
 
             var end = acknowledged ? operation.CompleteNanos : ValueClusters.Forever;
-            unique &= _clusters.TryAdd(new Cluster
+            unique &= _clusters.TryAdd(new ValueCluster
             {
                 Value = operation.Value, Write = i, Acknowledged = acknowledged, FirstEnd = end,
                 FirstEndBy = i,
@@ -164,7 +164,7 @@ public sealed class KeyChecker
         return unique && !appends && (!onAbsent || _deletes == 0);
     }
 
-    private bool AddInitial(ulong value) => _clusters.TryAdd(new Cluster
+    private bool AddInitial(ulong value) => _clusters.TryAdd(new ValueCluster
     {
         Value = value, Write = -1, FirstEnd = ValueClusters.Never, FirstEndBy = -1,
         LastStart = ValueClusters.Never, LastStartBy = -1, LastSeen = ValueClusters.Never,
@@ -216,7 +216,7 @@ public sealed class KeyChecker
         }
     }
 
-    private static void Join(ref Cluster cluster, int index, in HistoryOperation read)
+    private static void Join(ref ValueCluster cluster, int index, in HistoryOperation read)
     {
         cluster.LastSeen = cluster.Reads == 0
             ? read.CompleteNanos

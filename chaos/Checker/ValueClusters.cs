@@ -1,7 +1,7 @@
 namespace Testbed.Checker;
 
 /// <summary>The write of one value and all reads that returned it.</summary>
-internal struct Cluster
+internal struct ValueCluster
 {
     /// <summary>The value.</summary>
     public ulong Value;
@@ -43,8 +43,8 @@ internal struct Cluster
 }
 
 /// <summary>
-/// The clusters of one key, sorted by <see cref="Cluster.FirstEnd"/>. Scratch memory, used again for every
-/// key.
+/// The clusters of one key, sorted by <see cref="ValueCluster.FirstEnd"/>. Scratch memory, used again for
+/// every key.
 /// </summary>
 internal sealed class ValueClusters
 {
@@ -57,9 +57,9 @@ internal sealed class ValueClusters
     /// <summary>Places that clusters are off on average, at most, to be sorted by insertion.</summary>
     private const int MostStepsEach = 8;
 
-    private Cluster[] _clusters = new Cluster[16];
+    private ValueCluster[] _clusters = new ValueCluster[16];
     private long[] _sortKeys = new long[16];
-    private Cluster[] _sorted = new Cluster[16];
+    private ValueCluster[] _sorted = new ValueCluster[16];
     private long[] _firstEnds = new long[16];
     private long[] _latestStart = new long[16];
     private int[] _latestStartBy = new int[16];
@@ -72,7 +72,7 @@ internal sealed class ValueClusters
     private bool _anyMerged;
 
     /// <summary>Sorted clusters; valid after <see cref="Sort"/>.</summary>
-    public Span<Cluster> Sorted => _sorted.AsSpan(0, Count);
+    public Span<ValueCluster> Sorted => _sorted.AsSpan(0, Count);
 
     /// <summary>Number of sorted clusters.</summary>
     public int Count { get; private set; }
@@ -99,9 +99,9 @@ internal sealed class ValueClusters
         if (_clusters.Length < maxClusters)
         {
             var capacity = Math.Max(maxClusters, _clusters.Length * 2);
-            _clusters = new Cluster[capacity];
+            _clusters = new ValueCluster[capacity];
             _sortKeys = new long[capacity];
-            _sorted = new Cluster[capacity];
+            _sorted = new ValueCluster[capacity];
             _firstEnds = new long[capacity];
             _latestStart = new long[capacity];
             _latestStartBy = new int[capacity];
@@ -111,7 +111,7 @@ internal sealed class ValueClusters
     }
 
     /// <summary>Adds the cluster of a write; false when the value has one already.</summary>
-    public bool TryAdd(in Cluster cluster)
+    public bool TryAdd(in ValueCluster cluster)
     {
         var slot = Slot(cluster.Value);
         if (_table[slot] != 0)
@@ -131,7 +131,7 @@ internal sealed class ValueClusters
     public int AddedCount => _added;
 
     /// <summary>A cluster in order of addition.</summary>
-    public ref Cluster Added(int index) => ref _clusters[index];
+    public ref ValueCluster Added(int index) => ref _clusters[index];
 
     /// <summary>Lets an added cluster stand for another one, which is no block of its own then.</summary>
     public void Merge(int child, int into)

@@ -1,14 +1,15 @@
 using System.Globalization;
 using System.Net;
+using System.Text.RegularExpressions;
 
 namespace Testbed.Links;
 
 /// <summary>
 /// Finds out who dials where several parties dial one address: on this machine the process behind a
-/// connection can be found, and a variable of its environment names the party. Some programs write over their
-/// environment; of those the folder they work in tells, if it has the party's name.
+/// connection can be found. The mark that the harness gave its node names the party, or a variable of its
+/// environment, or the directory it works in; where none does, its parent's do.
 /// </summary>
-internal static class Dialler
+internal static partial class Dialler
 {
     /// <summary>The variable, as it stands in an environment.</summary>
     public const string Variable = "TESTBED_NODE=";
@@ -47,33 +48,53 @@ internal static class Dialler
 
     private static string? PartyWith(string socket, IReadOnlyCollection<string> parties)
     {
-        foreach (var process in Directory.EnumerateDirectories("/proc"))
-        {
-            if (char.IsAsciiDigit(Path.GetFileName(process)[0]) && PartyIn(process) is { } party
-                && parties.Contains(party) && Holds(process, socket))
-            {
-                return party;
-            }
-        }
+        var known = new Dictionary<string, string?>(StringComparer.Ordinal);
+        return Directory.EnumerateDirectories("/proc")
+            .Where(process => char.IsAsciiDigit(Path.GetFileName(process)[0]) && PartyIn(process) is not null
+                && Holds(process, socket))
+            .Select(PartyIn).FirstOrDefault();
 
-        return null;
+        string? PartyIn(string process)
+        {
+            if (known.TryAdd(process, null))
+            {
+                known[process] = NamesOf(process).FirstOrDefault(parties.Contains)
+                    ?? (Parent().Match(Read(process, "stat", File.ReadAllText)) is { Success: true } parent
+                        ? PartyIn("/proc/" + parent.Groups[1].Value) : null);
+            }
+
+            return known[process];
+        }
     }
 
-    private static string? PartyIn(string process)
+    private static IEnumerable<string> NamesOf(string process)
+    {
+        yield return "n" + Mark().Match(Read(process, "limits", File.ReadAllText)).Groups[1].Value;
+        yield return Array.Find(
+            Read(process, "environ", File.ReadAllText).Split('\0'),
+            v => v.StartsWith(Variable, StringComparison.Ordinal))?[Variable.Length..] ?? "";
+        yield return Path.GetFileName(Read(process, "cwd", link => new FileInfo(link).LinkTarget));
+    }
+
+    private static string Read(string process, string file, Func<string, string?> read)
     {
         try
         {
-            var variables = File.ReadAllText(Path.Combine(process, "environ")).Split('\0');
-            return Array.Find(variables, v => v.StartsWith(Variable, StringComparison.Ordinal))
-                ?[Variable.Length..]
-                ?? Path.GetFileName(new FileInfo(Path.Combine(process, "cwd")).LinkTarget);
+            return read(Path.Combine(process, file)) ?? "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // It has ended, or is somebody else's.
-            return null;
+            return "";
         }
     }
+
+    /// <summary>The harness's ProcessMark, whose last two digits are the node.</summary>
+    [GeneratedRegex(@"Max file locks +7357\d{12}0?(\d\d?) ")]
+    private static partial Regex Mark();
+
+    [GeneratedRegex(@"\) \S ([1-9]\d*) [^)]*$")]
+    private static partial Regex Parent();
 
     private static bool Holds(string process, string socket)
     {

@@ -125,7 +125,8 @@ internal static class DoctorVerb
                 Seed = 1,
             };
             var begun = System.Diagnostics.Stopwatch.GetTimestamp();
-            await using var cluster = await ProcessCluster.StartAsync(options, cancel).ConfigureAwait(false);
+            await using var cluster = await Cluster.StartAsync(options, o => new ProcessHost(o), cancel)
+                .ConfigureAwait(false);
             var took = System.Diagnostics.Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
             return new(Level.Ok, Invariant($"the node program starts and answers after {took:F0} ms"));
         }

@@ -32,7 +32,7 @@ internal sealed class AttachedCluster : ICluster
     {
         Addresses = addresses;
         _said = new IReadOnlyDictionary<string, string>?[addresses.Count];
-        TellsStored = system is not { IsOwn: false };
+        TellsStored = system is not { HasStorageMetrics: false };
         _probe = probe ?? system?.CreateProbe(NodePlace.Of(addresses), certificates)
             ?? new GrpcNodeProbe(certificates);
         _ownProbe = probe is null ? _probe as IDisposable : null;

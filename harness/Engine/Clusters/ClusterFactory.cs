@@ -14,6 +14,12 @@ internal static class ClusterFactory
     public static async Task<ICluster> StartAsync(
         string kind, ClusterOptions options, CancellationToken cancel)
     {
+        if ((options.Host ?? (kind == "process" && options.System.MostNodes > 0 ? o => new ProcessHost(o) : null))
+            is { } host)
+        {
+            return await Cluster.StartAsync(options, host, cancel).ConfigureAwait(false);
+        }
+
         var cluster = await StartKindAsync(kind, options, cancel).ConfigureAwait(false);
         try
         {
@@ -36,7 +42,7 @@ internal static class ClusterFactory
     {
         if (kind == "process")
         {
-            ProcessCluster.Check(options);
+            await Cluster.CheckAsync(options, o => new ProcessHost(o), cancel).ConfigureAwait(false);
         }
         else if (kind == "docker")
         {
@@ -57,7 +63,6 @@ internal static class ClusterFactory
 
             // Its client is all there is to start: a store of its own, or the way to one.
             _ when options.System.MostNodes == 0 => new AttachedCluster([], system: options.System),
-            "process" => await ProcessCluster.StartAsync(options, cancel).ConfigureAwait(false),
             "docker" => await DockerCluster.StartAsync(options, cancel).ConfigureAwait(false),
             "kubernetes" => await KubernetesCluster.StartAsync(options, cancel).ConfigureAwait(false),
             _ => throw new ClusterStartException($"there is no cluster of the kind '{kind}'"),

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters.Kubernetes;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
@@ -64,6 +65,11 @@ public interface ICluster : INodeControl, IAsyncDisposable
     /// </summary>
     void UseProgram(int node, string program) =>
         throw new NodeControlException("only nodes that are processes of a run can change their program");
+
+    /// <summary>
+    /// Has every node collect its garbage, so that its memory is what it needs; false where not all did.
+    /// </summary>
+    Task<bool> CollectGarbageAsync(CancellationToken cancel) => Task.FromResult(false);
 
     /// <summary>
     /// One sample of a node, of a dead one too (state "down", figures empty). Its time is left 0; the caller
@@ -141,7 +147,7 @@ public sealed record ClusterOptions
     public string? Plant { get; init; }
 
     /// <summary>True: nodes of ours harm themselves when they are told to.</summary>
-    public bool AllowsFaults { get; init; }
+    public bool AllowsFaults { get => field || Faults.Any(kind => kind.AsksNode); init; }
 
     /// <summary>Test-only: further arguments of the nodes.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];
@@ -156,10 +162,19 @@ public sealed record ClusterOptions
     public required ulong Seed { get; init; }
 
     /// <summary>True: links run through the link proxy, so that link faults can be applied.</summary>
-    public bool LinkProxy { get; init; }
+    public bool LinkProxy { get => field || Faults.Any(kind => kind.NeedsLinkProxy); init; }
 
     /// <summary>True: packets of nodes can be lost, which takes preparation in containers.</summary>
-    public bool LosesPackets { get; init; }
+    public bool LosesPackets { get => field || Faults.Any(kind => kind.ActsOnPackets); init; }
+
+    /// <summary>Kinds of the faults that are planned: their providers prepare the launch.</summary>
+    public IReadOnlyCollection<FaultKind> Faults { get; init; } = [];
+
+    /// <summary>What the cluster waits and measures by.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Makes the host of the nodes; null: that of the kind of cluster.</summary>
+    internal Func<ClusterOptions, INodeHost>? Host { get; init; }
 
     /// <summary>CPUs a container may use; null: no limit.</summary>
     public double? NodeCpus { get; init; }
@@ -188,4 +203,7 @@ public sealed record ClusterOptions
 
     /// <summary>Is told what is done to start the cluster, as it is done.</summary>
     public Action<string> Tell { get; init; } = _ => { };
+
+    /// <summary>Is told of trouble that changes no result, such as containers that may be left.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Testbed.Harness.Systems;
 
@@ -55,12 +54,15 @@ internal static class NodeReadiness
     /// <param name="ended">How it ended, in words; null while it lives.</param>
     /// <param name="lastLogLine">The last thing it wrote.</param>
     /// <param name="cancel">Gives up.</param>
+    /// <param name="time">Null: the system's.</param>
     public static async Task WaitAsync(
         INodeProbe probe, string address, string name, Func<string?> ended, Func<Task<string>> lastLogLine,
-        CancellationToken cancel)
+        CancellationToken cancel, TimeProvider? time = null)
     {
-        var begun = Stopwatch.GetTimestamp();
-        while (!await ServesAsync(probe, address, cancel).ConfigureAwait(false))
+        time ??= TimeProvider.System;
+        var begun = time.GetTimestamp();
+        while (!await time.WithinAsync(ProbeLimit, token => probe.IsServingAsync(address, token), cancel)
+            .ConfigureAwait(false))
         {
             if (ended() is { } how)
             {
@@ -69,7 +71,7 @@ internal static class NodeReadiness
                         + $"with: {await lastLogLine().ConfigureAwait(false)}");
             }
 
-            if (Stopwatch.GetElapsedTime(begun) > Limit)
+            if (time.GetElapsedTime(begun) > Limit)
             {
                 throw new ClusterStartException(string.Create(
                     CultureInfo.InvariantCulture,
@@ -78,22 +80,25 @@ internal static class NodeReadiness
             }
 
             // On a busy machine asking all the time would slow the very start that is waited for.
-            var poll = Stopwatch.GetElapsedTime(begun).TotalSeconds < 1 ? FirstPoll : SlowPoll;
-            await Task.Delay(poll, cancel).ConfigureAwait(false);
+            var poll = time.GetElapsedTime(begun).TotalSeconds < 1 ? FirstPoll : SlowPoll;
+            await Task.Delay(poll, time, cancel).ConfigureAwait(false);
         }
     }
 
-    private static async Task<bool> ServesAsync(INodeProbe probe, string address, CancellationToken cancel)
+    /// <summary>The result of a call, or the default of its type once the timeout has passed.</summary>
+    public static async Task<T?> WithinAsync<T>(
+        this TimeProvider time, TimeSpan timeout, Func<CancellationToken, Task<T>> call,
+        CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(ProbeLimit);
+        using var timer = new CancellationTokenSource(timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, timer.Token);
         try
         {
-            return await probe.IsServingAsync(address, limit.Token).ConfigureAwait(false);
+            return await call(either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            return false;
+            return default;
         }
     }
 }

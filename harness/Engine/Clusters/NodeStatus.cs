@@ -8,40 +8,22 @@ namespace Testbed.Harness.Clusters;
 internal static class NodeStatus
 {
     /// <summary>What a node says of itself; null when it does not answer in time.</summary>
-    public static async Task<IReadOnlyDictionary<string, string>?> AskAsync(
-        INodeProbe probe, string address, TimeSpan patience, CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(patience);
-        try
-        {
-            return await probe.StatusAsync(address, limit.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
+    public static Task<IReadOnlyDictionary<string, string>?> AskAsync(
+        INodeProbe probe, string address, TimeSpan patience, CancellationToken cancel,
+        TimeProvider? time = null) =>
+        (time ?? TimeProvider.System).WithinAsync(patience, token =>
+            probe.StatusAsync(address, token), cancel);
 
     /// <summary>
     /// The same with what a node of others does not say itself: one that is ready has all that it missed.
     /// </summary>
     public static async Task<IReadOnlyDictionary<string, string>> WithReadinessAsync(
         INodeProbe probe, string address, IReadOnlyDictionary<string, string> status, TimeSpan patience,
-        CancellationToken cancel)
+        CancellationToken cancel, TimeProvider? time = null)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(patience);
-        var isReady = false;
-        try
-        {
-            isReady = await probe.IsServingAsync(address, limit.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            // Too busy to say so now.
-        }
-
+        var isReady = await (time ?? TimeProvider.System)
+            .WithinAsync(patience, token => probe.IsServingAsync(address, token), cancel)
+                .ConfigureAwait(false);
         return new Dictionary<string, string>(status) { ["caught_up"] = isReady ? "1" : "0" };
     }
 

@@ -16,13 +16,20 @@ internal static class WireCheck
         SystemDescription system, IEnumerable<string> addresses, string? certificates, bool any,
         CancellationToken cancel)
     {
-        if (!system.IsOwn)
+        if (!system.HasStatusApi)
         {
             return null;
         }
 
         var probe = system.CreateProbe(certificates);
         using var connections = probe as IDisposable;
+        return await MismatchAsync(probe, addresses, any, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>The same with a probe that is there.</summary>
+    public static async Task<string?> MismatchAsync(
+        INodeProbe probe, IEnumerable<string> addresses, bool any, CancellationToken cancel)
+    {
         foreach (var address in addresses)
         {
             if (!await probe.IsServingAsync(address, cancel).ConfigureAwait(false))

@@ -19,7 +19,6 @@ internal sealed class GeneratorProcesses(int count, string logFolder, string? ce
         var name = string.Create(CultureInfo.InvariantCulture, $"generator {generator}");
         var address = Ports.Loopback(_ports[generator]);
         var log = Path.Combine(Path.GetFullPath(logFolder), name.Replace(' ', '-') + ".log");
-        var process = new NodeProcess(generator, address, log, name);
         string[] words =
         [
             .. NodeProgram.In(AppContext.BaseDirectory, "harness"), "generator", "--listen", address,
@@ -27,28 +26,17 @@ internal sealed class GeneratorProcesses(int count, string logFolder, string? ce
         ];
         var info = NodeProgram.StartInfo(words, log, tied: true);
         info.Environment[IGeneratorPlaces.KeyVariable] = key;
-        try
-        {
-            process.Launch(info, (_, _) => { });
-        }
-        catch (System.ComponentModel.Win32Exception e)
-        {
-            throw new ClusterStartException($"{name} could not be started: {e.Message}");
-        }
-
+        var process = new NodeProcess(name, info, log);
         lock (_processes)
         {
             _processes.Add(process);
         }
 
-        return Task.FromResult(new GeneratorPlace(address)
-        {
-            Ended = () => process.State != NodeState.Down ? null
-                : $"{NodeProcess.ExitText(process.ExitCode)}; its log ends with: {process.LastLogLine()}",
-        });
+        return Task.FromResult(new GeneratorPlace(address) { Ended = () => process.LastWords });
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(_processes.Select(process => process.DisposeAsync())).ConfigureAwait(false);
+        await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()))
+            .ConfigureAwait(false);
 }

@@ -42,7 +42,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     /// <summary>Processor time of the link proxy so far.</summary>
     public TimeSpan LinkProxyCpu()
     {
-        using var process = Process.GetProcessById(((ProcessCluster)_cluster).LinkProxyPid);
+        using var process = Process.GetProcessById(((ProcessHost)((Cluster)_cluster).Host).Proxy!.Pid);
         return process.TotalProcessorTime;
     }
 
@@ -62,7 +62,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             LogFolder = Path.Combine(folder, "logs"),
             DataFolder = Path.Combine(folder, "data"),
             Seed = 1,
-            LinkProxy = linkProxy,
+            Faults = linkProxy ? [Testbed.Faults.FaultKinds.Partition] : [],
             NodeAccess = access,
             NodeProgram = NamedProgram,
             Owner = "benchmark",
@@ -80,7 +80,8 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
 
         var client = Connect(cluster.Addresses);
         var started = new BenchmarkCluster(
-            folder, cluster, client, linkProxy ? Connect(((ProcessCluster)cluster).DirectAddresses) : client);
+            folder, cluster, client,
+            linkProxy ? Connect([.. ((Cluster)cluster).Site.Nodes.Select(node => node.Address)]) : client);
         try
         {
             await started.LoadAsync(records, value).ConfigureAwait(false);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Processes;
 
 namespace Testbed.Benchmarks.Support;
@@ -14,18 +14,18 @@ internal sealed class EchoPair : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly string _folder = Directory.CreateTempSubdirectory("testbed-benchmark-").FullName;
-    private readonly LinkProxy _proxy;
+    private readonly string[] _addresses = [.. Ports.Choose(2).Select(Ports.Loopback)];
+    private readonly NodeProcess _proxy;
     private readonly byte[] _buffer;
 
     private EchoPair(int messageBytes)
     {
         _buffer = new byte[messageBytes];
         _listener.Start();
-        _proxy = new LinkProxy(
-            [_listener.LocalEndpoint.ToString()!],
-            [.. Ports.Choose(LinkProxy.AddressesFor(1)).Select(p => string.Create(
-                CultureInfo.InvariantCulture, $"127.0.0.1:{p}"))],
-            _folder);
+        var plan = new LinkPlan([_listener.LocalEndpoint.ToString()!], _ => _addresses[0]);
+        var log = Path.Combine(_folder, "links.log");
+        string[] words = [.. LinkProgram.Command(), .. plan.Arguments(_addresses[1], exitWithParent: true)];
+        _proxy = new NodeProcess("the link proxy", NodeProgram.StartInfo(words, log, tied: true), log);
     }
 
     public Socket Direct { get; } = New();
@@ -35,10 +35,12 @@ internal sealed class EchoPair : IAsyncDisposable
     public static async Task<EchoPair> StartAsync(int messageBytes, CancellationToken cancel)
     {
         var pair = new EchoPair(messageBytes);
-        await pair._proxy.StartAsync(() => { }, (_, _) => { }, cancel).ConfigureAwait(false);
+        using var control =
+            await LinkControl.ConnectAsync(pair._addresses[1], TimeSpan.FromSeconds(30), cancel)
+            .ConfigureAwait(false) ?? throw new InvalidOperationException("the link proxy did not start");
         await pair.Direct.ConnectAsync(pair._listener.LocalEndpoint, cancel).ConfigureAwait(false);
         pair.Serve(await pair._listener.AcceptSocketAsync(cancel).ConfigureAwait(false));
-        await pair.Proxied.ConnectAsync(IPEndPoint.Parse(pair._proxy.Plan.ClientView[0]), cancel)
+        await pair.Proxied.ConnectAsync(IPEndPoint.Parse(pair._addresses[0]), cancel)
             .ConfigureAwait(false);
         pair.Serve(await pair._listener.AcceptSocketAsync(cancel).ConfigureAwait(false));
         return pair;
@@ -47,7 +49,7 @@ internal sealed class EchoPair : IAsyncDisposable
     /// <summary>Processor time of the proxy so far.</summary>
     public TimeSpan ProxyCpu()
     {
-        using var process = Process.GetProcessById(_proxy.Process.Pid);
+        using var process = Process.GetProcessById(_proxy.Pid);
         return process.TotalProcessorTime;
     }
 
@@ -76,7 +78,7 @@ internal sealed class EchoPair : IAsyncDisposable
         Direct.Dispose();
         Proxied.Dispose();
         _listener.Dispose();
-        await _proxy.EndAsync().ConfigureAwait(false);
+        await _proxy.DisposeAsync().ConfigureAwait(false);
         Directory.Delete(_folder, recursive: true);
     }
 

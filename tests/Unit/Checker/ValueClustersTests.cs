@@ -17,7 +17,7 @@ public sealed class ValueClustersTests
             clusters.Begin(ends.Length);
             for (var i = 0; i < ends.Length; i++)
             {
-                Assert.True(clusters.TryAdd(new Cluster
+                Assert.True(clusters.TryAdd(new ValueCluster
                 {
                     Value = (ulong)i + 1, Write = i, Acknowledged = true, FirstEnd = ends[i], FirstEndBy = i,
                     LastStart = ends[i], LastStartBy = i, LastSeen = ends[i],

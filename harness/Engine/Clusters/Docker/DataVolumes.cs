@@ -125,7 +125,7 @@ internal sealed class DataVolumes
 
         // A node that met the full disk just now may still be about to end.
         var begun = Stopwatch.GetTimestamp();
-        while (node.State != Processes.NodeState.Down)
+        while (node.State != NodeState.Down)
         {
             if (Stopwatch.GetElapsedTime(begun) > EndLimit)
             {

@@ -32,16 +32,19 @@ internal static class ClusterStart
         var state = StateOf(options, [], isUsers);
         try
         {
-            MakeFolders(options);
-            await using var cluster = await ProcessCluster.StartAsync(options, cancel).ConfigureAwait(false);
-            var processes = cluster.Processes();
+            await using var cluster = await Cluster.StartAsync(options, o => new ProcessHost(o), cancel)
+                .ConfigureAwait(false);
             state = state with
             {
-                Members = [.. cluster.Addresses.Select((address, i) => new MemberState(
-                    address, cluster.MetricsAddresses.ElementAtOrDefault(i), processes[i].Pid,
-                    processes[i].StartToken))],
+                Members = [.. cluster.Site.Nodes.Select((site, node) =>
+                    cluster[node].Running is NodeProcess process
+                    ? new MemberState(site.Address, site.Metrics, process.Pid, process.StartToken)
+                    : new MemberState(site.Address, site.Metrics, 0, null))],
             };
-            await SaveAsync(state, path, cluster).ConfigureAwait(false);
+            Save(state, path);
+
+            // Not before: without its state file nobody could end it any more.
+            ((ProcessHost)cluster.Host).Detach();
             return new DetachedCluster(path, state);
         }
         catch
@@ -109,24 +112,7 @@ internal static class ClusterStart
         Members = members,
     };
 
-    private static void MakeFolders(ClusterOptions options)
-    {
-        try
-        {
-            if (options.OwnFolder is { } own)
-            {
-                DataFolders.Make(own);
-            }
-
-            DataFolders.Make(options.LogFolder);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new ClusterStartException("cannot write the cluster's folders: " + e.Message);
-        }
-    }
-
-    private static async Task SaveAsync(ClusterState state, string path, ProcessCluster cluster)
+    private static void Save(ClusterState state, string path)
     {
         try
         {
@@ -134,8 +120,6 @@ internal static class ClusterStart
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Without its state file nobody could end it any more.
-            await cluster.EndAsync(removeData: true).ConfigureAwait(false);
             throw new ClusterStartException(
                 $"cannot write the state file {path}: {e.Message.ReplaceLineEndings(" ")}");
         }

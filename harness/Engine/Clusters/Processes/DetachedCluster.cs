@@ -52,7 +52,7 @@ internal sealed class DetachedCluster : IDisposable
     /// <summary>up, paused, down (ended on purpose) or gone (ended otherwise).</summary>
     public string StateOf(int node) => State.Members[node].Pid == 0 ? "down"
         : !IsAlive(node) ? "gone"
-        : ProcessIdentity.State(State.Members[node].Pid) == "T" ? "paused"
+        : ProcessStat.Read(State.Members[node].Pid)?.State == 'T' ? "paused"
         : "up";
 
     /// <summary>Status of a node by name; null when it does not answer.</summary>
@@ -162,7 +162,7 @@ internal sealed class DetachedCluster : IDisposable
         {
             await NodeReadiness.WaitAsync(
                 Probe, State.Members[node].Address, NameOf(node),
-                () => process.HasExited ? NodeProcess.ExitText(process.ExitCode) : null,
+                () => process.HasExited ? new NodeEnd(process.ExitCode).ToString() : null,
                 () => Task.FromResult(LogTail.LastLine(
                     LogOf(node), process.HasExited ? process.ExitCode : null)),
                 cancel).ConfigureAwait(false);

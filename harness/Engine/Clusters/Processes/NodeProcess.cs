@@ -1,331 +1,234 @@
+using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>State of a node's process as the harness made it.</summary>
-internal enum NodeState
-{
-    /// <summary>No process.</summary>
-    Down,
-
-    /// <summary>Started, does not answer yet.</summary>
-    Starting,
-
-    /// <summary>Answers.</summary>
-    Up,
-
-    /// <summary>Stopped by SIGSTOP.</summary>
-    Paused,
-}
-
 /// <summary>
-/// One node: its process, if any. Actions are called one at a time; <see cref="State"/> and samples from any
-/// thread.
+/// A program that was started, with all its descendants on Linux; elsewhere only a kill finds them.
 /// </summary>
-internal sealed class NodeProcess(int index, string address, string logFile, string? name = null)
+internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 {
-    private static readonly TimeSpan GoneLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PauseLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PauseTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExitPoll = TimeSpan.FromMilliseconds(10);
 
-    private readonly Lock _samplerLock = new();
-    private Process? _process;
-    private ProcessSampler? _sampler;
-    private Task _watch = Task.CompletedTask;
-    private volatile NodeState _state = NodeState.Down;
-    private volatile bool _endExpected;
+    private readonly Process _process;
+    private readonly ProcessTree? _tree;
+    private readonly string _logFile;
+    private volatile bool _isEnding;
 
-    /// <summary>Node number.</summary>
-    public int Index { get; } = index;
-
-    /// <summary>host:port.</summary>
-    public string Address { get; } = address;
-
-    /// <summary>Name in files and messages.</summary>
-    public string Name { get; } = name ?? string.Create(CultureInfo.InvariantCulture, $"n{index}");
-
-    /// <summary>Where its output goes.</summary>
-    public string LogFile { get; } = logFile;
-
-    /// <summary>State as the harness knows it.</summary>
-    public NodeState State => _state;
-
-    /// <summary>Process id; 0 while down.</summary>
-    public int Pid { get; private set; }
-
-    /// <summary>Start token of the process, see <see cref="ProcessIdentity"/>.</summary>
-    public string? StartToken { get; private set; }
-
-    /// <summary>Exit code of the last process; null while one lives and before the first.</summary>
-    public int? ExitCode { get; private set; }
-
-    /// <summary>
-    /// Starts the process. <paramref name="ended"/> is called when it ends without having been asked to.
-    /// </summary>
-    public void Launch(ProcessStartInfo info, Action<int, string> ended)
+    /// <summary>Starts it; throws <see cref="ClusterStartException"/>.</summary>
+    /// <param name="name">For messages.</param>
+    /// <param name="info">From <see cref="NodeProgram.StartInfo"/>.</param>
+    /// <param name="logFile">Where that sends its output.</param>
+    /// <param name="mark">The <see cref="ProcessMark"/> that it was given there.</param>
+    public NodeProcess(string name, ProcessStartInfo info, string logFile, string? mark = null)
     {
-        _endExpected = false;
-        ExitCode = null;
-        _state = NodeState.Starting;
-        var process = Process.Start(info) ?? throw new ClusterStartException($"{Name} did not start");
-        _process = process;
-        Pid = process.Id;
-        StartToken = ProcessIdentity.StartToken(process.Id);
-        lock (_samplerLock)
+        (Name, _logFile) = (name, logFile);
+        try
         {
-            _sampler?.Dispose();
-            _sampler = new ProcessSampler(process);
+            _process = Process.Start(info) ?? throw new ClusterStartException($"{name} did not start");
+        }
+        catch (Win32Exception e)
+        {
+            throw new ClusterStartException($"{name} could not be started: {e.Message}");
         }
 
-        var pumps = info.RedirectStandardOutput ? Pump(process) : Task.CompletedTask;
-        _watch = WatchAsync(process, pumps, ended);
+        Pid = _process.Id;
+        StartToken = ProcessIdentity.StartToken(Pid);
+        _tree = OperatingSystem.IsLinux() ? new ProcessTree(Pid, mark) : null;
+        Exit = WatchAsync(info.RedirectStandardOutput ? PumpLogAsync() : Task.CompletedTask);
     }
 
-    /// <summary>The node answers: it is up.</summary>
-    public void MarkUp()
+    public string Name { get; }
+
+    /// <summary>Of its first process.</summary>
+    public int Pid { get; }
+
+    /// <summary>Of its first process, see <see cref="ProcessIdentity"/>.</summary>
+    public string? StartToken { get; }
+
+    public Task<NodeEnd> Exit { get; }
+
+    /// <summary>Null while it lives.</summary>
+    public NodeEnd? Ended { get; private set; }
+
+    /// <summary>How it ended and what it wrote last; null while it lives.</summary>
+    public string? LastWords => Ended is { } exit ? $"{exit}; its log ends with: {LastLogLine}" : null;
+
+    /// <summary>Called after each look at its processes, and after its exit.</summary>
+    public Action Looked { get; set; } = () => { };
+
+    public string Where => FormattableString.Invariant($"pid {Pid}");
+
+    /// <summary>Those that lived when it was last looked at.</summary>
+    public IEnumerable<(int Pid, string? StartToken)> Processes =>
+        Ended is not null ? [] : _tree?.Known.Select(stat => (stat.Pid, (string?)stat.StartToken))
+            ?? [(Pid, StartToken)];
+
+    /// <summary>State letters of its processes now; empty where the system does not tell.</summary>
+    public string States => string.Concat(_tree?.Look().Select(stat => stat.State) ?? []);
+
+    private string LastLogLine => LogTail.LastLine(_logFile, Ended?.Code);
+
+    /// <summary>An exit code in words.</summary>
+    public static string ExitText(int? code) => new NodeEnd(code).ToString();
+
+    public Task<string> LastLogLineAsync() => Task.FromResult(LastLogLine);
+
+    /// <summary>True when it ended because another process had one of its ports.</summary>
+    public bool LostPort(bool isBundled) => isBundled ? Ended?.Code == NodeEnd.PortInUse
+        : Ended is not null
+            && LogTail.Read(_logFile).Contains("address already in use", StringComparison.OrdinalIgnoreCase);
+
+    public Task SignalAsync(bool orderly, CancellationToken cancel)
     {
-        if (_state == NodeState.Starting)
+        _isEnding = true;
+        if (_tree is null && !orderly)
         {
-            _state = NodeState.Up;
+            _process.Kill(entireProcessTree: true);
         }
-    }
-
-    /// <summary>SIGKILL, and waits until the process is gone.</summary>
-    public async Task<string> KillAsync(CancellationToken cancel)
-    {
-        var process = Living("killed");
-        var pid = process.Id;
-        _endExpected = true;
-        process.Kill();
-        await GoneAsync(GoneLimit, cancel).ConfigureAwait(false);
-        return string.Create(CultureInfo.InvariantCulture, $"{ExitText(ExitCode)}, pid {pid}");
-    }
-
-    /// <summary>SIGTERM, and waits until the process is gone; SIGKILL when it does not go.</summary>
-    public async Task<string> StopAsync(CancellationToken cancel)
-    {
-        var process = Living("stopped");
-        var pid = process.Id;
-        if (OperatingSystem.IsWindows())
+        else if (OperatingSystem.IsWindows())
         {
             // Windows has no SIGTERM; the end of its input tells the node to end.
-            _endExpected = true;
-            process.StandardInput.Close();
+            _process.StandardInput.Close();
         }
         else
         {
-            if (_state == NodeState.Paused)
-            {
-                await ResumeAsync(cancel).ConfigureAwait(false);
-            }
-
-            _endExpected = true;
-            Send(UnixSignal.Terminate, "SIGTERM");
+            Send(orderly ? UnixSignal.Terminate : UnixSignal.Kill);
         }
 
-        var begun = Stopwatch.GetTimestamp();
-        try
-        {
-            await GoneAsync(StopLimit, cancel).ConfigureAwait(false);
-        }
-        catch (NodeControlException)
-        {
-            process.Kill();
-            await GoneAsync(GoneLimit, cancel).ConfigureAwait(false);
-            return string.Create(CultureInfo.InvariantCulture,
-                $"did not end within {StopLimit.TotalSeconds} s of SIGTERM, then killed, pid {pid}");
-        }
-
-        var took = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
-        return string.Create(
-            CultureInfo.InvariantCulture, $"{ExitText(ExitCode)} {took:F0} ms after SIGTERM, pid {pid}");
+        return Task.CompletedTask;
     }
 
-    /// <summary>
-    /// Does what makes the process end by itself, and waits until it has; that is no crash.
-    /// </summary>
-    public async Task<string> EndByAsync(Func<Task> cause, CancellationToken cancel)
+    public async Task<FaultEvidence> PauseAsync(CancellationToken cancel)
     {
-        var pid = Living("harmed").Id;
-        _endExpected = true;
         try
         {
-            await cause().ConfigureAwait(false);
-            await GoneAsync(GoneLimit, cancel).ConfigureAwait(false);
-            return string.Create(CultureInfo.InvariantCulture, $"{ExitText(ExitCode)}, pid {pid}");
+            Send(UnixSignal.Stop);
+            var states = await StatesOnceAsync(state => state == 'T', cancel).ConfigureAwait(false);
+
+            // One that waits within the kernel, as for its vforked child, stops as soon as it comes back.
+            return states.All(state => state is 'T' or 't' or 'D') ? new Signalled("SIGSTOP", states, Where)
+                : throw new NodeControlException($"{Name} did not stop running after SIGSTOP");
         }
-        catch
+        catch when (!OperatingSystem.IsWindows())
         {
-            _endExpected = false;
+            // Nobody heals a fault that was not injected.
+            _ = TrySend(UnixSignal.Continue);
             throw;
         }
     }
 
-    /// <summary>SIGSTOP, and waits until the system says the process is stopped.</summary>
-    public async Task<string> PauseAsync(CancellationToken cancel)
+    public async Task<FaultEvidence> ResumeAsync(CancellationToken cancel)
     {
-        RefuseOnWindows();
-        var pid = Living("paused").Id;
-        if (_state == NodeState.Paused)
-        {
-            throw new NodeControlException($"{Name} is already paused");
-        }
-
-        Send(UnixSignal.Stop, "SIGSTOP");
-        _state = NodeState.Paused;
-        if (!OperatingSystem.IsLinux())
-        {
-            return string.Create(CultureInfo.InvariantCulture, $"SIGSTOP sent, pid {pid}");
-        }
-
-        var begun = Stopwatch.GetTimestamp();
-        while (ProcessIdentity.State(pid) != "T")
-        {
-            if (Stopwatch.GetElapsedTime(begun) > PauseLimit)
-            {
-                throw new NodeControlException($"{Name} did not stop running after SIGSTOP");
-            }
-
-            await Task.Delay(1, cancel).ConfigureAwait(false);
-        }
-
-        return string.Create(CultureInfo.InvariantCulture, $"process state T (stopped), pid {pid}");
+        Send(UnixSignal.Continue);
+        return new Signalled(
+            "SIGCONT", await StatesOnceAsync(state => state != 'T', cancel).ConfigureAwait(false), Where);
     }
 
-    /// <summary>SIGCONT.</summary>
-    public async Task<string> ResumeAsync(CancellationToken cancel)
-    {
-        RefuseOnWindows();
-        var pid = Living("resumed").Id;
-        if (_state != NodeState.Paused)
-        {
-            throw new NodeControlException($"{Name} is not paused");
-        }
+    /// <summary>False when it is gone, or a process refused.</summary>
+    public bool TrySend(int signal) => Ended is null && ErrorOf(signal) == 0;
 
-        Send(UnixSignal.Continue, "SIGCONT");
-        _state = NodeState.Up;
-        var begun = Stopwatch.GetTimestamp();
-        while (ProcessIdentity.State(pid) == "T" && Stopwatch.GetElapsedTime(begun) < PauseLimit)
-        {
-            await Task.Delay(1, cancel).ConfigureAwait(false);
-        }
-
-        var state = ProcessIdentity.State(pid);
-        return state is null
-            ? string.Create(CultureInfo.InvariantCulture, $"SIGCONT sent, pid {pid}")
-            : string.Create(CultureInfo.InvariantCulture, $"process state {state}, pid {pid}");
-    }
-
-    /// <summary>What the process has used; empty while down.</summary>
     public NodeUse Sample()
     {
-        lock (_samplerLock)
+        if (_tree is not null)
         {
-            return _state == NodeState.Down || _sampler is null ? default : _sampler.Read();
+            var use = _tree.Sample();
+            Looked();
+            return use;
+        }
+
+        try
+        {
+            _process.Refresh();
+            return new NodeUse(_process.TotalProcessorTime.TotalSeconds, _process.WorkingSet64);
+        }
+        catch (InvalidOperationException)
+        {
+            return default;
         }
     }
 
-    /// <summary>Kills what still lives and frees everything.</summary>
-    public async Task DisposeAsync()
+    /// <summary>Kills what still lives.</summary>
+    public async ValueTask DisposeAsync()
     {
-        _endExpected = true;
         try
         {
-            if (_process is { HasExited: false } process)
+            await (Ended is null ? SignalAsync(orderly: false, CancellationToken.None) : Task.CompletedTask)
+                .ConfigureAwait(false);
+            await Exit.WaitAsync(ExitTimeout).ConfigureAwait(false);
+            _process.Dispose();
+        }
+        catch (Exception e) when (e is NodeControlException or InvalidOperationException or TimeoutException)
+        {
+            // Gone between the question and the act, or the system does not let go of it.
+        }
+    }
+
+    private async Task<NodeEnd> WatchAsync(Task log)
+    {
+        await _process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        await log.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        int? code = _process.ExitCode;
+        if (!_isEnding && _tree is { IsAlive: true })
+        {
+            // A launcher that succeeded has left a daemon, which is the node now. What a server that failed
+            // has left would only hold its ports and files.
+            _ = code == 0 ? 0 : _tree.Signal(UnixSignal.Kill);
+            code = code == 0 ? null : code;
+            Looked();
+        }
+
+        while (_tree is { IsAlive: true })
+        {
+            await Task.Delay(ExitPoll).ConfigureAwait(false);
+        }
+
+        Ended = new NodeEnd(code);
+        Looked();
+        return Ended;
+    }
+
+    private async Task<string> StatesOnceAsync(Func<char, bool> isReached, CancellationToken cancel)
+    {
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(1, cancel).ConfigureAwait(false))
+        {
+            if (States is var states
+                && (states.All(isReached) || Stopwatch.GetElapsedTime(begun) > PauseTimeout))
             {
-                process.Kill();
+                Looked();
+                return states;
             }
-
-            await _watch.WaitAsync(GoneLimit).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is InvalidOperationException or TimeoutException)
-        {
-            // Gone between the question and the act, or the system does not let go of it; nothing more can be
-            // done.
-        }
-
-        Release();
-    }
-
-    /// <summary>Frees handles; the process goes on.</summary>
-    public void Release()
-    {
-        lock (_samplerLock)
-        {
-            _sampler?.Dispose();
-            _sampler = null;
-        }
-
-        _process?.Dispose();
-        _process = null;
-    }
-
-    /// <summary>The last line the node wrote that is not empty; for messages.</summary>
-    public string LastLogLine() => LogTail.LastLine(LogFile, ExitCode);
-
-    /// <summary>An exit code in words.</summary>
-    public static string ExitText(int? code) => code switch
-    {
-        null => "no exit code",
-        NodeProgram.PortInUse => "exit code 69 (port in use)",
-        128 + UnixSignal.Kill => "exit code 137 (SIGKILL)",
-        128 + UnixSignal.Terminate => "exit code 143 (SIGTERM)",
-        _ => string.Create(CultureInfo.InvariantCulture, $"exit code {code}"),
-    };
-
-    private async Task WatchAsync(Process process, Task pumps, Action<int, string> ended)
-    {
-        await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
-        await pumps.ConfigureAwait(false);
-        ExitCode = process.ExitCode;
-        Pid = 0;
-        StartToken = null;
-        var wasUp = _state is NodeState.Up or NodeState.Paused;
-        _state = NodeState.Down;
-        if (!_endExpected && wasUp)
-        {
-            ended(Index,
-                $"{Name} ended by itself with {ExitText(ExitCode)}; its log ends with: {LastLogLine()}");
         }
     }
 
-    private async Task GoneAsync(TimeSpan limit, CancellationToken cancel)
+    private void Send(int signal)
     {
-        try
+        if (OperatingSystem.IsWindows())
         {
-            await _watch.WaitAsync(limit, cancel).ConfigureAwait(false);
+            throw new NodeControlException("pausing a node is not supported on Windows");
         }
-        catch (TimeoutException)
+
+        if (ErrorOf(signal) is not 0 and var error)
         {
-            throw new NodeControlException(string.Create(
-                CultureInfo.InvariantCulture, $"{Name} was still there after {limit.TotalSeconds} s"));
+            throw new NodeControlException(
+                FormattableString.Invariant($"signal {signal} to {Name} was refused (errno {error})"));
         }
     }
 
-    private Process Living(string what) =>
-        _process is { HasExited: false } process && _state != NodeState.Down
-        ? process
-        : throw new NodeControlException($"{Name} is already down and cannot be {what}");
+    private int ErrorOf(int signal) => _tree?.Signal(signal)
+        ?? (_process.HasExited || UnixSignal.TrySend(Pid, signal, out var error) ? 0 : error);
 
-    private void Send(int signal, string name)
-    {
-        if (!UnixSignal.TrySend(Pid, signal, out var error))
-        {
-            throw new NodeControlException(string.Create(
-                CultureInfo.InvariantCulture, $"{name} to {Name} was refused (errno {error})"));
-        }
-    }
-
-    private async Task Pump(Process process)
+    private async Task PumpLogAsync()
     {
         await using var file = new FileStream(
-            LogFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
+            _logFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
         await using var writer = new StreamWriter(file, new UTF8Encoding(false)) { AutoFlush = true };
         var gate = new SemaphoreSlim(1);
-        await Task.WhenAll(PumpAsync(process.StandardOutput), PumpAsync(process.StandardError))
+        await Task.WhenAll(PumpAsync(_process.StandardOutput), PumpAsync(_process.StandardError))
             .ConfigureAwait(false);
 
         async Task PumpAsync(StreamReader reader)
@@ -338,12 +241,19 @@ internal sealed class NodeProcess(int index, string address, string logFile, str
             }
         }
     }
+}
 
-    private static void RefuseOnWindows()
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            throw new NodeControlException("pausing a node is not supported on Windows");
-        }
-    }
+/// <summary>
+/// The state letters of a node's processes after a signal; empty where the system does not tell.
+/// </summary>
+internal sealed record Signalled(string Signal, string States, string Where) : FaultEvidence
+{
+    protected override FormattableString Words => States.Length == 0 ? $"{Signal} sent{AfterComma(Where)}"
+        : (FormattableString)$"process state {Letters}{Stopped}{Count}{AfterComma(Where)}";
+
+    private string Letters => string.Join('/', States.Distinct());
+
+    private string Stopped => States.All(state => state == 'T') ? " (stopped)" : "";
+
+    private string Count => States.Length > 1 ? FormattableString.Invariant($" of {States.Length} processes") : "";
 }

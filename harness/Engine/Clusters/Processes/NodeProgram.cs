@@ -6,9 +6,6 @@ namespace Testbed.Harness.Clusters.Processes;
 /// <summary>Where the node program is and how it is started.</summary>
 internal static class NodeProgram
 {
-    /// <summary>The node's exit code when its port is taken.</summary>
-    public const int PortInUse = 69;
-
     /// <summary>Tells a node which cluster it belongs to; nodes that do not know it ignore it.</summary>
     private const string ClusterVariable = "TESTBED_CLUSTER";
 
@@ -19,13 +16,11 @@ internal static class NodeProgram
     // Ctrl-C on a terminal goes to the whole foreground group. The nodes ignore it (an ignored signal stays
     // ignored across exec), so that an interrupted run still has a cluster to drain against. Output goes
     // straight to the file: no pump to lose lines.
-    private const string TiedScript = "log=$1; shift; trap '' INT HUP; exec \"$@\" >>\"$log\" 2>&1";
-    private const string DetachedScript =
-        "log=$1; shift; trap '' INT HUP; exec \"$@\" </dev/null >>\"$log\" 2>&1";
+    private const string Script = "log=$1; shift; trap '' INT HUP; exec \"$@\" >>\"$log\" 2>&1";
 
     /// <summary>
-    /// The command of a system's nodes: what it names, or else our node program as <see cref="Command(string?)"/>
-    /// finds it.
+    /// The command of a system's nodes: what it names, or else our node program as <see
+    /// cref="Command(string?)"/> finds it.
     /// </summary>
     public static IReadOnlyList<string> Command(SystemDescription system, string? given) =>
         system.Program is { } program ? [program] : Command(given);
@@ -93,9 +88,11 @@ internal static class NodeProgram
             TestArguments = options.TestArguments,
         });
 
-    /// <summary>How to start a command with its output in a file.</summary>
+    /// <summary>
+    /// How to start a command with its output in a file, and with a <see cref="ProcessMark"/>.
+    /// </summary>
     public static ProcessStartInfo StartInfo(
-        IReadOnlyList<string> command, string logFile, bool tied, string? cluster = null)
+        IReadOnlyList<string> command, string logFile, bool tied, string? cluster = null, string? mark = null)
     {
         var info = new ProcessStartInfo
         {
@@ -119,7 +116,11 @@ internal static class NodeProgram
         else
         {
             info.FileName = "/bin/sh";
-            Add(info, "-c", tied ? TiedScript : DetachedScript, "testbed-node", logFile, command[0]);
+
+            // The limit on file locks is -w to dash and -x to bash.
+            var marking = mark is null || !OperatingSystem.IsLinux() ? ""
+                : $"{{ ulimit -S -w {mark} || ulimit -S -x {mark}; }} 2>/dev/null; ";
+            Add(info, "-c", marking + Script + (tied ? "" : " </dev/null"), "testbed-node", logFile, command[0]);
         }
 
         Add(info, [.. command.Skip(1)]);

@@ -9,16 +9,12 @@ namespace Testbed.Harness.Clusters.Processes;
 /// </summary>
 internal static class ProcessIdentity
 {
-    /// <summary>
-    /// A text that only this process has; null when no such process lives (a zombie does not).
-    /// </summary>
+    /// <summary>A text that only this process has; null when no such process lives.</summary>
     public static string? StartToken(int pid)
     {
         if (OperatingSystem.IsLinux())
         {
-            return ReadStat(pid) is { Length: > 19 } fields
-                && (fields[0] is not ("Z" or "X") || HasOtherThreads(pid))
-                ? fields[19] : null;
+            return ProcessStat.Read(pid) is { IsAlive: true } stat ? stat.StartToken : null;
         }
 
         try
@@ -37,42 +33,48 @@ internal static class ProcessIdentity
 
     /// <summary>True when the process with this id is still the one the token was taken of.</summary>
     public static bool IsAlive(int pid, string startToken) => StartToken(pid) == startToken;
+}
 
-    /// <summary>
-    /// State letter of /proc/&lt;pid&gt;/stat: R, S, D, T (stopped), Z; null elsewhere or when it is gone.
-    /// </summary>
-    public static string? State(int pid) => OperatingSystem.IsLinux() ? ReadStat(pid)?[0] : null;
+/// <summary>
+/// What Linux says of a process in /proc/PID/stat. Ticks are CPU time, with that of the children it has
+/// waited for; it does not wait for any while it ignores SIGCHLD.
+/// </summary>
+internal sealed record ProcessStat(
+    int Pid, char State, int Parent, long Ticks, long Threads, long Start, bool IgnoresChildren)
+{
+    private const int ChildSignal = 17;
 
     /// <summary>
     /// The first thread of a killed process can be a zombie while others still end; until the last one has,
     /// its files and ports are in use.
     /// </summary>
-    private static bool HasOtherThreads(int pid)
+    public bool IsAlive => State is not ('Z' or 'X') || Threads > 1;
+
+    public string StartToken => Start.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Null when there is no such process, or no Linux.</summary>
+    public static ProcessStat? Read(int pid)
     {
-        try
-        {
-            return Directory.EnumerateDirectories(
-                string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/task")).Skip(1).Any();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
+        // From the third field on; the second, the name, may itself hold blanks and parentheses.
+        var text = Text(pid, "stat");
+        var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return fields.Length <= 30 ? null : new ProcessStat(
+            pid, fields[0][0], (int)At(1), At(11) + At(12) + At(13) + At(14), At(17), At(19),
+            (At(30) & (1 << (ChildSignal - 1))) != 0);
+
+        long At(int place) => long.Parse(fields[place], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>
-    /// The fields from the third (state) on; the second, the name, may itself hold blanks and parentheses.
-    /// </summary>
-    private static string[]? ReadStat(int pid)
+    /// <summary>A file of /proc/PID; empty when the process is gone or somebody else's.</summary>
+    public static string Text(int pid, string file)
     {
         try
         {
-            var text = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/stat"));
-            return text[(text.LastIndexOf(')') + 2)..].Split(' ');
+            return File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/{file}"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return null;
+            return "";
         }
     }
 }

@@ -3,15 +3,14 @@ using System.Diagnostics;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// A process that runs a share of the time: it is stopped and let go in turns, by a thread of its own, which
+/// A node that runs a share of the time: it is stopped and let go in turns, by a thread of its own, which
 /// a busy thread pool cannot delay. Ends by itself when the process does.
 /// </summary>
 internal sealed class ProcessTurns
 {
     private const double TurnMillis = 100;
 
-    private readonly int _pid;
-    private readonly string _startToken;
+    private readonly NodeProcess _node;
     private readonly double _share;
     private readonly ManualResetEventSlim _end = new(initialState: false, spinCount: 0);
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -22,17 +21,13 @@ internal sealed class ProcessTurns
     private int _count;
 
     /// <summary>Begins with a turn in which it stands still.</summary>
-    public ProcessTurns(int pid, string startToken, double share)
+    public ProcessTurns(NodeProcess node, double share)
     {
-        (_pid, _startToken, _share) = (pid, startToken, share);
+        (_node, _share) = (node, share);
         new Thread(Main) { IsBackground = true, Name = "testbed turns" }.Start();
     }
 
-    /// <summary>False once the process is gone: its number may be another one's by then.</summary>
-    public bool IsAlive => ProcessIdentity.IsAlive(_pid, _startToken);
-
-    /// <summary>Its state letter; null where systems do not say.</summary>
-    public string? State => ProcessIdentity.State(_pid);
+    public NodeProcess Node => _node;
 
     /// <summary>Turns so far.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -60,13 +55,13 @@ internal sealed class ProcessTurns
 
     private void Main()
     {
-        while (!_end.IsSet && Send(UnixSignal.Stop))
+        while (!_end.IsSet && _node.TrySend(UnixSignal.Stop))
         {
             // Who wakes up late stands or runs for too long; the next turns make up for it.
             var owed = ((_ran + (_share * TurnMillis)) * (1 - _share) / _share) - _stood;
             Volatile.Write(ref _stood, _stood + Pass(Math.Clamp(owed, 1, 2 * TurnMillis)));
-            HasStood |= State is null or "T";
-            if (!Send(UnixSignal.Continue))
+            HasStood |= _node.States is var states && (states.Length == 0 || states.Contains('T'));
+            if (!_node.TrySend(UnixSignal.Continue))
             {
                 break;
             }
@@ -75,7 +70,7 @@ internal sealed class ProcessTurns
             Volatile.Write(ref _count, _count + 1);
         }
 
-        Send(UnixSignal.Continue);
+        _node.TrySend(UnixSignal.Continue);
         _over.SetResult();
     }
 
@@ -86,6 +81,4 @@ internal sealed class ProcessTurns
         _end.Wait(TimeSpan.FromMilliseconds(millis));
         return Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
     }
-
-    private bool Send(int signal) => IsAlive && UnixSignal.TrySend(_pid, signal, out _);
 }

@@ -5,9 +5,9 @@ namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
 /// A tiny shell process that outlives a crash of the harness. A node notices the end of its standard input by
-/// itself, but a paused one cannot: at the end of its own input the reaper wakes and kills the nodes it was
-/// told of, if they are still the same processes, and removes their temporary data. Not needed on Windows,
-/// where nodes cannot be paused.
+/// itself, but a paused one cannot: at the end of its own input the reaper wakes and kills the processes it
+/// was told of, if they are still the same, and all that carry a <see cref="ProcessMark"/> of the cluster.
+/// Then it removes their temporary data. Not needed on Windows, where nodes cannot be paused.
 /// </summary>
 internal sealed class Reaper : IDisposable
 {
@@ -17,10 +17,10 @@ internal sealed class Reaper : IDisposable
         exec >/dev/null 2>&1
         trap '' INT HUP TERM
         nodes=''
-        data=$1; own=$2
+        data=$1; own=$2; marks=$3
         while IFS= read -r line; do
           nodes=$line
-          if [ "$line" = 'let go' ]; then nodes=''; data=''; own=''; fi
+          if [ "$line" = 'let go' ]; then exit 0; fi
         done
         for entry in $nodes; do
           pid=${entry%%:*}; start=${entry#*:}
@@ -32,6 +32,12 @@ internal sealed class Reaper : IDisposable
           kill -KILL "$pid"
           kill -CONT "$pid"
         done
+        for round in 1 2 3 4 5; do
+          [ -n "$marks" ] || break
+          files=$(grep -ls "^Max file locks  *$marks[0-9]\{4\} " /proc/[0-9]*/limits)
+          [ -n "$files" ] || break
+          for file in $files; do pid=${file#/proc/}; kill -KILL "${pid%/limits}"; done
+        done
         [ -f "$own/.testbed-data" ] && rm -rf -- "$own"
         [ -f "$data/.testbed-data" ] || exit 0
         rm -rf -- "$data"/n[0-9] "$data"/n[0-9][0-9] "$data/.testbed-data"
@@ -40,6 +46,7 @@ internal sealed class Reaper : IDisposable
 
     private readonly Process _shell;
     private readonly Lock _lock = new();
+    private string _told = "";
     private bool _disposed;
 
     private Reaper(Process shell) => _shell = shell;
@@ -48,7 +55,7 @@ internal sealed class Reaper : IDisposable
     /// Starts one; null on Windows. It removes what nodes left in the data folder, where others may keep
     /// something too, and the whole of the cluster's own folder.
     /// </summary>
-    public static Reaper? Start(string dataFolder, string? ownFolder)
+    public static Reaper? Start(string dataFolder, string? ownFolder, string marks = "")
     {
         if (OperatingSystem.IsWindows())
         {
@@ -60,7 +67,7 @@ internal sealed class Reaper : IDisposable
         var info = new ProcessStartInfo { UseShellExecute = false, RedirectStandardInput = true };
         var setsid = new[] { "/usr/bin/setsid", "/bin/setsid" }.FirstOrDefault(File.Exists);
         info.FileName = setsid ?? "/bin/sh";
-        string[] words = ["-c", Script, "testbed-reaper", dataFolder, ownFolder ?? ""];
+        string[] words = ["-c", Script, "testbed-reaper", dataFolder, ownFolder ?? "", marks];
         foreach (var word in setsid is null ? words : ["/bin/sh", .. words])
         {
             info.ArgumentList.Add(word);
@@ -84,13 +91,14 @@ internal sealed class Reaper : IDisposable
     {
         lock (_lock)
         {
-            if (_disposed)
+            if (_disposed || line == _told)
             {
                 return;
             }
 
             try
             {
+                _told = line;
                 _shell.StandardInput.Write(line + "\n");
                 _shell.StandardInput.Flush();
             }

@@ -4,8 +4,8 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>Leaves nodes a share of a processor, whatever program they run.</summary>
-internal sealed class Starving(Func<int, NodeProcess> nodes)
+/// <summary>Leaves nodes a share of a CPU, whatever program they run.</summary>
+internal sealed class Starving(Cluster cluster)
 {
     // So many turns show what becomes of the share on this machine.
     private const int Enough = 10;
@@ -13,21 +13,20 @@ internal sealed class Starving(Func<int, NodeProcess> nodes)
 
     private readonly ConcurrentDictionary<int, ProcessTurns> _starved = new();
 
-    /// <summary>The means of a cluster of processes.</summary>
-    public FaultMeans Means => new(
+    public FaultProvider Provider => new(
         FaultKinds.Starve, (fault, node, cancel) => BeginAsync(node, fault[FaultKinds.ShareLeft], cancel),
         (_, node, _) => EndAsync(node));
 
-    private async Task<string> BeginAsync(int node, double share, CancellationToken cancel)
+    private async Task<FaultEvidence> BeginAsync(int node, double share, CancellationToken cancel)
     {
-        var process = nodes(node);
-        if (OperatingSystem.IsWindows() || process is not { State: NodeState.Up, StartToken: { } token })
+        if (OperatingSystem.IsWindows()
+            || cluster[node] is not { State: NodeState.Up, Running: NodeProcess process })
         {
             throw new NodeControlException(OperatingSystem.IsWindows()
-                ? "starving a node is not supported on Windows" : $"{process.Name} is not running");
+                ? "starving a node is not supported on Windows" : $"{cluster[node].Name} is not running");
         }
 
-        var turns = new ProcessTurns(process.Pid, token, share);
+        var turns = new ProcessTurns(process, share);
         _starved[node] = turns;
         while (turns.Count < Enough && !turns.IsOver)
         {
@@ -43,7 +42,7 @@ internal sealed class Starving(Func<int, NodeProcess> nodes)
         throw new NodeControlException($"{process.Name} did not stand still after SIGSTOP");
     }
 
-    private async Task<string> EndAsync(int node)
+    private async Task<FaultEvidence> EndAsync(int node)
     {
         if (!_starved.TryRemove(node, out var turns))
         {
@@ -51,7 +50,7 @@ internal sealed class Starving(Func<int, NodeProcess> nodes)
         }
 
         await turns.EndAsync().ConfigureAwait(false);
-        return (!turns.IsAlive ? "the process is gone"
-            : turns.State is { } state ? $"process state {state}" : "SIGCONT sent") + $"; {turns}";
+        return (turns.Node.Ended is null ? $"{new Signalled("SIGCONT", turns.Node.States, "")}" : "the process is gone")
+            + $"; {turns}";
     }
 }

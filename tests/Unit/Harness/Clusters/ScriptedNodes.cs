@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Systems;
 
 namespace Testbed.Tests.Unit.Clusters;
@@ -46,6 +47,9 @@ internal sealed class ScriptedNodes : INodeProbe, IDisposable
         NodeProgram = Program,
         Seed = 7,
     };
+
+    public Task<Cluster> StartAsync(ClusterOptions options, CancellationToken cancel) =>
+        Cluster.StartAsync(options, each => new ProcessHost(each, this), cancel);
 
     public string DataOf(int node) =>
         Path.Combine(Folder, "data", string.Create(CultureInfo.InvariantCulture, $"n{node}"));

@@ -6,7 +6,7 @@ using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;
 
-public sealed class ProcessClusterTests
+public sealed class ProcessHostTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -15,7 +15,7 @@ public sealed class ProcessClusterTests
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(2), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(2), Cancel);
         Assert.Equal(2, cluster.Addresses.Distinct().Count());
 
         var evidence = await cluster.KillAsync(1, Cancel);
@@ -35,7 +35,7 @@ public sealed class ProcessClusterTests
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
         var evidence = await cluster.StopAsync(0, Cancel);
         Assert.Contains("exit code 143 (SIGTERM)", evidence, StringComparison.Ordinal);
     }
@@ -45,7 +45,7 @@ public sealed class ProcessClusterTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "process states are read from /proc");
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
         Assert.Contains("state T", await cluster.PauseAsync(0, Cancel), StringComparison.Ordinal);
         Assert.Equal("paused", (await cluster.SampleAsync(Cancel))[0].State);
         await Assert.ThrowsAsync<NodeControlException>(() => cluster.PauseAsync(0, Cancel));
@@ -57,7 +57,7 @@ public sealed class ProcessClusterTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "process states are read from /proc");
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
         var fault = new PlannedFault
         {
             Id = 1, Kind = FaultKinds.Starve, Target = FaultTarget.Node(0), AtNanos = 0, Amounts = [0.5],
@@ -77,7 +77,7 @@ public sealed class ProcessClusterTests
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
         Assert.Equal("n0 is already running", (await Assert.ThrowsAsync<NodeControlException>(
             () => cluster.StartAsync(0, Cancel))).Message);
         await cluster.KillAsync(0, Cancel);
@@ -92,7 +92,7 @@ public sealed class ProcessClusterTests
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
         var options = nodes.Options(2) with { Strategy = "ecc" };
-        await using var cluster = await ProcessCluster.StartAsync(options, nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(options, Cancel);
         var fault = new PlannedFault
         {
             Id = 1, Kind = FaultKinds.Replace, Target = FaultTarget.Node(1), AtNanos = 0,
@@ -108,11 +108,11 @@ public sealed class ProcessClusterTests
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
         Assert.Equal(
             FaultKinds.All.Where(kind => kind.Clusters.Contains(ClusterKind.Process))
                 .Select(kind => kind.Name).Order(),
-            cluster.Suffers.Select(kind => kind.Name).Order());
+            cluster.Provided.Select(kind => kind.Name).Order());
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class ProcessClusterTests
         NotOnWindows();
         using var nodes = new ScriptedNodes("echo first line; echo 'no such disk' >&2; exit 3");
         var e = await Assert.ThrowsAsync<ClusterStartException>(
-            () => ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel));
+            () => nodes.StartAsync(nodes.Options(1), Cancel));
         Assert.Equal("n0 did not start: exit code 3; its log ends with: no such disk", e.Message);
         Assert.False(Directory.Exists(nodes.Options(1).DataFolder));
     }
@@ -134,7 +134,7 @@ public sealed class ProcessClusterTests
         var notes = Path.Combine(Directory.CreateDirectory(nodes.Options(1).DataFolder).FullName, "notes.txt");
         await File.WriteAllTextAsync(notes, "mine", Cancel);
         _ = await Assert.ThrowsAsync<ClusterStartException>(
-            () => ProcessCluster.StartAsync(nodes.Options(1), nodes, Cancel));
+            () => nodes.StartAsync(nodes.Options(1), Cancel));
         Assert.Equal([notes], Directory.EnumerateFileSystemEntries(nodes.Options(1).DataFolder));
     }
 
@@ -144,7 +144,7 @@ public sealed class ProcessClusterTests
         NotOnWindows();
         using var nodes = new ScriptedNodes("exit 69");
         var e = await Assert.ThrowsAsync<ClusterStartException>(
-            () => ProcessCluster.StartAsync(nodes.Options(1) with { BasePort = 0 }, nodes, Cancel));
+            () => nodes.StartAsync(nodes.Options(1) with { BasePort = 0 }, Cancel));
         Assert.Contains("exit code 69 (port in use)", e.Message, StringComparison.Ordinal);
     }
 
@@ -156,7 +156,7 @@ public sealed class ProcessClusterTests
         listener.Start();
         var port = ((System.Net.IPEndPoint)listener.LocalEndpoint).Port;
         var e = await Assert.ThrowsAsync<ClusterStartException>(
-            () => ProcessCluster.StartAsync(nodes.Options(1) with { BasePort = port }, nodes, Cancel));
+            () => nodes.StartAsync(nodes.Options(1) with { BasePort = port }, Cancel));
         Assert.Equal(
             $"port {port} is in use; choose another --base-port or leave it out to get free ports",
             e.Message);
@@ -167,10 +167,10 @@ public sealed class ProcessClusterTests
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        await using var cluster = await ProcessCluster.StartAsync(nodes.Options(2), nodes, Cancel);
+        await using var cluster = await nodes.StartAsync(nodes.Options(2), Cancel);
         var reported = new TaskCompletionSource<(int, string)>();
         cluster.UnexpectedExit += (node, what) => reported.TrySetResult((node, what));
-        Process.GetProcessById(cluster.Processes()[1].Pid).Kill();
+        Process.GetProcessById(((NodeProcess)cluster[1].Running!).Pid).Kill();
         var (who, text) = await reported.Task.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
         Assert.Equal(1, who);
         Assert.StartsWith("n1 ended by itself with exit code 137", text, StringComparison.Ordinal);
@@ -181,8 +181,8 @@ public sealed class ProcessClusterTests
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
-        var cluster = await ProcessCluster.StartAsync(nodes.Options(2), nodes, Cancel);
-        var processes = cluster.Processes();
+        var cluster = await nodes.StartAsync(nodes.Options(2), Cancel);
+        NodeProcess[] processes = [(NodeProcess)cluster[0].Running!, (NodeProcess)cluster[1].Running!];
         await cluster.PauseAsync(1, Cancel);
         await cluster.DisposeAsync();
         Assert.All(processes, p => Assert.Null(ProcessIdentity.StartToken(p.Pid)));

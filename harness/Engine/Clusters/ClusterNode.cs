@@ -1,0 +1,371 @@
+using Testbed.Harness.Clusters.Links;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Clusters;
+
+/// <summary>State of a node as the harness made it.</summary>
+internal enum NodeState
+{
+    Down,
+
+    /// <summary>Launched, does not serve yet.</summary>
+    Starting,
+    Up,
+    Paused,
+}
+
+/// <summary>
+/// The life cycle of one node, the same on every host. Actions wait for each other and throw
+/// <see cref="NodeControlException"/>; properties may be read from any thread.
+/// </summary>
+internal sealed class ClusterNode(Cluster cluster, int index)
+{
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    // A paused node keeps every connection that asks in its backlog.
+    private const int MaxChecksWhilePaused = 3;
+
+    private readonly SemaphoreSlim _gate = new(1);
+    private readonly Lock _lock = new();
+    private volatile IRunningNode? _life;
+    private volatile NodeState _state;
+    private volatile bool _exitExpected;
+    private bool _joins;
+
+    // Counts beginnings and ends of actions: odd during one.
+    private volatile int _steps;
+    private int _checksWhilePaused;
+    private bool _isReportedAlive;
+
+    public int Index => index;
+
+    public string Name { get; } = LinkPlan.NodeName(index);
+
+    public NodeState State => _state;
+
+    /// <summary>Null while it is down.</summary>
+    public IRunningNode? Running => _state == NodeState.Down ? null : _life;
+
+    /// <summary>Null while it runs.</summary>
+    public NodeEnd? LastExit { get; private set; }
+
+    /// <summary>Its next exit is no crash.</summary>
+    public bool ExitExpected { get => _exitExpected; set => _exitExpected = value; }
+
+    /// <summary>From its next start on; null: the cluster's.</summary>
+    public string? Program { get; set; }
+
+    /// <summary>What became of it when it last went away with its machine, in a sentence.</summary>
+    public string? Loss { get; private set; }
+
+    /// <summary>Completes once it is no longer being brought back after such a loss.</summary>
+    public Task Returning { get; private set; } = Task.CompletedTask;
+
+    private TimeProvider Time => cluster.Options.Time;
+
+    /// <summary>Does something while nothing else is done to the node.</summary>
+    public async Task<T> ActAsync<T>(Func<Task<T>> act, CancellationToken cancel)
+    {
+        await _gate.WaitAsync(cancel).ConfigureAwait(false);
+        _steps++;
+        try
+        {
+            return await act().ConfigureAwait(false);
+        }
+        finally
+        {
+            _steps++;
+            _gate.Release();
+        }
+    }
+
+    public Task<FaultEvidence> KillAsync(CancellationToken cancel) =>
+        ActAsync(() => KillNowAsync(cancel), cancel);
+
+    /// <summary>SIGTERM, and SIGKILL if that does not end it.</summary>
+    public Task<FaultEvidence> StopAsync(CancellationToken cancel) =>
+        ActAsync(() => StopNowAsync(cancel), cancel);
+
+    /// <summary>Does what makes the node end by itself, and waits until it has; that is no crash.</summary>
+    public Task<NodeEnd> EndByAsync(Func<Task> cause, CancellationToken cancel) =>
+        ActAsync(() => EndAsync(Living("ended"), cause, cancel), cancel);
+
+    public Task<FaultEvidence> PauseAsync(CancellationToken cancel) => ActAsync(
+        async () =>
+        {
+            var life = Living("paused");
+            Require(_state != NodeState.Paused, "is already paused");
+            var seen = await life.PauseAsync(cancel).ConfigureAwait(false);
+            _checksWhilePaused = 0;
+            _ = TryBecome(NodeState.Paused);
+            return seen;
+        },
+        cancel);
+
+    public Task<FaultEvidence> ResumeAsync(CancellationToken cancel) =>
+        ActAsync(() => ResumeNowAsync(cancel), cancel);
+
+    /// <summary>Starts it on its former address and data, and returns once it serves.</summary>
+    public Task<FaultEvidence> StartAsync(CancellationToken cancel) => ActAsync(
+        () =>
+        {
+            Require(!IsRunning, "is already running");
+            return RestartAsync(cancel);
+        },
+        cancel);
+
+    /// <summary>The same for a heal, which may have been cut short before and is then called again.</summary>
+    public Task<FaultEvidence> EnsureRunningAsync(CancellationToken cancel) => ActAsync(
+        () => IsRunning ? Task.FromResult<FaultEvidence>("it serves already") : RestartAsync(cancel), cancel);
+
+    /// <summary>Kills it and removes its data: it starts as a new member from now on.</summary>
+    public Task<FaultEvidence> WipeAsync(CancellationToken cancel) => ActAsync(
+        async () =>
+        {
+            _joins = true;
+            var killed = _state == NodeState.Down
+                ? "it was down" : await KillNowAsync(cancel).ConfigureAwait(false);
+            await cluster.Host.WipeAsync(index, cancel).ConfigureAwait(false);
+            return killed.Then("its data removed");
+        },
+        cancel);
+
+    /// <summary>First half of a start. Throws <see cref="ClusterStartException"/>.</summary>
+    public async Task LaunchAsync(CancellationToken cancel)
+    {
+        var launch = NodeLaunch.Of(cluster.Options, index, cluster.Site.Nodes[index], cluster.Launch, _joins);
+        var life = await cluster.Host.LaunchAsync(launch with { Program = Program }, cancel)
+            .ConfigureAwait(false);
+        lock (_lock)
+        {
+            (_life, _state, _exitExpected, LastExit) = (life, NodeState.Starting, false, null);
+        }
+
+        _joins |= !cluster.Site.KeepsData;
+        _ = WatchAsync(life);
+    }
+
+    /// <summary>Second half: returns once it serves. Throws <see cref="ClusterStartException"/>.</summary>
+    public async Task ReadyAsync(CancellationToken cancel)
+    {
+        var life = _life!;
+        try
+        {
+            await NodeReadiness.WaitAsync(
+                cluster.Probe, cluster.Site.Nodes[index].Address, Name, () => LastExit?.ToString(),
+                life.LastLogLineAsync, cancel, Time).ConfigureAwait(false);
+        }
+        catch (ClusterStartException e) when (LastExit is null && life.Trouble is { } why)
+        {
+            throw new ClusterStartException($"{e.Message}; {why}");
+        }
+
+        if (!TryBecome(NodeState.Up))
+        {
+            throw new ClusterStartException($"{Name} came up and ended again: {LastExit}; "
+                + $"its log ends with: {await life.LastLogLineAsync().ConfigureAwait(false)}");
+        }
+    }
+
+    /// <summary>
+    /// Reports a node that is down or paused and answers all the same: its server is out of the host's
+    /// reach, and the fault did not do what the run says.
+    /// </summary>
+    public async Task CheckSilenceAsync(CancellationToken cancel)
+    {
+        var steps = _steps;
+        var state = _state;
+        if (steps % 2 == 0 && !_isReportedAlive
+            && (state == NodeState.Down
+                || (state == NodeState.Paused && _checksWhilePaused++ < MaxChecksWhilePaused))
+            && await cluster.Host.StillAnswersAsync(index, cancel).ConfigureAwait(false) && steps == _steps)
+        {
+            _isReportedAlive = true;
+            cluster.ReportCrash(
+                $"{Name} is {(state == NodeState.Down ? "down" : "paused")}, but its port still answers: faults "
+                + "do not reach a server that a service manager, a container engine or another machine runs. "
+                + "Start the server itself, or exec it from your script",
+                index);
+        }
+    }
+
+    private bool IsRunning => _state is NodeState.Up or NodeState.Paused;
+
+    private async Task<FaultEvidence> KillNowAsync(CancellationToken cancel)
+    {
+        var life = Living("killed");
+        var exit = await EndAsync(life, () => life.SignalAsync(orderly: false, cancel), cancel)
+            .ConfigureAwait(false);
+        return new NodeKilled(exit, life.Where);
+    }
+
+    private async Task<FaultEvidence> StopNowAsync(CancellationToken cancel)
+    {
+        var life = Living("stopped");
+        if (_state == NodeState.Paused)
+        {
+            _ = await ResumeNowAsync(cancel).ConfigureAwait(false);
+        }
+
+        var begun = Time.GetTimestamp();
+        NodeEnd? orderly = null;
+        _ = await EndAsync(life, SignalAsync, cancel).ConfigureAwait(false);
+        return new NodeStopped(
+            orderly, orderly is null ? StopTimeout : Time.GetElapsedTime(begun), life.Where);
+
+        async Task SignalAsync()
+        {
+            await life.SignalAsync(orderly: true, cancel).ConfigureAwait(false);
+            orderly = await ExitWithinAsync(life, StopTimeout, cancel).ConfigureAwait(false);
+            if (orderly is null)
+            {
+                await life.SignalAsync(orderly: false, cancel).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<FaultEvidence> ResumeNowAsync(CancellationToken cancel)
+    {
+        var life = Living("resumed");
+        Require(_state == NodeState.Paused, "is not paused");
+        var seen = await life.ResumeAsync(cancel).ConfigureAwait(false);
+        _ = TryBecome(NodeState.Up);
+        return seen;
+    }
+
+    private async Task<FaultEvidence> RestartAsync(CancellationToken cancel)
+    {
+        var begun = Time.GetTimestamp();
+        try
+        {
+            // A start that was given up half-way is taken up where it is.
+            await (_state == NodeState.Starting ? Task.CompletedTask : LaunchAsync(cancel))
+                .ConfigureAwait(false);
+            await ReadyAsync(cancel).ConfigureAwait(false);
+        }
+        catch (ClusterStartException e)
+        {
+            throw new NodeControlException(e.Message);
+        }
+
+        return new NodeStarted(Time.GetElapsedTime(begun), _life!.Where);
+    }
+
+    private async Task<NodeEnd> EndAsync(IRunningNode life, Func<Task> cause, CancellationToken cancel)
+    {
+        _exitExpected = true;
+        try
+        {
+            await cause().ConfigureAwait(false);
+            var exit = await ExitWithinAsync(life, ExitTimeout, cancel).ConfigureAwait(false)
+                ?? throw new NodeControlException(
+                    FormattableString.Invariant($"{Name} was still there after {ExitTimeout.TotalSeconds} s"));
+            _ = MarkDown(life, exit);
+            return exit;
+        }
+        catch (NodeControlException)
+        {
+            _exitExpected = false;
+            throw;
+        }
+    }
+
+    private Task<NodeEnd?> ExitWithinAsync(IRunningNode life, TimeSpan timeout, CancellationToken cancel) =>
+        Time.WithinAsync<NodeEnd?>(
+            timeout, async token => await life.WaitForExitAsync(token).ConfigureAwait(false), cancel);
+
+    private async Task WatchAsync(IRunningNode life)
+    {
+        var exit = await life.Exit.ConfigureAwait(false);
+        if (!MarkDown(life, exit))
+        {
+            return;
+        }
+
+        var what = $"{Name} {exit.Cause ?? $"ended by itself with {exit}"}";
+        if (exit.IsLost)
+        {
+            Returning = ReturnAsync(what, cluster.Closing);
+            return;
+        }
+
+        cluster.ReportCrash(
+            $"{what}; its log ends with: {await life.LastLogLineAsync().ConfigureAwait(false)}", index);
+    }
+
+    private async Task ReturnAsync(string what, CancellationToken closing)
+    {
+        Loss = what + ", and did not come back";
+        while (true)
+        {
+            try
+            {
+                Loss = $"{what}; then: {await EnsureRunningAsync(closing).ConfigureAwait(false)}";
+                return;
+            }
+            catch (NodeControlException e)
+            {
+                // Mostly no machine takes it yet.
+                Loss = $"{what}, and did not come back: {e.Message}";
+                await Task.Delay(RetryPause, Time, closing).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>True when it served and nobody expected this exit.</summary>
+    private bool MarkDown(IRunningNode life, NodeEnd exit)
+    {
+        lock (_lock)
+        {
+            if (_life != life || _state == NodeState.Down)
+            {
+                return false;
+            }
+
+            var isSurprise = IsRunning && !_exitExpected && !cluster.Closing.IsCancellationRequested;
+            (LastExit, _state) = (exit, NodeState.Down);
+            return isSurprise;
+        }
+    }
+
+    /// <summary>False when it has ended meanwhile.</summary>
+    private bool TryBecome(NodeState state)
+    {
+        lock (_lock)
+        {
+            _state = _state == NodeState.Down ? _state : state;
+            return _state == state;
+        }
+    }
+
+    private IRunningNode Living(string what) =>
+        Running ?? throw new NodeControlException($"{Name} is already down and cannot be {what}");
+
+    private void Require(bool condition, string otherwise)
+    {
+        if (!condition)
+        {
+            throw new NodeControlException($"{Name} {otherwise}");
+        }
+    }
+}
+
+internal sealed record NodeKilled(NodeEnd Exit, string Where) : FaultEvidence
+{
+    protected override FormattableString Words => $"{Exit}{AfterComma(Where)}";
+}
+
+/// <summary>The exit is null where SIGTERM did not end it.</summary>
+internal sealed record NodeStopped(NodeEnd? Exit, TimeSpan Took, string Where) : FaultEvidence
+{
+    protected override FormattableString Words => Exit is null
+        ? $"did not end within {Took.TotalSeconds} s of SIGTERM, then killed{AfterComma(Where)}"
+        : (FormattableString)$"{Exit} {Took.TotalMilliseconds:F0} ms after SIGTERM{AfterComma(Where)}";
+}
+
+internal sealed record NodeStarted(TimeSpan Took, string Where) : FaultEvidence
+{
+    protected override FormattableString Words => $"serving after {Took.TotalMilliseconds:F0} ms{AfterComma(Where)}";
+}

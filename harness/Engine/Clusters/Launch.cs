@@ -1,0 +1,132 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Systems;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Clusters;
+
+/// <summary>
+/// Injects or heals a fault and returns once that is seen; throws <see cref="NodeControlException"/> where it
+/// could not.
+/// </summary>
+internal delegate Task<FaultEvidence> FaultAction(PlannedFault fault, int node, CancellationToken cancel);
+
+/// <summary>How one kind of fault is done to real nodes.</summary>
+/// <param name="Kind">Says on which clusters it is supported.</param>
+/// <param name="Inject">When it fails, it undoes what it began.</param>
+/// <param name="Heal">Returns once the node serves again.</param>
+internal sealed record FaultProvider(FaultKind Kind, FaultAction Inject, FaultAction Heal)
+{
+    /// <summary>What has to be in place from the start; applied only where the fault is planned.</summary>
+    public Func<Launch, Launch> Prepare { get; init; } = launch => launch;
+}
+
+/// <summary>What the planned faults change in the launch of every node.</summary>
+internal sealed record Launch
+{
+    /// <summary>All links run through the link proxy.</summary>
+    public bool LinkProxy { get; init; }
+
+    /// <summary>There is a queue in which packets can be lost.</summary>
+    public bool PacketQueue { get; init; }
+
+    /// <summary>Added to those of the system.</summary>
+    public IReadOnlyList<string> Arguments { get; init; } = [];
+
+    /// <summary>Added to the system's.</summary>
+    public IReadOnlyDictionary<string, string?> Environment { get; init; } =
+        new Dictionary<string, string?>();
+}
+
+/// <summary>One start of a node.</summary>
+/// <param name="Start">What its system was told.</param>
+/// <param name="Arguments">Without the program.</param>
+/// <param name="Environment">As <see cref="INodeNeeds.Environment"/>.</param>
+internal sealed record NodeLaunch(
+    NodeStart Start, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string?> Environment)
+{
+    public int Node => Start.Node;
+
+    public string Name => LinkPlan.NodeName(Node);
+
+    /// <summary>In place of the cluster's program, during an upgrade.</summary>
+    public string? Program { get; init; }
+
+    /// <summary>
+    /// A node that <paramref name="joins"/> lost its data: as a founder it would vote twice.
+    /// </summary>
+    public static NodeLaunch Of(ClusterOptions options, int node, NodeSite site, Launch launch, bool joins)
+    {
+        var system = options.System;
+        var start = new NodeStart
+        {
+            Node = node,
+            Addresses = site.Peers,
+            Places = site.Places,
+            Layout = new ClusterLayout(options.Nodes, options.DataElements, options.Settings),
+            Founders = options.Founders,
+            Durability = options.Durability,
+            DataFolder = site.DataDirectory,
+            Seed = options.Seed,
+            Metrics = site.Metrics ?? "off",
+            Certificates = site.Certificates,
+            EndsWithParent = site.EndsWithParent,
+            Lies = options.LyingNodes.Contains(node),
+            Plant = options.Plant,
+            TestArguments = options.TestArguments,
+        };
+        var environment = system.Needs?.Environment(start).ToDictionary() ?? [];
+        foreach (var (name, value) in launch.Environment)
+        {
+            environment[name] = value;
+        }
+
+        string[] join = joins && system.CanRejoin ? ["--join"] : [];
+        return new NodeLaunch(start, [.. system.Arguments(start), .. launch.Arguments, .. join], environment);
+    }
+}
+
+/// <summary>What a host has made for a cluster. The host disposes all of it but the probe.</summary>
+internal sealed record ClusterSite(IReadOnlyList<NodeSite> Nodes)
+{
+    /// <summary>Where the nodes of an external store listen, as reached from here.</summary>
+    public IReadOnlyList<NodePlace> Places { get; init; } = [];
+
+    /// <summary>There if <see cref="Launch.LinkProxy"/> asked for it.</summary>
+    public LinkController? Links { get; init; }
+
+    /// <summary>There if <see cref="Launch.PacketQueue"/> asked for it.</summary>
+    public IPacketQueue? Packets { get; init; }
+
+    /// <summary>False: the data of a node go with each of its lives.</summary>
+    public bool KeepsData { get; init; } = true;
+
+    /// <summary>The machines cannot be looked at from here: use and build are what nodes say.</summary>
+    public bool IsRemote { get; init; }
+
+    /// <summary>Null: the system's.</summary>
+    public INodeProbe? Probe { get; init; }
+}
+
+/// <summary>Where one node lives. Addresses are host:port; paths are as the node sees them.</summary>
+/// <param name="Address">As reached from here, past the link proxy.</param>
+/// <param name="Peers">All nodes as this one dials them, itself included.</param>
+/// <param name="DataDirectory">For this node alone.</param>
+internal sealed record NodeSite(string Address, IReadOnlyList<string> Peers, string DataDirectory)
+{
+    /// <summary>What clients on this machine dial.</summary>
+    public string ClientAddress { get => field ?? Address; init; }
+
+    /// <summary>Where the nodes of an external store listen, as this one sees them.</summary>
+    public IReadOnlyList<NodePlace> Places { get; init; } = [];
+
+    /// <summary>Directory of the cluster's certificate; null: no TLS.</summary>
+    public string? Certificates { get; init; }
+
+    /// <summary>Address of its <c>/metrics</c>; null: none.</summary>
+    public string? Metrics { get; init; }
+
+    /// <summary>It ends when its standard input does.</summary>
+    public bool EndsWithParent { get; init; }
+}

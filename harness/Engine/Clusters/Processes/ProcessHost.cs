@@ -1,0 +1,335 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Systems;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Clusters.Processes;
+
+/// <summary>Runs nodes, their sidecars and the link proxy as child processes on loopback.</summary>
+/// <param name="options">The cluster.</param>
+/// <param name="probe">In place of the system's, for tests.</param>
+internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = null) : INodeHost
+{
+    /// <summary>Names the node to its processes, and to the link proxy where they lost their mark.</summary>
+    private const string NodeVariable = "TESTBED_NODE";
+
+    private static readonly TimeSpan ProxyTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectStep = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromMilliseconds(100);
+
+    private readonly string _marks = ProcessMark.NewPrefix();
+
+    // The newest life of each, by the name of its log.
+    private readonly ConcurrentDictionary<string, NodeProcess> _processes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<int, NodeLaunch> _launches = new();
+    private readonly Lock _telling = new();
+    private Cluster? _cluster;
+    private LinkController? _links;
+    private Reaper? _reaper;
+    private string? _version;
+    private bool _isDetached;
+
+    public IReadOnlyDictionary<string, string> Facts => Needs is null ? [] : new Dictionary<string, string>
+    {
+        ["program"] = options.System.Program ?? "", ["version"] = _version ?? "",
+    };
+
+    public bool PortWasTaken => options.BasePort == 0
+        && _processes.Values.Any(process => process.LostPort(Needs is null || process == Proxy));
+
+    /// <summary>The link proxy; null where there is none.</summary>
+    public NodeProcess? Proxy => _processes.GetValueOrDefault("links");
+
+    private INodeNeeds? Needs => options.System.Needs;
+
+    private string DataDirectory => Path.GetFullPath(options.DataFolder);
+
+    public IEnumerable<FaultProvider> Faults(Cluster cluster) => [new Starving(cluster).Provider];
+
+    public Task CheckAsync(Launch launch, CancellationToken cancel)
+    {
+        _ = ChoosePorts(launch);
+        _ = NodeProgram.Command(options.System, options.NodeProgram);
+        _ = launch.LinkProxy ? LinkProgram.Command() : null;
+        return Task.CompletedTask;
+    }
+
+    public async Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel)
+    {
+        _cluster = cluster;
+        MakeDirectories();
+        var ports = ChoosePorts(launch);
+        options.Tell($"ports {string.Join(", ", ports)} are free");
+        _reaper = Reaper.Start(DataDirectory, options.OwnFolder, _marks);
+
+        // Released order, which --base-port shows: clients, metrics, further ports, links, control.
+        var free = new Queue<string>(ports.Select(Ports.Loopback));
+        string[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => free.Dequeue())];
+        var direct = Take(options.Nodes);
+        var metrics = Take(options.Metrics ? options.Nodes : 0);
+        NodePlace[] places =
+            Needs is { } needs
+                ? [.. direct.Select(at => PlaceOf(needs, at, Take(needs.MorePorts.Count)))] : [];
+        LinkPlan? plan = null;
+        if (launch.LinkProxy)
+        {
+            var listeners = Take(free.Count);
+            plan = Needs is null ? new LinkPlan(direct, i => listeners[i])
+                : LinkPlan.Shared(direct, [.. places.Select(place => place.Reach)], i => listeners[i]);
+            places = [.. places.Select((place, node) => place with { Reach = plan.NodeView(node)[node] })];
+            await StartProxyAsync(plan, listeners[^1], cancel).ConfigureAwait(false);
+        }
+
+        return new ClusterSite([.. direct.Select((address, node) => new NodeSite(
+            address, Needs is null ? plan?.NodeView(node) ?? direct : direct,
+            Path.Combine(DataDirectory, LinkPlan.NodeName(node)))
+        {
+            ClientAddress = plan?.ClientView[node] ?? address,
+            Places = places,
+            Certificates = options.Certificates,
+            Metrics = metrics.ElementAtOrDefault(node),
+            EndsWithParent = options.TieToParent,
+        })])
+        {
+            Places = places,
+            Links = _links,
+            Packets = new LoopbackQueue(
+                node => [Ports.Of(direct[node]), .. places.ElementAtOrDefault(node)?.Ports.Values ?? []]),
+            Probe = probe,
+        };
+    }
+
+    public async Task<IRunningNode> LaunchAsync(NodeLaunch node, CancellationToken cancel)
+    {
+        _launches[node.Node] = node;
+        await (_processes.GetValueOrDefault(node.Name)?.DisposeAsync() ?? default).ConfigureAwait(false);
+        Directory.CreateDirectory(node.Start.DataFolder);
+        foreach (var (name, text) in Needs?.Files(node.Start) ?? new Dictionary<string, string>())
+        {
+            // A node that starts again keeps what it has made of its files.
+            var file = new FileInfo(Path.Combine(node.Start.DataFolder, name));
+            if (!file.Exists)
+            {
+                file.Directory?.Create();
+                await File.WriteAllTextAsync(file.FullName, text, CancellationToken.None)
+                    .ConfigureAwait(false);
+            }
+        }
+
+        string[] words =
+            [.. NodeProgram.Command(options.System, node.Program ?? options.NodeProgram), .. node.Arguments];
+        return Start(
+            node.Name, node.Name, Needs?.Shell(node.Start) is { } line ? ["sh", "-c", line, "sh", .. words] : words,
+            node);
+    }
+
+    public async Task StartSidecarsAsync(CancellationToken cancel)
+    {
+        _version = await options.System.VersionAsync(cancel).ConfigureAwait(false);
+        foreach (var node in _launches.Values.OrderBy(node => node.Node))
+        {
+            foreach (var (index, (name, words)) in Needs!.Beside(node.Start).Index())
+            {
+                _ = ReportExitAsync(Start($"{name} of {node.Name}", $"{node.Name}-{name}", words, node, index + 1));
+            }
+        }
+    }
+
+    public Task WipeAsync(int node, CancellationToken cancel)
+    {
+        DataFolders.RemoveNode(DataDirectory, LinkPlan.NodeName(node));
+        return Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// The kernel accepts connections for a paused server, too. Only one that runs closes a connection whose
+    /// client has nothing to say, whatever its protocol.
+    /// </summary>
+    public async Task<bool> StillAnswersAsync(int node, CancellationToken cancel)
+    {
+        var server = IPEndPoint.Parse(_cluster!.Site.Nodes[node].Address);
+        using var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            return await TimeProvider.System.WithinAsync(
+                SilenceTimeout,
+                async token =>
+                {
+                    await socket.ConnectAsync(server, token).ConfigureAwait(false);
+                    socket.Shutdown(SocketShutdown.Send);
+                    _ = await socket.ReceiveAsync(new byte[1], token).ConfigureAwait(false);
+
+                    // A free port among those for outgoing connections can connect to itself.
+                    return !server.Equals(socket.LocalEndPoint);
+                },
+                cancel).ConfigureAwait(false);
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Nodes and data outlive the harness from now on.</summary>
+    public void Detach()
+    {
+        _isDetached = true;
+        _reaper?.LetGo();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _links?.Dispose();
+        if (_cluster is not null && !_isDetached)
+        {
+            await Task.WhenAll(_processes.Values.Select(process => process.DisposeAsync().AsTask()))
+                .ConfigureAwait(false);
+            DataFolders.RemoveNodes(DataDirectory);
+            if (options.OwnFolder is { } own)
+            {
+                DataFolders.Remove(own);
+            }
+        }
+
+        _reaper?.Dispose();
+    }
+
+    private static NodePlace PlaceOf(INodeNeeds needs, string address, string[] further)
+    {
+        var ports =
+            needs.MorePorts.Zip(further).ToDictionary(port => port.First, port => Ports.Of(port.Second));
+        return new NodePlace
+        {
+            Address = address,
+            Ports = ports,
+            Reach = ports.TryGetValue(INodeNeeds.PeerPort, out var peer) ? Ports.Loopback(peer) : address,
+        };
+    }
+
+    private IReadOnlyList<int> ChoosePorts(Launch launch)
+    {
+        var nodes = options.Nodes;
+        var count = (nodes * ((options.Metrics ? 2 : 1) + (Needs?.MorePorts.Count ?? 0)))
+            + (!launch.LinkProxy
+                ? 0 : 1 + (Needs is null ? LinkPlan.CountFor(nodes) : LinkPlan.SharedCountFor(nodes)));
+        if (options.BasePort == 0)
+        {
+            return Ports.Choose(count);
+        }
+
+        IReadOnlyList<int> ports = [.. Enumerable.Range(options.BasePort, count)];
+        var taken = ports.Where(p => !Ports.IsFree(p)).ToList();
+        return taken.Count == 0 ? ports : throw new ClusterStartException(string.Create(
+            CultureInfo.InvariantCulture,
+            $"port {taken[0]} is in use; choose another --base-port or leave it out to get free ports"));
+    }
+
+    private void MakeDirectories()
+    {
+        try
+        {
+            if (options.OwnFolder is { } own)
+            {
+                DataFolders.Make(own);
+            }
+
+            Directory.CreateDirectory(options.LogFolder);
+            if (!options.TieToParent)
+            {
+                // They go with the cluster, where those of a run stay.
+                DataFolders.Make(options.LogFolder);
+            }
+
+            DataFolders.Make(DataDirectory);
+            if (options.Certificates is { } certificates)
+            {
+                CertificateFolder.Ensure(certificates);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new ClusterStartException("cannot write the cluster's folders: " + e.Message);
+        }
+    }
+
+    private async Task StartProxyAsync(LinkPlan plan, string control, CancellationToken cancel)
+    {
+        var proxy = Start(
+            "the link proxy", "links",
+            [.. LinkProgram.Command(),
+                .. plan.Arguments(control, exitWithParent: true, options.Certificates)]);
+        for (var waited = TimeSpan.Zero; waited <= ProxyTimeout && proxy.Ended is null; waited += ConnectStep)
+        {
+            if (await LinkControl.ConnectAsync(control, ConnectStep, cancel, options.Certificates)
+                .ConfigureAwait(false) is { } connection)
+            {
+                _links = new LinkController(connection, plan.Nodes);
+                _ = ReportExitAsync(proxy);
+                return;
+            }
+        }
+
+        throw new ClusterStartException($"{proxy.Name} did not start: " + (proxy.LastWords
+            ?? "not ready in time; its log ends with: " + await proxy.LastLogLineAsync().ConfigureAwait(false)));
+    }
+
+    private NodeProcess Start(
+        string name, string log, IReadOnlyList<string> words, NodeLaunch? node = null, int sidecar = 0)
+    {
+        var logFile = Path.Combine(options.LogFolder, log + ".log");
+        var mark = node is null ? null : ProcessMark.Of(_marks, node.Node, sidecar);
+        var info = NodeProgram.StartInfo(words, logFile, options.TieToParent, options.ClusterName, mark);
+        if (node is not null)
+        {
+            options.Tell($"{node.Name}: {string.Join(' ', words.Select(ShellWord.Quote))}");
+            if (Needs is not null)
+            {
+                info.WorkingDirectory = node.Start.DataFolder;
+                info.Environment[NodeVariable] = node.Name;
+            }
+
+            Apply(node.Environment, info.Environment);
+        }
+
+        var process = _processes[log] = new NodeProcess(name, info, logFile, mark) { Looked = TellReaper };
+        TellReaper();
+        return process;
+    }
+
+    /// <summary>See <see cref="INodeNeeds.Environment"/>.</summary>
+    private static void Apply(IReadOnlyDictionary<string, string?> changes, IDictionary<string, string?> to)
+    {
+        foreach (var (name, value) in changes.OrderBy(change => change.Value is not null))
+        {
+            if (value is not null)
+            {
+                to[name] = value;
+                continue;
+            }
+
+            foreach (var taken in to.Keys.Where(known => name.EndsWith('*')
+                ? known.StartsWith(name[..^1], StringComparison.Ordinal) : known == name).ToList())
+            {
+                to.Remove(taken);
+            }
+        }
+    }
+
+    private async Task ReportExitAsync(NodeProcess process)
+    {
+        _ = await process.Exit.ConfigureAwait(false);
+        _cluster!.ReportCrash($"{process.Name} ended by itself with {process.LastWords}");
+    }
+
+    private void TellReaper()
+    {
+        lock (_telling)
+        {
+            _reaper?.Watch(_processes.Values.SelectMany(process => process.Processes));
+        }
+    }
+}
