@@ -3,7 +3,8 @@ namespace Testbed.Client;
 /// <summary>
 /// A client of a key-value cluster, whichever strategy it uses. Thread-safe. At most
 /// <see cref="KvClientOptions.MaxInFlight"/> operations are outstanding; one more ends at once as failed,
-/// "client full".
+/// "client full". After a bug in the client, what is outstanding ends, and both methods throw
+/// <see cref="InvalidOperationException"/>.
 /// </summary>
 public interface IKvClient : IAsyncDisposable
 {
@@ -41,10 +42,13 @@ public sealed record KvClientOptions
     public string? CodecKernel { get; init; }
 
     /// <summary>
-    /// Folder with the certificate of the cluster, see <see cref="ClusterCertificate"/>; null: it speaks
+    /// Directory with the certificate of the cluster, see <see cref="ClusterCertificate"/>; null: it speaks
     /// without TLS.
     /// </summary>
     public string? Certificates { get; init; }
+
+    /// <summary>True: streams are gRPC calls. False: only those to nodes that speak nothing else.</summary>
+    public bool UsesGrpc { get; init; }
 
     /// <summary>Data elements k of the ECC strategy; ignored for Raft.</summary>
     public int DataElements { get; init; } = 3;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.ExceptionServices;
 using System.Text;
 using Testbed.Operations;
 using Testbed.Transport;
@@ -19,7 +18,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 
     // Once so many operations wait to begin they do, before further answers are handled: the nodes would have
     // nothing to do meanwhile.
-    private const int MostWaiting = 64;
+    private const int MaxWaiting = 64;
     private const long OutgoingLimitBytes = 256L * 1024 * 1024;
 
     // The own thread ticks when the core has something due, but neither sooner nor later than this.
@@ -35,12 +34,10 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private readonly LinkSettings _linkSettings;
 
     // Locked; at most Limits.Nodes. Nodes that were added to the cluster come to it while it runs.
-    private readonly List<(StreamLink Link, Task Task)> _links = [];
+    private readonly List<Task> _links = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<Input> _inbox = new();
-
-    // A stack linked through the operations; the owner takes all of it and reverses it.
-    private KvOperation? _submitted;
+    private readonly ConcurrentQueue<KvOperation> _submitted = new();
 
     // Owner only, from here on.
     private readonly Queue<KvOperation> _waiting = new();
@@ -54,6 +51,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private bool _closed;
 
     private int _disposed;
+    private volatile Exception? _fault;
     private IReadOnlyDictionary<string, long> _counters = new Dictionary<string, long>();
 
     public KvClient(KvClientOptions options, IClientCore core, TimeProvider time)
@@ -73,6 +71,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             OutgoingLimitBytes = OutgoingLimitBytes,
             Seed = options.Seed,
             Certificate = SharedCertificate.Load(options.Certificates),
+            UsesGrpc = options.UsesGrpc,
         };
         StartThread();
         for (var node = 0; node < options.Nodes.Count; node++)
@@ -81,12 +80,12 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
     }
 
-    protected override bool HasInput =>
-        !_inbox.IsEmpty || Volatile.Read(ref _submitted) is not null || _waiting.Count > 0;
+    protected override bool HasInput => !_inbox.IsEmpty || !_submitted.IsEmpty || _waiting.Count > 0;
 
     public void Submit(KvOperation operation)
     {
         ArgumentNullException.ThrowIfNull(operation);
+        ThrowIfFaulted();
         operation.DeadlineMicros = NowMicros() + operation.TimeoutMicros;
         if (IsOwner)
         {
@@ -95,14 +94,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             return;
         }
 
-        KvOperation? first;
-        do
-        {
-            first = Volatile.Read(ref _submitted);
-            operation.Next = first;
-        }
-        while (Interlocked.CompareExchange(ref _submitted, operation, first) != first);
-
+        _submitted.Enqueue(operation);
         if (Volatile.Read(ref _disposed) != 0)
         {
             // The client's thread has ended or is ending, so the submitting thread ends what is left, as
@@ -118,12 +110,13 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     {
         if (Volatile.Read(ref _disposed) == 0 && !IsOwner)
         {
-            using var done = new ManualResetEventSlim();
+            var done = new ManualResetEventSlim();
             _inbox.Enqueue(new Input(InputKind.Report, null, default, null, done));
             Wake();
             done.Wait(TimeSpan.FromSeconds(30));
         }
 
+        ThrowIfFaulted();
         return _counters;
     }
 
@@ -135,23 +128,18 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
 
         await _stop.CancelAsync().ConfigureAwait(false);
-        (StreamLink Link, Task Task)[] links;
+        Task[] links;
         lock (_links)
         {
             links = [.. _links];
         }
 
-        await Task.WhenAll(links.Select(l => l.Task)).ConfigureAwait(false);
+        await Task.WhenAll(links).ConfigureAwait(false);
         StopThread();
         _inbox.Enqueue(new Input(InputKind.Close, null, default, null, null));
         while (HasInput)
         {
             RunHere();
-        }
-
-        foreach (var (link, _) in links)
-        {
-            link.Dispose();
         }
 
         _stop.Dispose();
@@ -210,14 +198,14 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             _core.Tick(new CoreTime(begunMicros, LoopClock.WallMicros(_time)), this);
         }
 
-        for (var inputs = 0; inputs < FramesPerBatch && (inputs == 0 || _waiting.Count < MostWaiting)
+        for (var inputs = 0; inputs < FramesPerBatch && (inputs == 0 || _waiting.Count < MaxWaiting)
             && _inbox.TryDequeue(out var input); inputs++)
         {
             Handle(input);
         }
 
-        TakeSubmitted();
-        for (var begun = 0; begun < SubmissionsPerBatch && _waiting.TryDequeue(out var operation); begun++)
+        for (var begun = 0; begun < SubmissionsPerBatch
+            && (_waiting.TryDequeue(out var operation) || _submitted.TryDequeue(out operation)); begun++)
         {
             Begin(operation);
         }
@@ -229,14 +217,28 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
 
         _dirty.Clear();
-        var rest = Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros);
-        TickAt(begunMicros + rest);
+        TickAt(begunMicros + (_closed ? LongestRestMicros
+            : Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros)));
     }
 
-    // Nothing it says can be trusted any more: the process ends as by any unhandled exception, seen by its
-    // handlers.
-    protected override void OnFault(Exception fault) =>
-        new Thread(() => ExceptionDispatchInfo.Throw(fault)) { Name = "testbed client fault" }.Start();
+    // The process may be somebody's test runner, so only the client ends. The core is not called again, and
+    // what it wrote in this batch is not sent.
+    protected override bool Survives(Exception fault)
+    {
+        _fault ??= fault;
+        _closed = true;
+        _dirty.Clear();
+        _inbox.Enqueue(new Input(InputKind.Close, null, default, null, null));
+        return true;
+    }
+
+    private void ThrowIfFaulted()
+    {
+        if (_fault is { } fault)
+        {
+            throw new InvalidOperationException($"the client has a bug: {fault.Message}", fault);
+        }
+    }
 
     private void Open(int node, string address)
     {
@@ -250,7 +252,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             }
 
             var link = new StreamLink(this, _linkSettings, address, Hello(_options, node));
-            _links.Add((link, Task.Run(() => link.RunAsync(_stop.Token))));
+            _links.Add(Task.Run(() => link.RunAsync(_stop.Token)));
         }
     }
 
@@ -284,8 +286,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
                 _core.LinkDown(input.Link.Target, this);
                 break;
             case InputKind.Report:
-                Report();
-                input.Done!.Set();
+                Report(input.Done!);
                 break;
             default:
                 Close();
@@ -296,6 +297,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private void HandleFrame(StreamLink link, ReadOnlyMemory<byte> frame)
     {
         _framesReceived++;
+        link.Unhandled.Leave(frame.Length);
         var messages = new FrameReader(frame);
         while (!_closed && messages.TryNext(out var message))
         {
@@ -304,33 +306,6 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
                 link.Drop();
                 break;
             }
-        }
-
-        link.Unhandled.Leave(frame.Length);
-    }
-
-    private void TakeSubmitted()
-    {
-        if (Volatile.Read(ref _submitted) is null)
-        {
-            return;
-        }
-
-        KvOperation? turned = null;
-        for (var next = Interlocked.Exchange(ref _submitted, null); next is not null;)
-        {
-            var operation = next;
-            next = operation.Next;
-            operation.Next = turned;
-            turned = operation;
-        }
-
-        while (turned is not null)
-        {
-            var operation = turned;
-            turned = operation.Next;
-            operation.Next = null;
-            _waiting.Enqueue(operation);
         }
     }
 
@@ -398,7 +373,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
     }
 
-    private void Report()
+    private void Report(ManualResetEventSlim done)
     {
         var sink = new CounterSink();
         sink.Counter("network_rx_bytes", _network.Received);
@@ -407,8 +382,13 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         sink.Counter("frames_rx_bytes", _traffic.Received);
         sink.Counter("frames_tx_bytes", _traffic.Sent);
         sink.Gauge("outstanding", _slots.Length - _freeSlots.Count);
-        _core.Report(sink);
+        if (_fault is null)
+        {
+            _core.Report(sink);
+        }
+
         _counters = sink.Values;
+        done.Set();
     }
 
     private long NowMicros() => LoopClock.MonotonicMicros(_time);

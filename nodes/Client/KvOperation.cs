@@ -78,9 +78,6 @@ public abstract class KvOperation
     /// </summary>
     public bool Degraded { get; internal set; }
 
-    /// <summary>The next operation of the client's submission stack; the client's while submitted.</summary>
-    internal KvOperation? Next { get; set; }
-
     /// <summary>When it times out, in the client's monotonic microseconds; set on submission.</summary>
     internal long DeadlineMicros { get; set; }
 

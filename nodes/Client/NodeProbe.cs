@@ -13,13 +13,11 @@ namespace Testbed.Client;
 /// </summary>
 public sealed class NodeProbe : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan CollectionPatience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ResetPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan HandshakePatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan HarmPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan SilencePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CollectionTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly TimeProvider _time;
     private readonly GrpcChannel _channel;
     private readonly Health.HealthClient _health;
     private readonly NodeAdmin.NodeAdminClient _admin;
@@ -29,9 +27,11 @@ public sealed class NodeProbe : IDisposable
     /// </summary>
     /// <param name="address">The node.</param>
     /// <param name="certificates">As <see cref="KvClientOptions.Certificates"/>.</param>
-    public NodeProbe(string address, string? certificates = null)
+    /// <param name="time">The clock from which deadlines are counted; null: the system's.</param>
+    public NodeProbe(string address, string? certificates = null, TimeProvider? time = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(address);
+        _time = time ?? TimeProvider.System;
         _channel = Open(address, certificates, pings: true);
         _health = new Health.HealthClient(_channel);
         _admin = new NodeAdmin.NodeAdminClient(_channel);
@@ -98,27 +98,20 @@ public sealed class NodeProbe : IDisposable
             FrameHello.CurrentVersion, "", 0, 0, EndpointKind.Client, default, default);
         try
         {
-            using var call = _channel.CreateCallInvoker()
-                .AsyncDuplexStreamingCall(StreamFrame.Method, null, Options(HandshakePatience, cancel));
-            try
-            {
-                await call.RequestStream.WriteAsync(StreamFrame.Of(hello.ToFrame()), cancel)
-                    .ConfigureAwait(false);
-            }
-            catch (Exception ended) when (
-                ended is RpcException or InvalidOperationException or HttpRequestException or IOException)
-            {
-                // A node may refuse before it has taken all bytes: its reason comes with the read.
-            }
+            using var call = new KvStore.KvStoreClient(_channel).Stream(Options(CommandTimeout, cancel));
+            var stream = new GrpcStream(call.ResponseStream, call.RequestStream);
 
-            return await call.ResponseStream.MoveNext(cancel).ConfigureAwait(false)
-                && FrameHello.TryReadFrame(call.ResponseStream.Current.Payload, out var answer)
-                && answer.Version != hello.Version
+            // A node may refuse before it has taken all bytes: its reason comes with the read.
+            await stream.WriteAsync(StreamFrame.Of(hello.ToFrame()))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var first = await stream.ReadAsync(cancel).ConfigureAwait(false);
+            return FrameHello.TryReadFrame(first, out var answer) && answer.Version != hello.Version
                 ? FrameHello.VersionRefusal(hello.Version, answer.Version) : null;
         }
-        catch (RpcException refused) when (!cancel.IsCancellationRequested)
+        catch (StreamEndedException refused)
         {
-            return FrameHello.IsVersionRefusal(refused.Status.Detail) ? refused.Status.Detail : null;
+            cancel.ThrowIfCancellationRequested();
+            return FrameHello.IsVersionRefusal(refused.Message) ? refused.Message : null;
         }
     }
 
@@ -131,7 +124,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var request = new StatusRequest { CollectGarbage = true };
-            _ = await _admin.StatusAsync(request, Options(CollectionPatience, cancel)).ConfigureAwait(false);
+            _ = await _admin.StatusAsync(request, Options(CollectionTimeout, cancel)).ConfigureAwait(false);
             return true;
         }
         catch (RpcException) when (!cancel.IsCancellationRequested)
@@ -146,7 +139,7 @@ public sealed class NodeProbe : IDisposable
 
     /// <summary>
     /// Asks the node to change the members or hand over the leadership; it must lead. Never throws for what
-    /// the node or the way to it can cause.
+    /// the node or the network can cause.
     /// </summary>
     /// <param name="change">What to do.</param>
     /// <param name="node">The node meant.</param>
@@ -180,7 +173,7 @@ public sealed class NodeProbe : IDisposable
 
     /// <summary>
     /// Has the node of an ECC cluster give up all that it holds; null when it did, else one line that says
-    /// why not or that it is not known. Never throws for what the node or the way to it can cause.
+    /// why not or that it is not known. Never throws for what the node or the network can cause.
     /// </summary>
     /// <param name="incarnation">
     /// The node's, as its status shows it: another process keeps what it has.
@@ -191,7 +184,7 @@ public sealed class NodeProbe : IDisposable
         try
         {
             var request = new ResetRequest { Incarnation = incarnation };
-            _ = await _admin.ResetAsync(request, Options(ResetPatience, cancel)).ConfigureAwait(false);
+            _ = await _admin.ResetAsync(request, Options(CommandTimeout, cancel)).ConfigureAwait(false);
             return null;
         }
         catch (RpcException refused) when (!cancel.IsCancellationRequested)
@@ -209,7 +202,7 @@ public sealed class NodeProbe : IDisposable
         ArgumentNullException.ThrowIfNull(harm);
         try
         {
-            var options = Options(HarmPatience + (harm.PowerOff ?? TimeSpan.Zero), cancel);
+            var options = Options(CommandTimeout + (harm.PowerOff ?? TimeSpan.Zero), cancel);
             var reply = await _admin.HarmAsync(Request(harm), options).ConfigureAwait(false);
             return new HarmedNode(
                 DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(reply.WallMicros),
@@ -245,11 +238,11 @@ public sealed class NodeProbe : IDisposable
             MaxReceiveMessageSize = null,
             HttpHandler = new SocketsHttpHandler
             {
-                ConnectTimeout = Patience,
+                ConnectTimeout = QueryTimeout,
                 UseProxy = false,
                 SslOptions = certificate?.ToClient(),
-                KeepAlivePingDelay = pings ? Patience : Timeout.InfiniteTimeSpan,
-                KeepAlivePingTimeout = SilencePatience,
+                KeepAlivePingDelay = pings ? QueryTimeout : Timeout.InfiniteTimeSpan,
+                KeepAlivePingTimeout = CommandTimeout,
                 KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
                 // A node that is killed and comes back must be seen as soon as it listens: no connection
                 // back-off.
@@ -305,8 +298,8 @@ public sealed class NodeProbe : IDisposable
         return request;
     }
 
-    private static CallOptions Options(CancellationToken cancel) => Options(Patience, cancel);
+    private CallOptions Options(CancellationToken cancel) => Options(QueryTimeout, cancel);
 
-    private static CallOptions Options(TimeSpan patience, CancellationToken cancel) =>
-        new(deadline: TimeProvider.System.GetUtcNow().UtcDateTime + patience, cancellationToken: cancel);
+    private CallOptions Options(TimeSpan timeout, CancellationToken cancel) =>
+        new(deadline: _time.GetUtcNow().UtcDateTime + timeout, cancellationToken: cancel);
 }

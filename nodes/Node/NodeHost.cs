@@ -192,7 +192,7 @@ internal sealed class NodeHost : IAsyncDisposable
         };
         using var calls = new OutstandingCalls(loop, _node);
         var unary = new UnaryCalls(_node, calls);
-        using var memory = new MemoryKeeper(_node.Answers, _node.Sockets, _node.Time);
+        using var memory = new MemoryKeeper(_node);
         loop.Start();
         _node.Ready(loop, unary, log);
         var links = new PeerLinks(_node, loop, _log);

@@ -276,7 +276,11 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         }
     }
 
-    protected override void OnFault(Exception fault) => _fault(fault);
+    protected override bool Survives(Exception fault)
+    {
+        _fault(fault);
+        return false;
+    }
 
     private Span<byte> Begin(Endpoint to, int maxBytes, bool held)
     {

@@ -33,6 +33,7 @@ internal sealed partial record NodeOptions
           --listen HOST         IP address to listen on, * for all (default 127.0.0.1)
           --certificates DIR    TLS for all but the metrics: the folder's cert.pem, with its key.pem, is what this
                                 node shows, and it takes only nodes and clients that show the same
+          --transport NAME      raw: streams need no HTTP (default); grpc: all are gRPC calls
           --metrics HOST:PORT   Prometheus text under http://HOST:PORT/metrics (default off)
           --exit-with-parent    end when standard input ends
           --allow-faults        let everybody who reaches this node slow its disk, change its clocks and take its

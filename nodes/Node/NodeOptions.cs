@@ -58,6 +58,9 @@ internal sealed partial record NodeOptions
     /// </summary>
     public string? Certificates { get; init; }
 
+    /// <summary>True: all streams from and to this node are gRPC calls.</summary>
+    public bool UsesGrpc { get; init; }
+
     /// <summary>Name of the cluster; null: it has none, or nobody told.</summary>
     public string? Cluster { get; init; }
 
@@ -186,6 +189,7 @@ internal sealed partial record NodeOptions
                 ? given.GetValueOrDefault("--data", "") : Required(given, "--data"),
 
             Certificates = given.GetValueOrDefault(CertificatesOption),
+            UsesGrpc = OneOf(given, "--transport", "raw", "raw", "grpc") == "grpc",
             Cluster = ClusterOf(given),
             Seed = Number(given, "--seed", 1, 0, ulong.MaxValue),
             Listen = new IPEndPoint(Address("--listen", given.GetValueOrDefault("--listen", "127.0.0.1")),
@@ -214,7 +218,7 @@ internal sealed partial record NodeOptions
         [
             "--id", "--strategy", "--nodes", "--founders", "--data-elements", "--durability",
             "--data", "--seed", "--listen", "--metrics", "--test-plant", "--test-slow", "--cluster",
-            CertificatesOption,
+            "--transport", CertificatesOption,
             .. KnownCores.Options.Select(option => option.Name),
         ];
         var given = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -38,6 +38,12 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
     /// <summary>Room for answers that clients have not read.</summary>
     public AnswerRoom Answers { get; } = new(time);
 
+    /// <summary>Room for the unfinished frames and calls of all clients.</summary>
+    public FrameRoom ClientFrames { get; } = new(time);
+
+    /// <summary>The same for peers, which clients must not hold up.</summary>
+    public FrameRoom PeerFrames { get; } = new(time);
+
     /// <summary>Bytes of all sockets.</summary>
     public ByteCounters Network { get; } = new();
 

@@ -26,7 +26,7 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
     // Under the lock. At most one per node and address it ever had.
     private readonly (string Address, CancellationTokenSource Stop)?[] _current =
         new (string, CancellationTokenSource)?[Limits.Nodes];
-    private readonly List<(StreamLink Link, Task Task)> _links = [];
+    private readonly List<Task> _links = [];
 
     public PeerLinks(NodeRuntime node, NodeLoop loop, ILogger log)
     {
@@ -42,6 +42,7 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
             Seed = node.Options.Seed ^ ((ulong)node.Options.Id.Index << 32),
             Cluster = node.Cluster,
             Certificate = node.Certificate,
+            UsesGrpc = node.Options.UsesGrpc,
         };
         for (var peer = 0; peer < node.Options.Nodes.Count; peer++)
         {
@@ -66,7 +67,7 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
             var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
             _current[peer.Index] = (address, stop);
             var link = new StreamLink(this, _settings, address, _node.Hello with { Target = peer });
-            _links.Add((link, Task.Run(() => link.RunAsync(stop.Token))));
+            _links.Add(Task.Run(() => link.RunAsync(stop.Token)));
         }
     }
 
@@ -100,18 +101,13 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        (StreamLink Link, Task Task)[] links;
+        Task[] links;
         lock (_lock)
         {
             links = [.. _links];
         }
 
-        await Task.WhenAll(links.Select(l => l.Task)).ConfigureAwait(false);
-        foreach (var (link, _) in links)
-        {
-            link.Dispose();
-        }
-
+        await Task.WhenAll(links).ConfigureAwait(false);
         foreach (var current in _current)
         {
             current?.Stop.Dispose();

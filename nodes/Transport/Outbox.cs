@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Transport;
 
-/// <summary>Where an <see cref="Outbox"/> sends: one call's request or response stream.</summary>
+/// <summary>Where an <see cref="Outbox"/> sends: one end of a stream, or the host itself.</summary>
 internal interface IFrameSink
 {
     /// <summary>
@@ -43,7 +43,7 @@ internal sealed class Outbox(
     private const int SmallBytes = 1024;
 
     // The count is shared with other threads, and a count for each answer is felt at full load.
-    private const int MostUncountedBytes = 32 * 1024;
+    private const int MaxUncountedBytes = 32 * 1024;
 
     // Who makes answers to what this endpoint sends should pause beyond this; only the limit ends the stream.
     private const long PauseBytes = 1024 * 1024;
@@ -91,7 +91,7 @@ internal sealed class Outbox(
     public void End(int writtenBytes)
     {
         _uncounted += writtenBytes > 0 ? FrameReader.PrefixBytes + writtenBytes : 0;
-        if (_uncounted > MostUncountedBytes)
+        if (_uncounted > MaxUncountedBytes)
         {
             Count();
         }
@@ -229,14 +229,7 @@ internal sealed class Outbox(
             {
                 bytes = _frame.Bytes;
                 _isWriting = true;
-                var writing = sink.WriteAsync(_frame);
-                if (_frame.IsCopied)
-                {
-                    // The other end may take its time: one copy is enough for that.
-                    _frame.ReturnTo(pool);
-                }
-
-                await writing.ConfigureAwait(false);
+                await sink.WriteAsync(_frame).ConfigureAwait(false);
                 _isWriting = false;
                 _frame.ReturnTo(pool);
                 traffic.AddSent(bytes);

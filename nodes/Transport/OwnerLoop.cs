@@ -9,7 +9,7 @@ namespace Testbed.Transport;
 internal abstract class OwnerLoop : IThreadPoolWorkItem
 {
     // A borrowed thread (a socket's reader) is given back after this many batches.
-    private const int MostBorrowedBatches = 8;
+    private const int MaxBorrowedBatches = 8;
 
     private readonly object _sleep = new();
     private readonly Thread _thread;
@@ -42,13 +42,13 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
     /// <summary>Handles a bounded part of the input. Called by the owner only.</summary>
     protected abstract void RunBatch();
 
-    /// <summary>Ends the process or the client: the state can no longer be trusted.</summary>
-    protected abstract void OnFault(Exception fault);
+    /// <summary>A batch has thrown. True: the loop goes on. False: it stays owned for good.</summary>
+    protected abstract bool Survives(Exception fault);
 
     /// <summary>
     /// Handles the waiting input on this thread, unless another thread is already doing so.
     /// </summary>
-    protected void RunHere() => Run(MostBorrowedBatches, tick: false);
+    protected void RunHere() => Run(MaxBorrowedBatches, tick: false);
 
     /// <summary>
     /// The same, but after what the pool has to do already. That may bring more input, which then is handled
@@ -162,7 +162,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         return (int)((rest + 999) / 1_000);
     }
 
-    private void Run(int mostBatches, bool tick)
+    private void Run(int maxBatches, bool tick)
     {
         var batches = 0;
         while (tick || HasInput)
@@ -179,13 +179,14 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
                 {
                     RunBatch();
                 }
-                while (++batches < mostBatches && HasInput);
+                while (++batches < maxBatches && HasInput);
             }
             catch (Exception fault)
             {
-                // The loop stays owned for good: nobody may touch the state again.
-                OnFault(fault);
-                return;
+                if (!Survives(fault))
+                {
+                    return;
+                }
             }
 
             tick = false;
@@ -194,7 +195,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
             // A full fence between giving up ownership and looking again, because input that arrived in
             // between found the loop owned.
             Interlocked.Exchange(ref _owned, 0);
-            if (batches >= mostBatches)
+            if (batches >= maxBatches)
             {
                 if (HasInput)
                 {

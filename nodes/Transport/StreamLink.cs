@@ -1,9 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Text;
-using Grpc.Core;
-using Grpc.Net.Client;
 using Testbed.Wire;
 
 namespace Testbed.Transport;
@@ -48,24 +45,26 @@ internal sealed record LinkSettings
 
     /// <summary>The certificate of the cluster; null: it speaks without TLS.</summary>
     public SharedCertificate? Certificate { get; init; }
+
+    /// <summary>True: streams are gRPC calls. False: only those to nodes that speak nothing else.</summary>
+    public bool UsesGrpc { get; init; }
 }
 
 /// <summary>The stream to one node, opened again with growing pauses whenever it breaks.</summary>
-internal sealed class StreamLink : IDisposable
+internal sealed class StreamLink
 {
+    private const string Closed = "stream closed by the node";
     private const int FirstPauseMillis = 20;
     private const int LongestPauseMillis = 500;
     private const long UnhandledLimitBytes = 4 * 1024 * 1024;
 
-    private static readonly TimeSpan HandshakePatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ILinkOwner _owner;
     private readonly LinkSettings _settings;
     private readonly FrameHello _hello;
     private readonly SplitMix64 _jitter;
     private readonly DnsEndPoint _address;
-    private readonly GrpcChannel _channel;
-    private readonly CallInvoker _invoker;
     private readonly object _sessionLock = new();
     private CancellationTokenSource? _session;
 
@@ -77,14 +76,6 @@ internal sealed class StreamLink : IDisposable
         _jitter = new SplitMix64(settings.Seed ^ hello.Target.Index);
         var url = new Uri(SharedCertificate.Url(settings.Certificate, address));
         _address = new DnsEndPoint(url.IdnHost, url.Port);
-        _channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions
-        {
-            DisposeHttpClient = true,
-            MaxReceiveMessageSize = StreamFrame.MaxMessageBytes,
-            MaxSendMessageSize = null,
-            HttpHandler = Handler(settings),
-        });
-        _invoker = _channel.CreateCallInvoker();
     }
 
     /// <summary>The node at the other end.</summary>
@@ -133,26 +124,6 @@ internal sealed class StreamLink : IDisposable
         }
     }
 
-    public void Dispose() => _channel.Dispose();
-
-    private static SocketsHttpHandler Handler(LinkSettings settings) => new()
-    {
-        SslOptions = settings.Certificate?.ToClient(),
-        UseProxy = false,
-        UseCookies = false,
-        ActivityHeadersPropagator = null,
-        EnableMultipleHttp2Connections = false,
-        PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-        ConnectTimeout = HandshakePatience,
-        // A frozen or unplugged node keeps its connection: pings find out.
-        KeepAlivePingDelay = TimeSpan.FromSeconds(1),
-        KeepAlivePingTimeout = TimeSpan.FromSeconds(2),
-        KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-        InitialHttp2StreamWindowSize = 16 * 1024 * 1024,
-        ConnectCallback = (context, cancel) =>
-            CountingStream.ConnectAsync(context.DnsEndPoint, settings.Network, cancel),
-    };
-
     private async Task<(string Reason, bool WasUp)> RunSessionAsync(CancellationToken stop)
     {
         using var session = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -161,35 +132,37 @@ internal sealed class StreamLink : IDisposable
         Outbox? outbox = null;
         try
         {
-            session.CancelAfter(HandshakePatience);
-            using var call = await OpenAsync(session.Token).ConfigureAwait(false);
+            session.CancelAfter(HandshakeTimeout);
+            var stream = await OpenAsync(session.Token).ConfigureAwait(false);
 
-            // Once more: over a slow link two ways there and back have passed, and a third one follows.
-            session.CancelAfter(HandshakePatience);
-            await call.RequestStream.WriteAsync(StreamFrame.Of(_hello.ToFrame()), session.Token)
-                .ConfigureAwait(false);
-            if (!await call.ResponseStream.MoveNext(session.Token).ConfigureAwait(false))
+            // Once more: over a slow link two round trips have passed, and a third one follows.
+            session.CancelAfter(HandshakeTimeout);
+            await stream.WriteAsync(StreamFrame.Of(_hello.ToFrame())).ConfigureAwait(false);
+            var answer = await stream.ReadAsync(session.Token).ConfigureAwait(false);
+            if (answer.IsEmpty)
             {
-                return ("stream closed by the node", false);
+                return (Closed, false);
             }
 
-            if (Unwelcome(call.ResponseStream.Current) is { } other)
+            if (Unwelcome(answer) is { } other)
             {
                 Refusal = other;
                 return (other, false);
             }
 
             session.CancelAfter(Timeout.InfiniteTimeSpan);
-            outbox = new Outbox(_settings.Pool, new CallSink(this, call.RequestStream),
-                _settings.OutgoingLimitBytes, _settings.Traffic);
+            outbox = new Outbox(
+                _settings.Pool, new Sink(this, stream), _settings.OutgoingLimitBytes, _settings.Traffic);
             _owner.LinkUp(this, outbox);
-            return (await ReadAsync(call.ResponseStream).ConfigureAwait(false), true);
+
+            // The session's token closes the connection; here it would cost a registration for each read.
+            await stream.ReadWhileAsync(HandleAsync, CancellationToken.None).ConfigureAwait(false);
+            return (Closed, true);
         }
-        catch (RpcException refused)
+        catch (StreamEndedException ended)
         {
-            Refusal = outbox is null && refused.StatusCode == StatusCode.FailedPrecondition
-                ? refused.Status.Detail : null;
-            return (refused.Status.Detail, outbox is not null);
+            Refusal = outbox is null && ended.End == StreamEnd.Refused ? ended.Message : null;
+            return (ended.Message, outbox is not null);
         }
         catch (Exception broken) when (broken is OperationCanceledException or IOException or SocketException
                                            or HttpRequestException or InvalidOperationException
@@ -208,51 +181,29 @@ internal sealed class StreamLink : IDisposable
         }
     }
 
-    // gRPC carries the stream where the node understands nothing else.
-    private async Task<AsyncDuplexStreamingCall<StreamFrame, StreamFrame>> OpenAsync(CancellationToken end)
+    private async Task<IFrameStream> OpenAsync(CancellationToken end)
     {
-        var bare = await BareOpening.OpenAsync(
-            _address, _settings.Certificate, _settings.Cluster ?? "", _settings.Network, end)
-            .ConfigureAwait(false);
-        return bare ?? _invoker.AsyncDuplexStreamingCall(
-            StreamFrame.Method, null, new CallOptions(Headers(), cancellationToken: end));
+        var (certificate, cluster) = (_settings.Certificate, _settings.Cluster ?? "");
+        IFrameStream? raw = _settings.UsesGrpc ? null : await RawOpening
+            .OpenAsync(_address, certificate, cluster, _settings.Network, end).ConfigureAwait(false);
+        return raw ?? GrpcStream.Open(_address, certificate, cluster, _settings.Network, end);
     }
 
-    private Metadata? Headers() => _settings.Cluster is { } name
-        ? new Metadata { { FrameHello.ClusterHeader, Encoding.UTF8.GetBytes(name) } }
-        : null;
-
-    private string? Unwelcome(StreamFrame frame) =>
-        frame.Refusal is not null || !FrameHello.TryReadFrame(frame.Payload, out var welcome)
+    private string? Unwelcome(ReadOnlyMemory<byte> frame) =>
+        !FrameHello.TryReadFrame(frame, out var welcome)
             ? "handshake not understood"
             : welcome.Version != _hello.Version
             ? FrameHello.VersionRefusal(_hello.Version, welcome.Version)
             : welcome.Target != Target ? $"{welcome.Target} answers in place of {Target}"
             : null;
 
-    private async Task<string> ReadAsync(IAsyncStreamReader<StreamFrame> stream)
+    private async ValueTask<bool> HandleAsync(ReadOnlyMemory<byte> frame)
     {
-        var reason = "stream closed by the node";
-
-        // No token here: the call already has the session's, and a token would cost a registration for each
-        // read.
-        await stream.ReadWhileAsync(TakeAsync, CancellationToken.None).ConfigureAwait(false);
-        return reason;
-
-        async ValueTask<bool> TakeAsync(StreamFrame frame)
-        {
-            if (frame.Refusal is { } refusal)
-            {
-                reason = refusal;
-                return false;
-            }
-
-            _settings.Traffic.AddReceived(frame.Payload.Length);
-            Unhandled.Enter(frame.Payload.Length);
-            _owner.Received(this, frame.Payload);
-            await Unhandled.WaitAsync().ConfigureAwait(false);
-            return true;
-        }
+        _settings.Traffic.AddReceived(frame.Length);
+        Unhandled.Enter(frame.Length);
+        _owner.Received(this, frame);
+        await Unhandled.WaitAsync().ConfigureAwait(false);
+        return true;
     }
 
     private void SetSession(CancellationTokenSource? session)
@@ -263,7 +214,7 @@ internal sealed class StreamLink : IDisposable
         }
     }
 
-    private sealed class CallSink(StreamLink link, IClientStreamWriter<StreamFrame> stream) : IFrameSink
+    private sealed class Sink(StreamLink link, IFrameStream stream) : IFrameSink
     {
         public Task WriteAsync(StreamFrame frame) => stream.WriteAsync(frame);
 

@@ -29,6 +29,9 @@ public readonly record struct FrameHello(
     /// <summary>Bytes that suffice for <see cref="Write"/>.</summary>
     public const int MaxBytes = 16 + MaxStrategyBytes;
 
+    /// <summary>No first frame is longer, in any version; protobuf's tag and length included.</summary>
+    public const int MaxFrameBytes = 2 + FrameReader.PrefixBytes + MaxBytes;
+
     private const int MaxStrategyBytes = 16;
 
     /// <summary>Writes the message; returns its length.</summary>

@@ -6,6 +6,18 @@ namespace Testbed.Harness.Systems;
 /// <summary>A system whose nodes run our node program, and which our client library knows.</summary>
 internal abstract class OwnNodeSystem : SystemDescription
 {
+    /// <summary>What carries the streams of clients and peers.</summary>
+    public static SystemOption Transport { get; } = new()
+    {
+        Name = "--transport",
+        Key = "transport",
+        Help = "What carries the messages of clients and nodes of the built-in stores: raw, frames on a TCP "
+            + "connection; grpc, the same frames in gRPC streams.",
+        Words = ["raw", "grpc"],
+        Refusal = "--transport is for the built-in stores, raft and ecc",
+        OnAttach = AttachRule.MustAgree,
+    };
+
     /// <inheritdoc/>
     public override string? Program => null;
 
@@ -29,7 +41,7 @@ internal abstract class OwnNodeSystem : SystemDescription
 
     /// <inheritdoc/>
     public override IKvClient Connect(KvClientOptions options, SystemSettings settings) =>
-        KvClients.Connect(options);
+        KvClients.Connect(options with { UsesGrpc = settings[Transport] == "grpc" });
 
     /// <inheritdoc/>
     public override IEnumerable<string> Arguments(NodeStart node)

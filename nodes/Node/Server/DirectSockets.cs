@@ -9,7 +9,7 @@ namespace Testbed.Node.Server;
 
 /// <summary>
 /// The connections to one address of the server, each a <see cref="Stream"/> among its features that counts
-/// its bytes; <see cref="BareStreams"/> goes on from there. The server's own connections have a loop and a
+/// its bytes; <see cref="RawStreams"/> goes on from there. The server's own connections have a loop and a
 /// pipe for each direction between socket and reader, which take longer over a message than the store does.
 /// </summary>
 internal sealed class DirectSockets(EndPoint address, ByteCounters network)

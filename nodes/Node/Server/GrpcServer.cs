@@ -15,8 +15,12 @@ namespace Testbed.Node.Server;
 internal static class GrpcServer
 {
     private const int StreamsPerConnection = 1024;
-    private const int StreamWindowBytes = 4 * 1024 * 1024;
-    private const int ConnectionWindowBytes = 16 * 1024 * 1024;
+
+    // What a call can make the node hold while its frame waits for room.
+    private const int StreamWindowBytes = 1024 * 1024;
+
+    // Calls that wait for room must not use up the window of those on their connection that have it.
+    private const int ConnectionWindowBytes = (FrameRoom.MaxWaiting + 16) * StreamWindowBytes;
 
     /// <summary>Builds the servers; they listen once the application is started.</summary>
     public static WebApplication Build(NodeRuntime node, NodeHealth health)
@@ -36,7 +40,7 @@ internal static class GrpcServer
         builder.Services.AddRoutingCore();
         builder.Services.AddGrpc(grpc =>
         {
-            grpc.MaxReceiveMessageSize = StreamFrame.MaxMessageBytes;
+            grpc.MaxReceiveMessageSize = GrpcStream.MaxMessageBytes;
             grpc.MaxSendMessageSize = null;
             grpc.IgnoreUnknownServices = true;
             grpc.EnableDetailedErrors = true;
@@ -55,7 +59,7 @@ internal static class GrpcServer
         app.Use((context, next) =>
         {
             context.RequestServices = app.Services;
-            return next(context);
+            return BoundedBody.AroundAsync(context, next, node.ClientFrames);
         });
         app.Use(StatusText.ExplainAsync);
         app.UseRouting();
@@ -86,7 +90,7 @@ internal static class GrpcServer
         kestrel.Listen(node.Options.Listen, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
-            new BareStreams(node, node.Certificate).TakeFrom(listen);
+            new RawStreams(node).TakeFrom(listen);
         });
         if (node.Options.Metrics is { } metrics)
         {

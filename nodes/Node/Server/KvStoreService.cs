@@ -8,11 +8,12 @@ using Testbed.Wire;
 namespace Testbed.Node.Server;
 
 /// <summary>The service <c>testbed.v1.KvStore</c>: unary calls, and streams that carry the load.</summary>
-internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
+[BindServiceMethod(typeof(ServiceBinding), nameof(ServiceBinding.BindKvStore))]
+internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
 {
-    private const int UsualScanLimit = 100;
+    private const int DefaultScanLimit = 100;
 
-    private static readonly TimeSpan HandshakePatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     public override async Task<GetReply> Get(GetRequest request, ServerCallContext context)
     {
@@ -55,7 +56,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
 
     public override async Task<ScanReply> Scan(ScanRequest request, ServerCallContext context)
     {
-        var limit = request.Limit == 0 ? UsualScanLimit : (int)Math.Min(request.Limit, int.MaxValue);
+        var limit = request.Limit == 0 ? DefaultScanLimit : (int)Math.Min(request.Limit, int.MaxValue);
         var answer = await Unary.CallAsync(
             new Call(KvKind.Scan, request.Start.Memory) { ScanLimit = limit }, context)
             .ConfigureAwait(false);
@@ -72,36 +73,44 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
         return reply;
     }
 
-    public override Task Stream(
-        IAsyncStreamReader<StreamFrame> requests, IServerStreamWriter<StreamFrame> responses,
-        ServerCallContext context) =>
-        CarryAsync(requests, responses, new StreamCaller(
-            Encoding.UTF8.GetString(context.RequestHeaders.GetValueBytes(FrameHello.ClusterHeader) ?? []),
-            context.CancellationToken, () => context.GetHttpContext().Abort()));
-
-    /// <summary>
-    /// Carries a stream until one side ends it, whatever it comes over; throws the status with which this
-    /// side does.
-    /// </summary>
-    public async Task CarryAsync(
-        IAsyncStreamReader<StreamFrame> requests, IServerStreamWriter<StreamFrame> responses,
-        StreamCaller caller)
+    public override async Task Stream(
+        IAsyncStreamReader<Frame> requestStream, IServerStreamWriter<Frame> responseStream,
+        ServerCallContext context)
     {
-        var endpoint = await HandshakeAsync(requests, caller).ConfigureAwait(false);
+        var caller = new StreamCaller(
+            Encoding.UTF8.GetString(context.RequestHeaders.GetValueBytes(FrameHello.ClusterHeader) ?? []),
+            context.CancellationToken, ((BoundedBody)context.GetHttpContext().Request.BodyReader).Incoming);
+        try
+        {
+            await CarryAsync(new GrpcStream(requestStream, responseStream), caller).ConfigureAwait(false);
+        }
+        catch (StreamEndedException ended)
+        {
+            throw AsStatus(ended);
+        }
+    }
+
+    public static RpcException AsStatus(StreamEndedException ended) =>
+        new(new Status((StatusCode)ended.End, ended.Message));
+
+    /// <summary>Carries a stream until one side ends it; throws the reason where this side does.</summary>
+    public async Task CarryAsync(IFrameStream frames, StreamCaller caller)
+    {
+        var endpoint = await HandshakeAsync(frames, caller).ConfigureAwait(false);
 
         // Before the answer, because a client that sees it may rely on the node being ready.
-        var loop = Loop;
-        var traffic = endpoint.Kind == EndpointKind.Peer ? node.PeerTraffic : node.ClientTraffic;
-        using var stream = new ServerStream(endpoint, responses, node, caller.Gone);
+        var loop = node.Loop ?? throw NotReady();
+        (var traffic, caller.Incoming.Room) = endpoint.Kind == EndpointKind.Peer
+            ? (node.PeerTraffic, node.PeerFrames) : (node.ClientTraffic, node.ClientFrames);
+        using var stream = new ServerStream(endpoint, frames, node, caller.Gone);
 
         // Before the answer, too: once a peer's process has it, nothing that an earlier one said is handled.
         node.Replace(stream);
         try
         {
-            await responses.WriteAsync(StreamFrame.Of(node.Hello.ToFrame()), caller.Gone)
-                .ConfigureAwait(false);
+            await frames.WriteAsync(StreamFrame.Of(node.Hello.ToFrame())).ConfigureAwait(false);
             loop.Opened(stream);
-            await requests.ReadWhileAsync(frame => TakeAsync(frame, stream, loop, traffic), stream.Ended)
+            await frames.ReadWhileAsync(frame => HandleAsync(frame, stream, loop, traffic), stream.Ended)
                 .ConfigureAwait(false);
         }
         catch (Exception broken) when (
@@ -121,31 +130,23 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
 
         if (stream.Failure is { } failure)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, failure));
+            throw new StreamEndedException(StreamEnd.Malformed, failure);
         }
 
         if (node.Stopping.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.Unavailable, "the node stops"));
+            throw new StreamEndedException(StreamEnd.Unavailable, "the node stops");
         }
     }
 
-    private UnaryCalls Unary => node.Unary ?? throw NotReady();
+    private UnaryCalls Unary => node.Unary ?? throw AsStatus(NotReady());
 
-    private NodeLoop Loop => node.Loop ?? throw NotReady();
-
-    private static ValueTask<bool> TakeAsync(
-        StreamFrame frame, ServerStream stream, NodeLoop loop, ByteCounters traffic)
+    private static ValueTask<bool> HandleAsync(
+        ReadOnlyMemory<byte> frame, ServerStream stream, NodeLoop loop, ByteCounters traffic)
     {
-        if (frame.Refusal is { } refusal)
-        {
-            stream.Fail(refusal);
-            return new(false);
-        }
-
-        traffic.AddReceived(frame.Payload.Length);
-        stream.Unhandled.Enter(frame.Payload.Length);
-        loop.Received(stream, frame.Payload);
+        traffic.AddReceived(frame.Length);
+        stream.Unhandled.Enter(frame.Length);
+        loop.Received(stream, frame);
         return stream.Unhandled.IsPassable && stream.Outbox?.Waiting.IsPassable != false
             ? new(true) : HoldBackAsync(stream);
     }
@@ -172,49 +173,40 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
         }
         catch (TimeoutException)
         {
-            caller.Abort();
+            caller.Incoming.Abort();
             await closing.ConfigureAwait(false);
         }
     }
 
-    private async Task<Endpoint> HandshakeAsync(
-        IAsyncStreamReader<StreamFrame> requests, StreamCaller caller)
+    private async Task<Endpoint> HandshakeAsync(IFrameStream frames, StreamCaller caller)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(caller.Gone, node.Stopping);
-        patience.CancelAfter(HandshakePatience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(caller.Gone, node.Stopping);
+        timeout.CancelAfter(HandshakeTimeout);
+        ReadOnlyMemory<byte> first;
         try
         {
-            if (!await requests.MoveNext(patience.Token).ConfigureAwait(false))
-            {
-                throw new RpcException(new Status(StatusCode.InvalidArgument, "no handshake"));
-            }
+            first = await frames.ReadAsync(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception late) when (late is OperationCanceledException or IOException)
         {
-            throw new RpcException(new Status(StatusCode.DeadlineExceeded, "no handshake in time"));
+            throw new StreamEndedException(StreamEnd.TimedOut, "no handshake in time");
         }
 
-        if (requests.Current.Refusal is { } refusal)
+        if (!FrameHello.TryReadFrame(first, out var hello))
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, refusal));
-        }
-
-        if (!FrameHello.TryReadFrame(requests.Current.Payload, out var hello))
-        {
-            throw new RpcException(new Status(StatusCode.InvalidArgument,
-                "the first frame is not a handshake"));
+            throw StreamEndedException.NoHandshake();
         }
 
         if (node.Refusal(hello, caller.Cluster) is { } mismatch)
         {
-            throw new RpcException(new Status(StatusCode.FailedPrecondition, mismatch));
+            throw new StreamEndedException(StreamEnd.Refused, mismatch);
         }
 
         // Who did not wait for us, as while this process stood still, has another stream by now: that one
         // must not be replaced.
         if (caller.Gone.IsCancellationRequested)
         {
-            throw new RpcException(new Status(StatusCode.Cancelled, "the caller has given up"));
+            throw new StreamEndedException(StreamEnd.Cancelled, "the caller has given up");
         }
 
         return hello.Sender == EndpointKind.Peer
@@ -222,6 +214,5 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStoreBase
             : Endpoint.Client(node.NextClientId());
     }
 
-    private static RpcException NotReady() =>
-        new(new Status(StatusCode.Unavailable, "the node recovers its log"));
+    private static StreamEndedException NotReady() => new(StreamEnd.Unavailable, "the node recovers its log");
 }

@@ -5,7 +5,8 @@ using Testbed.Protos.V1;
 namespace Testbed.Node.Server;
 
 /// <summary>The service <c>testbed.v1.NodeAdmin</c>.</summary>
-internal sealed class NodeAdminService(NodeRuntime node) : NodeAdminBase
+[BindServiceMethod(typeof(ServiceBinding), nameof(ServiceBinding.BindNodeAdmin))]
+internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBase
 {
     public override async Task<StatusReply> Status(StatusRequest request, ServerCallContext context)
     {

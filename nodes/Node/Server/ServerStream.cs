@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Testbed.Transport;
 using Testbed.Wire;
 
@@ -9,18 +8,16 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
 {
     private const long UnhandledLimitBytes = 4 * 1024 * 1024;
 
-    private readonly IServerStreamWriter<StreamFrame> _writer;
+    private readonly IFrameStream _frames;
     private readonly NodeRuntime _node;
     private readonly CancellationTokenSource _ended;
     private string? _failure;
     private long _lastWrite;
 
-    public ServerStream(
-        Endpoint endpoint, IServerStreamWriter<StreamFrame> writer, NodeRuntime node,
-        CancellationToken cancel)
+    public ServerStream(Endpoint endpoint, IFrameStream frames, NodeRuntime node, CancellationToken cancel)
     {
         Endpoint = endpoint;
-        _writer = writer;
+        _frames = frames;
         _node = node;
         _ended = CancellationTokenSource.CreateLinkedTokenSource(cancel, node.Stopping);
         Ended = _ended.Token;
@@ -74,7 +71,7 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
     public Task WriteAsync(StreamFrame frame)
     {
         Volatile.Write(ref _lastWrite, _node.Time.GetTimestamp());
-        return _writer.WriteAsync(frame);
+        return _frames.WriteAsync(frame);
     }
 
     public void Abort() =>

@@ -37,6 +37,7 @@ internal sealed class StatusFigures : IStatusSink
         figures.Text("node", options.Id.ToString());
         figures.Text("strategy", options.Core.Name);
         figures.Text("durability", options.Durability);
+        figures.Text("transport", options.UsesGrpc ? "grpc" : "raw");
         figures.Text("build", s_build);
         figures.Text("source", Source);
         figures.Gauge("nodes", options.Nodes.Count);
@@ -58,6 +59,7 @@ internal sealed class StatusFigures : IStatusSink
         figures.Gauge("gc_heap_bytes", GC.GetTotalMemory(forceFullCollection: false));
         figures.Counter("gc_pause_micros", (long)GC.GetTotalPauseDuration().TotalMicroseconds);
         figures.Gauge("unread_answer_bytes", node.Answers.Waiting.Bytes);
+        figures.Gauge("unfinished_frame_bytes", node.ClientFrames.Bytes + node.PeerFrames.Bytes);
         figures.Gauge("log_bytes", node.Log?.LogBytes ?? 0);
         if (node.Log is { } log)
         {

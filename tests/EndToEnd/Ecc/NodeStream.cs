@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using Testbed.Protos.V1;
 using Testbed.Transport;
 using Testbed.Wire;
 
@@ -9,14 +10,15 @@ namespace Testbed.Tests.EndToEnd.Ecc;
 internal sealed class NodeStream : IAsyncDisposable
 {
     private readonly GrpcChannel _channel;
-    private readonly AsyncDuplexStreamingCall<StreamFrame, StreamFrame> _call;
+    private readonly AsyncDuplexStreamingCall<Frame, Frame> _call;
+    private readonly GrpcStream _frames;
     private readonly Queue<byte[]> _received = new();
 
     private NodeStream(string address)
     {
         _channel = GrpcChannel.ForAddress($"http://{address}");
-        _call = _channel.CreateCallInvoker().AsyncDuplexStreamingCall(
-            StreamFrame.Method, null, new CallOptions(deadline: DateTime.UtcNow + EccCluster.Patience));
+        _call = new KvStore.KvStoreClient(_channel).Stream(deadline: DateTime.UtcNow + EccCluster.Patience);
+        _frames = new GrpcStream(_call.ResponseStream, _call.RequestStream);
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -28,7 +30,7 @@ internal sealed class NodeStream : IAsyncDisposable
         var hello = new FrameHello(
             FrameHello.CurrentVersion, "ecc", EccCluster.Nodes, EccCluster.DataElements,
             EndpointKind.Client, default, new NodeId((byte)node));
-        await stream._call.RequestStream.WriteAsync(StreamFrame.Of(hello.ToFrame()), Cancel);
+        await stream._frames.WriteAsync(StreamFrame.Of(hello.ToFrame()));
         Assert.True(await stream._call.ResponseStream.MoveNext(Cancel));
         return stream;
     }
@@ -39,11 +41,11 @@ internal sealed class NodeStream : IAsyncDisposable
         var frame = new byte[FrameReader.PrefixBytes + message.Length];
         BitConverter.TryWriteBytes(frame, message.Length);
         message.CopyTo(frame, FrameReader.PrefixBytes);
-        await _call.RequestStream.WriteAsync(StreamFrame.Of(frame), Cancel);
+        await _frames.WriteAsync(StreamFrame.Of(frame));
         while (_received.Count == 0)
         {
             Assert.True(await _call.ResponseStream.MoveNext(Cancel));
-            Take(_call.ResponseStream.Current.Payload);
+            Take(_call.ResponseStream.Current.Payload.Memory);
         }
 
         return _received.Dequeue();

@@ -10,7 +10,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Testbed.Client;
 using Testbed.Protos.V1;
 using Testbed.Tests.EndToEnd.Harness;
-using Testbed.Transport;
 using Testbed.Wire;
 
 namespace Testbed.Tests.EndToEnd.Nodes;
@@ -94,11 +93,12 @@ public sealed class HandshakeTests : IDisposable
             headers.Add(FrameHello.ClusterHeader, Encoding.UTF8.GetBytes(cluster));
         }
 
-        using var call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(StreamFrame.Method, null,
+        using var call = new KvStore.KvStoreClient(channel).Stream(
             new CallOptions(headers, DateTime.UtcNow.AddSeconds(20), Cancel));
         try
         {
-            await call.RequestStream.WriteAsync(StreamFrame.Of(Convert.FromHexString(hello)), Cancel);
+            var first = new Frame { Payload = ByteString.CopyFrom(Convert.FromHexString(hello)) };
+            await call.RequestStream.WriteAsync(first, Cancel);
             Assert.True(await call.ResponseStream.MoveNext(Cancel));
             return Convert.ToHexString(call.ResponseStream.Current.Payload.Span);
         }

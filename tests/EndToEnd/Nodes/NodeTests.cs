@@ -6,7 +6,6 @@ using Grpc.Net.Client;
 using Testbed.Client;
 using Testbed.Operations;
 using Testbed.Protos.V1;
-using Testbed.Transport;
 using Testbed.Wire;
 
 namespace Testbed.Tests.EndToEnd.Nodes;
@@ -254,17 +253,16 @@ public sealed class NodeTests : IDisposable
 
     private static async Task<RpcException> EndOfStreamAsync(GrpcChannel channel, byte[] first, byte[] second)
     {
-        using var call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
-            StreamFrame.Method, null, new CallOptions(deadline: DateTime.UtcNow.AddSeconds(20)));
+        using var call = new KvStore.KvStoreClient(channel).Stream(deadline: DateTime.UtcNow.AddSeconds(20));
         return await Assert.ThrowsAsync<RpcException>(async () =>
         {
-            await call.RequestStream.WriteAsync(StreamFrame.Of(first), Cancel);
+            await call.RequestStream.WriteAsync(FrameOf(first), Cancel);
             if (second.Length > 0)
             {
                 Assert.True(await call.ResponseStream.MoveNext(Cancel));
                 try
                 {
-                    await call.RequestStream.WriteAsync(StreamFrame.Of(second), Cancel);
+                    await call.RequestStream.WriteAsync(FrameOf(second), Cancel);
                 }
                 catch (RpcException)
                 {
@@ -275,6 +273,8 @@ public sealed class NodeTests : IDisposable
 
             await call.ResponseStream.MoveNext(Cancel);
         });
+
+        static Frame FrameOf(byte[] payload) => new() { Payload = ByteString.CopyFrom(payload) };
     }
 
     private static async Task<GetReply> GetAsync(KvStore.KvStoreClient store, string key) =>

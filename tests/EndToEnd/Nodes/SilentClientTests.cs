@@ -12,7 +12,7 @@ using Testbed.Wire;
 
 namespace Testbed.Tests.EndToEnd.Nodes;
 
-/// <summary>Clients that ask for much and do not read it.</summary>
+/// <summary>Clients that ask for much and do not read it, or stop in the midst of a frame.</summary>
 public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
 {
     private const int Clients = 4;
@@ -53,7 +53,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
             for (var i = 0; i < Clients; i++)
             {
                 await (way == "unary calls" ? AskUnaryAsync(nodes[0], leaving.Token)
-                    : AskOnStreamAsync(nodes[0], isBare: way == "streams", leaving.Token));
+                    : AskOnStreamAsync(nodes[0], isRaw: way == "streams", leaving.Token));
             }
 
             // Seen from outside: a busy node may answer only after it has cut them off.
@@ -68,6 +68,38 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
 
         await UntilAsync("the memory is given back",
             () => Task.FromResult(node.WorkingSetBytes < before + 150 * Mebibyte));
+    }
+
+    [Fact]
+    public async Task The_memory_of_frames_that_never_end_is_given_back()
+    {
+        var nodes = StartedNode.FreeAddresses(1);
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        var before = node.WorkingSetBytes;
+        var hello = new FrameHello(
+            FrameHello.CurrentVersion, "raft", 1, 0, EndpointKind.Client, default, default).ToFrame();
+        byte[] bytes =
+        [
+            .. RawOpening.Line(""), .. BitConverter.GetBytes(hello.Length), .. hello,
+            .. BitConverter.GetBytes(Limits.ValueBytes), .. new byte[Limits.ValueBytes - 1],
+        ];
+        using (var leaving = new CancellationTokenSource())
+        {
+            var address = new DnsEndPoint("127.0.0.1", IPEndPoint.Parse(nodes[0]).Port);
+            for (var i = 0; i < 8; i++)
+            {
+                await (await ConnectAsync(address, leaving.Token, Cancel)).WriteAsync(bytes, Cancel);
+            }
+
+            await UntilAsync("the room is used",
+                () => Task.FromResult(node.WorkingSetBytes > before + 100 * Mebibyte));
+            await leaving.CancelAsync();
+        }
+
+        // Sooner than the collection that comes once a minute.
+        await UntilAsync("the memory is given back",
+            () => Task.FromResult(node.WorkingSetBytes < before + 40 * Mebibyte))
+            .WaitAsync(TimeSpan.FromSeconds(40), Cancel);
     }
 
     private static async Task<bool> IsServedAsync(KvStore.KvStoreClient store)
@@ -86,21 +118,18 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    private static async Task AskOnStreamAsync(string address, bool isBare, CancellationToken leaving)
+    private static async Task AskOnStreamAsync(string address, bool isRaw, CancellationToken leaving)
     {
         var url = new Uri($"http://{address}");
-        var channel = GrpcChannel.ForAddress(url);
-        leaving.Register(channel.Dispose);
-        var call = isBare
-            ? await BareOpening.OpenAsync(
-                new DnsEndPoint(url.Host, url.Port), null, "", new ByteCounters(), leaving)
-            : channel.CreateCallInvoker().AsyncDuplexStreamingCall(
-                StreamFrame.Method, null, new CallOptions(cancellationToken: leaving));
-        Assert.NotNull(call);
+        var node = new DnsEndPoint(url.Host, url.Port);
+        IFrameStream? stream = isRaw
+            ? await RawOpening.OpenAsync(node, null, "", new ByteCounters(), leaving)
+            : GrpcStream.Open(node, null, "", new ByteCounters(), leaving);
+        Assert.NotNull(stream);
         var hello = new FrameHello(
             FrameHello.CurrentVersion, "raft", 1, 0, EndpointKind.Client, default, default);
-        await call.RequestStream.WriteAsync(StreamFrame.Of(hello.ToFrame()), Cancel);
-        Assert.True(await call.ResponseStream.MoveNext(Cancel));
+        await stream.WriteAsync(StreamFrame.Of(hello.ToFrame()));
+        Assert.False((await stream.ReadAsync(Cancel)).IsEmpty);
         using var frame = new MemoryStream();
         var buffer = new byte[FrameReader.PrefixBytes + 100];
         for (var i = 0; i < Questions; i++)
@@ -111,7 +140,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
             frame.Write(buffer, 0, FrameReader.PrefixBytes + length);
         }
 
-        await call.RequestStream.WriteAsync(StreamFrame.Of(frame.ToArray()), Cancel);
+        await stream.WriteAsync(StreamFrame.Of(frame.ToArray()));
     }
 
     private static Task AskUnaryAsync(string address, CancellationToken leaving)

@@ -41,6 +41,19 @@ public sealed class KvClientTests
     }
 
     [Fact]
+    public async Task A_bug_in_the_core_ends_what_is_outstanding_and_is_thrown_at_later_callers()
+    {
+        _core.Bug = new InvariantViolation("planted");
+        await using var client = Make(maxInFlight: 8);
+        var results = await Task.WhenAll(client.PutAsync(Key, Key), client.GetAsync(Key))
+            .WaitAsync(Patience, Cancel);
+        Assert.Equal([Outcome.Unknown, Outcome.Failed], results.Select(result => result.Outcome));
+        var later = await Assert.ThrowsAsync<InvalidOperationException>(() => client.GetAsync(Key));
+        Assert.Same(_core.Bug, later.InnerException);
+        Assert.Same(_core.Bug, Assert.Throws<InvalidOperationException>(client.Counters).InnerException);
+    }
+
+    [Fact]
     public async Task What_breaks_a_limit_fails_before_the_core_sees_it()
     {
         await using var client = Make(maxInFlight: 8);
@@ -144,6 +157,9 @@ public sealed class KvClientTests
 
         public bool CompletesAtOnce { get; set; }
 
+        /// <summary>Thrown at the second operation.</summary>
+        public Exception? Bug { get; set; }
+
         public long RestMicros { get; set; }
 
         public long DueMicros => _now + RestMicros;
@@ -160,6 +176,10 @@ public sealed class KvClientTests
             if (++Submitted == 2)
             {
                 HasTwo.TrySetResult();
+                if (Bug is not null)
+                {
+                    throw Bug;
+                }
             }
 
             if (CompletesAtOnce)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Time.Testing;
 using Testbed.Client;
 
 namespace Testbed.Tests.Unit.Client;
@@ -13,7 +14,10 @@ public sealed class NodeProbeTests
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        using var probe = new NodeProbe(silent.LocalEndpoint.ToString()!);
+
+        // Of the ten seconds that an order has, a tenth of one is left.
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddSeconds(-9.9));
+        using var probe = new NodeProbe(silent.LocalEndpoint.ToString()!, time: time);
 
         var reset = probe.ResetAsync(incarnation: 1, Cancel);
         var harm = Assert.ThrowsAsync<HarmRefusedException>(() => probe.HarmAsync(new NodeHarm(), Cancel));

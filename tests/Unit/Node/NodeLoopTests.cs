@@ -74,8 +74,8 @@ public sealed class NodeLoopTests
         var core = new RestingCore();
         var loop = Started(core);
         await using var links = new PeerLinks(node, loop, NullLogger.Instance);
-        using var former = Link();
-        using var next = Link();
+        var former = Link();
+        var next = Link();
         links.LinkUp(former, Outbox());
         links.LinkUp(next, Outbox());
         links.LinkDown(former, "another address");

@@ -62,6 +62,10 @@ public sealed class OwnerLoopTests
             }
         }
 
-        protected override void OnFault(Exception fault) => HasAll.TrySetException(fault);
+        protected override bool Survives(Exception fault)
+        {
+            HasAll.TrySetException(fault);
+            return false;
+        }
     }
 }

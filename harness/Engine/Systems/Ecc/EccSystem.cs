@@ -44,7 +44,7 @@ internal sealed class EccSystem : OwnNodeSystem
     };
 
     /// <inheritdoc/>
-    public override IReadOnlyList<SystemOption> Options { get; } = [Width, RebuildRate];
+    public override IReadOnlyList<SystemOption> Options { get; } = [Width, RebuildRate, Transport];
 
     /// <inheritdoc/>
     public override bool CanReset => true;

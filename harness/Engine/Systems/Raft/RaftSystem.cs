@@ -31,7 +31,7 @@ internal sealed class RaftSystem : OwnNodeSystem
     };
 
     /// <inheritdoc/>
-    public override IReadOnlyList<SystemOption> Options { get; } = [Reads];
+    public override IReadOnlyList<SystemOption> Options { get; } = [Reads, Transport];
 
     /// <inheritdoc/>
     public override bool ChangesMembers => true;

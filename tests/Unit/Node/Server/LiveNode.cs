@@ -14,13 +14,15 @@ internal sealed class LiveNode : IDisposable
 
     /// <param name="nodes">Founders; one alone leads at once.</param>
     /// <param name="storeBytes">What its store takes.</param>
-    public LiveNode(int nodes, long storeBytes = KvStore.UsualLimitBytes)
+    /// <param name="change">Changes its options.</param>
+    public LiveNode(
+        int nodes, long storeBytes = KvStore.UsualLimitBytes, Func<NodeOptions, NodeOptions>? change = null)
     {
         var addresses = string.Join(',', Enumerable.Range(0, nodes).Select(n => $"127.0.0.1:{7001 + n}"));
+        var parsed = NodeOptions.Parse(
+            ["--id=0", "--strategy=raft", $"--nodes={addresses}", "--durability=memory"]);
         Runtime = new NodeRuntime(
-            NodeOptions.Parse(
-                ["--id=0", "--strategy=raft", $"--nodes={addresses}", "--durability=memory"]),
-            TimeProvider.System, CancellationToken.None);
+            change?.Invoke(parsed) ?? parsed, TimeProvider.System, CancellationToken.None);
         var options = new RaftOptions
         {
             Self = new NodeId(0), Nodes = nodes, Seed = 1, Nonce = 1, Volatile = true,

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Grpc.Core;
 using Testbed.Node.Server;
 using Testbed.Transport;
 using Testbed.Wire;
@@ -18,8 +17,8 @@ public sealed class PeerStreamTests
         await first.Answered.Task.WaitAsync(Patience, Cancel);
         using var second = new Peer(service, beforeAnswer: first.Call);
         await second.Answered.Task.WaitAsync(Patience, Cancel);
-        var ended = await Assert.ThrowsAsync<RpcException>(() => first.Call);
-        Assert.Equal("the peer has opened another stream", ended.Status.Detail);
+        var ended = await Assert.ThrowsAsync<StreamEndedException>(() => first.Call);
+        Assert.Equal("the peer has opened another stream", ended.Message);
         Assert.False(second.Call.IsCompleted);
     }
 
@@ -31,8 +30,8 @@ public sealed class PeerStreamTests
         using var present = new Peer(service);
         await present.Answered.Task.WaitAsync(Patience, Cancel);
         using var late = new Peer(service, isGone: true);
-        var refused = await Assert.ThrowsAsync<RpcException>(() => late.Call);
-        Assert.Equal(StatusCode.Cancelled, refused.StatusCode);
+        var refused = await Assert.ThrowsAsync<StreamEndedException>(() => late.Call);
+        Assert.Equal(StreamEnd.Cancelled, refused.End);
         Assert.False(present.Call.IsCompleted);
     }
 
@@ -41,9 +40,9 @@ public sealed class PeerStreamTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     /// <summary>A stream of n1 that says nothing but its handshake.</summary>
-    private sealed class Peer : IAsyncStreamReader<StreamFrame>, IServerStreamWriter<StreamFrame>, IDisposable
+    private sealed class Peer : IFrameStream, IDisposable
     {
-        private readonly Channel<StreamFrame> _frames = Channel.CreateUnbounded<StreamFrame>();
+        private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>();
         private readonly CancellationTokenSource _gone = new();
 
         private readonly Task? _beforeAnswer;
@@ -55,8 +54,9 @@ public sealed class PeerStreamTests
             _isGone = isGone;
             var hello = new FrameHello(
                 FrameHello.CurrentVersion, "raft", 3, 0, EndpointKind.Peer, new NodeId(1), new NodeId(0));
-            _frames.Writer.TryWrite(Transport.StreamFrameTests.Received(hello.ToFrame()));
-            Call = Task.Run(() => service.Stream(this, this, new CallContext(_gone.Token)));
+            _frames.Writer.TryWrite(hello.ToFrame());
+            var caller = new StreamCaller("", _gone.Token, new IncomingFrame(_gone.Cancel));
+            Call = Task.Run(() => service.CarryAsync(this, caller));
         }
 
         public Task Call { get; }
@@ -64,24 +64,21 @@ public sealed class PeerStreamTests
         public TaskCompletionSource Answered { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public StreamFrame Current { get; private set; } = new();
-
-        public WriteOptions? WriteOptions { get; set; }
-
-        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        public async Task ReadWhileAsync(FrameHandler handle, CancellationToken cancel)
         {
-            Current = await _frames.Reader.ReadAsync(cancellationToken);
-            if (_isGone)
+            byte[] frame;
+            do
             {
-                await _gone.CancelAsync();
+                frame = await _frames.Reader.ReadAsync(cancel);
+                if (_isGone)
+                {
+                    await _gone.CancelAsync();
+                }
             }
-
-            return true;
+            while (await handle(frame));
         }
 
-        public Task WriteAsync(StreamFrame message) => WriteAsync(message, CancellationToken.None);
-
-        public async Task WriteAsync(StreamFrame message, CancellationToken cancellationToken)
+        public async Task WriteAsync(StreamFrame frame)
         {
             if (_beforeAnswer is not null)
             {

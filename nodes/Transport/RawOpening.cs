@@ -1,19 +1,18 @@
 using System.Net;
 using System.Text;
-using Grpc.Core;
 
 namespace Testbed.Transport;
 
 /// <summary>
-/// How a connection begins that carries a <see cref="BareStream"/>: the opener says a line that ends with the
+/// How a connection begins that carries a <see cref="RawStream"/>: the opener says a line that ends with the
 /// name of its cluster, the node says it back without a name, and then both speak in frames.
 /// </summary>
-internal static class BareOpening
+internal static class RawOpening
 {
-    private const int MostLineBytes = 1024;
+    private const int MaxLineBytes = 1024;
 
-    // Seconds. A frozen or unplugged node keeps its connection.
-    private const int Patience = 3;
+    // A frozen or unplugged node keeps its connection.
+    private const int SilenceSeconds = 3;
 
     // No shorter than the 24 bytes with which HTTP/2 begins: its servers wait for them before they answer.
     private static readonly byte[] s_line = "testbed messages, version 1:"u8.ToArray();
@@ -22,11 +21,10 @@ internal static class BareOpening
     public static byte[] Line(string cluster) => [.. s_line, .. Encoding.UTF8.GetBytes(cluster), (byte)'\n'];
 
     /// <summary>
-    /// Opens a stream to a node, in the form of a gRPC call. Null if the node answers otherwise: those of the
-    /// first release speak gRPC alone. Cancel <paramref name="end"/> in the end, also where this throws: it
-    /// closes the connection.
+    /// Opens a stream to a node; null if it speaks gRPC alone. Cancel <paramref name="end"/> in the end, also
+    /// where this throws: it closes the connection.
     /// </summary>
-    public static async Task<AsyncDuplexStreamingCall<StreamFrame, StreamFrame>?> OpenAsync(
+    public static async Task<RawStream?> OpenAsync(
         DnsEndPoint node, SharedCertificate? certificate, string cluster, ByteCounters network,
         CancellationToken end)
     {
@@ -46,10 +44,9 @@ internal static class BareOpening
             return null;
         }
 
-        var stream = new BareStream(connection, connection, Patience, connection.Dispose);
-        return new AsyncDuplexStreamingCall<StreamFrame, StreamFrame>(
-            stream, stream, Task.FromResult(new Metadata()), () => Status.DefaultSuccess,
-            () => new Metadata(), stream.Dispose);
+        var stream = new RawStream(connection, connection, SilenceSeconds, connection.Dispose);
+        end.UnsafeRegister(static ended => ((RawStream)ended!).Dispose(), stream);
+        return stream;
     }
 
     /// <summary>
@@ -58,7 +55,7 @@ internal static class BareOpening
     /// </summary>
     public static async Task<(string? Cluster, byte[] Said)> ReadAsync(Stream input, CancellationToken cancel)
     {
-        var said = new byte[MostLineBytes];
+        var said = new byte[MaxLineBytes];
         for (var at = 0; at < said.Length; at++)
         {
             await input.ReadExactlyAsync(said.AsMemory(at, 1), cancel).ConfigureAwait(false);

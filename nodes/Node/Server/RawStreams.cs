@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -10,18 +9,18 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Streams that come without HTTP, on the same port. HTTP/2 and gRPC would take longer over a message than
-/// the store does. Connections that begin otherwise are left to them. TLS lies around both.
+/// Raw streams, on gRPC's port. HTTP/2 and gRPC take longer over a message than the store does. Connections
+/// that begin otherwise are left to them, and with <c>--transport grpc</c> all are. TLS lies around both.
 /// </summary>
-internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certificate)
+internal sealed class RawStreams(NodeRuntime node)
 {
-    // Seconds. A client whose machine is gone closes nothing.
-    private const int Patience = 30;
+    // A client whose machine is gone closes nothing.
+    private const int SilenceSeconds = 30;
 
-    private static readonly TimeSpan TlsPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TlsTimeout = TimeSpan.FromSeconds(10);
 
     // Who is told why the stream ends closes the connection within this time, or does not read.
-    private static readonly TimeSpan HearingPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private readonly KvStoreService _service = new(node);
 
@@ -29,7 +28,7 @@ internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certifica
     public void TakeFrom(ListenOptions listen)
     {
         // The server does not know of the TLS around its calls.
-        listen.KestrelServerOptions.AllowAlternateSchemes = certificate is not null;
+        listen.KestrelServerOptions.AllowAlternateSchemes = node.Certificate is not null;
         listen.Use(next => connection =>
             ServeAsync(connection, next, listen.KestrelServerOptions.Limits.KeepAliveTimeout));
     }
@@ -37,17 +36,17 @@ internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certifica
     /// <summary>Carries a connection's stream to its end, or hands the connection on.</summary>
     /// <param name="connection">Of which nothing was read.</param>
     /// <param name="next">Who takes what is no such stream.</param>
-    /// <param name="patience">For how long it may say nothing.</param>
-    internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, TimeSpan patience)
+    /// <param name="timeout">For how long it may say nothing.</param>
+    internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, TimeSpan timeout)
     {
         try
         {
             var bytes = await SecuredAsync(connection.Features.GetRequiredFeature<Stream>())
                 .ConfigureAwait(false);
             await using var owned = bytes.ConfigureAwait(false);
-            var (cluster, said) = await OpeningAsync(bytes, patience).ConfigureAwait(false);
+            var (cluster, said) = await OpeningAsync(bytes, timeout).ConfigureAwait(false);
             connection.Features.Set<IMemoryPoolFeature>(node.Sockets);
-            await (cluster is null
+            await (cluster is null || node.Options.UsesGrpc
                 ? HttpPipes.HandToAsync(next, connection, bytes, said)
                 : CarryAsync(connection, bytes, cluster)).ConfigureAwait(false);
         }
@@ -60,40 +59,41 @@ internal sealed class BareStreams(NodeRuntime node, SharedCertificate? certifica
 
     private async Task<Stream> SecuredAsync(Stream plain)
     {
-        using var silence = Within(TlsPatience);
-        return certificate is null
-            ? plain : await certificate.AcceptAsync(plain, silence.Token).ConfigureAwait(false);
+        using var silence = Within(TlsTimeout);
+        return node.Certificate is null
+            ? plain : await node.Certificate.AcceptAsync(plain, silence.Token).ConfigureAwait(false);
     }
 
-    private async Task<(string? Cluster, byte[] Said)> OpeningAsync(Stream bytes, TimeSpan patience)
+    private async Task<(string? Cluster, byte[] Said)> OpeningAsync(Stream bytes, TimeSpan timeout)
     {
-        using var silence = Within(patience);
-        return await BareOpening.ReadAsync(bytes, silence.Token).ConfigureAwait(false);
+        using var silence = Within(timeout);
+        return await RawOpening.ReadAsync(bytes, silence.Token).ConfigureAwait(false);
     }
 
-    private CancellationTokenSource Within(TimeSpan patience)
+    private CancellationTokenSource Within(TimeSpan timeout)
     {
         var limit = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         return limit;
     }
 
     private async Task CarryAsync(ConnectionContext connection, Stream bytes, string cluster)
     {
         var gone = connection.ConnectionClosed;
-        await bytes.WriteAsync(BareOpening.Line(""), gone).ConfigureAwait(false);
-        var stream = new BareStream(bytes, bytes, Patience, connection.Abort);
+        await bytes.WriteAsync(RawOpening.Line(""), gone).ConfigureAwait(false);
+        using var incoming = new IncomingFrame(connection.Abort);
+        var stream = new RawStream(bytes, bytes, SilenceSeconds, connection.Abort) { Incoming = incoming };
         await using var owned = stream.ConfigureAwait(false);
         try
         {
-            await _service.CarryAsync(stream, stream, new StreamCaller(cluster, gone, connection.Abort))
+            await _service.CarryAsync(stream, new StreamCaller(cluster, gone, incoming))
                 .ConfigureAwait(false);
         }
-        catch (RpcException ended)
+        catch (StreamEndedException ended)
         {
             using var hearing = CancellationTokenSource.CreateLinkedTokenSource(gone);
-            hearing.CancelAfter(HearingPatience);
-            await stream.EndAsync(ended.Status, hearing.Token).ConfigureAwait(false);
+            hearing.CancelAfter(EndTimeout);
+            await stream.EndAsync(ended, hearing.Token).ConfigureAwait(false);
             await bytes.CopyToAsync(Stream.Null, hearing.Token).ConfigureAwait(false);
         }
     }

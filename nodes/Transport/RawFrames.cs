@@ -1,15 +1,14 @@
 using System.Buffers.Binary;
 using System.Text;
-using Grpc.Core;
 using Testbed.Wire;
 
 namespace Testbed.Transport;
 
 /// <summary>
-/// Cuts the bytes of a <see cref="BareStream"/> into frames. Its reader takes all that is whole, reads into
-/// <see cref="Room"/>, says how much came, and begins again.
+/// Cuts the bytes of a <see cref="RawStream"/> into frames. Its reader takes all that is whole, reads into
+/// <see cref="Free"/>, says how much came, and begins again.
 /// </summary>
-internal sealed class BareFrames
+internal sealed class RawFrames
 {
     /// <summary>What stands before each frame.</summary>
     public const int LengthBytes = sizeof(int);
@@ -17,22 +16,26 @@ internal sealed class BareFrames
     /// <summary>A buffer that makes a frame of the usual size one read, or one write.</summary>
     public const int BufferBytes = LengthBytes + Limits.FrameTargetBytes;
 
-    private const int MostReasonBytes = 64 * 1024;
+    private const int MaxReasonBytes = 64 * 1024;
 
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes, pinned: true);
     private int _start;
     private int _end;
 
-    // A frame of which a part has come. The rest is read to where it stays.
+    // The length that stood before the unfinished frame; 0: there is none. The rest of that frame is read to
+    // where it stays.
+    private int _length;
     private byte[]? _begun;
     private int _begunBytes;
-    private bool _isReason;
     private bool _isPastHandshake;
 
-    /// <summary>Where the next bytes go, once there is nothing to take.</summary>
-    public Memory<byte> Room => _begun is null ? _buffer.AsMemory(_end) : _begun.AsMemory(_begunBytes);
+    /// <summary>Length of the unfinished frame, and how much of it has come; else zeros.</summary>
+    public (int Bytes, int Came) Unfinished => (Math.Abs(_length), _begunBytes);
 
-    /// <summary>So many bytes were read into <see cref="Room"/>.</summary>
+    /// <summary>Where the next bytes go. Only here does an unfinished frame get its memory.</summary>
+    public Memory<byte> Free() => _length == 0 ? _buffer.AsMemory(_end) : Begun().AsMemory(_begunBytes);
+
+    /// <summary>So many bytes were read into <see cref="Free"/>.</summary>
     public void Came(int bytes)
     {
         if (_begun is null)
@@ -47,42 +50,39 @@ internal sealed class BareFrames
 
     /// <summary>
     /// The frames that have come whole, end to end: that is one frame again. Null where there is none. Throws
-    /// the status with which the other end has ended the stream.
+    /// the reason with which the other end has ended the stream.
     /// </summary>
-    public StreamFrame? Take()
+    public byte[]? Take()
     {
-        if (_begun is null)
+        if (_length == 0)
         {
             if (Joined() is { } whole)
             {
-                return Frame(whole);
+                _isPastHandshake = true;
+                return whole;
             }
 
-            if (!Begin())
-            {
-                return new StreamFrame { Refusal = "frame larger than the limit" };
-            }
+            Begin();
         }
 
-        if (_begun is not { } payload || _begunBytes < payload.Length)
+        if (_length == 0 || _begunBytes < Math.Abs(_length))
         {
             return null;
         }
 
-        _begun = null;
-        return _isReason
-            ? throw new RpcException(
-                new Status((StatusCode)payload[0], Encoding.UTF8.GetString(payload.AsSpan(1))))
-            : Frame(payload);
-    }
-
-    private StreamFrame Frame(byte[] payload)
-    {
+        var (payload, isReason) = (Begun(), _length < 0);
+        Forget();
         _isPastHandshake = true;
-        return StreamFrame.Received(payload);
+        return isReason
+            ? throw new StreamEndedException(
+                (StreamEnd)payload[0], Encoding.UTF8.GetString(payload.AsSpan(1)))
+            : payload;
     }
 
-    // Signs of life are passed over. The handshake, which comes first, is joined with nothing.
+    /// <summary>Lets go of the unfinished frame.</summary>
+    public void Forget() => (_length, _begun, _begunBytes) = (0, null, 0);
+
+    // Heartbeats are skipped. The handshake, which comes first, is joined with nothing.
     private byte[]? Joined()
     {
         var (next, bytes) = (_start, 0);
@@ -107,29 +107,32 @@ internal sealed class BareFrames
         return payload;
     }
 
-    // Makes room in the buffer, where no whole frame is left. False for a length that no frame has.
-    private bool Begin()
+    // No whole frame is left in the buffer.
+    private void Begin()
     {
         var waiting = _buffer.AsSpan(_start.._end);
         if (waiting.Length < LengthBytes)
         {
             waiting.CopyTo(_buffer);
             (_start, _end) = (0, waiting.Length);
-            return true;
+            return;
         }
 
-        var length = LengthAt(_start);
-        if (length is < -MostReasonBytes or > Limits.FrameBytes)
+        _length = LengthAt(_start) is >= -MaxReasonBytes and <= Limits.FrameBytes and var length
+            ? length : throw new StreamEndedException(StreamEnd.Malformed, "frame larger than the limit");
+        _begunBytes = Math.Min(Math.Abs(_length), waiting.Length - LengthBytes);
+    }
+
+    private byte[] Begun()
+    {
+        if (_begun is null)
         {
-            return false;
+            _begun = GC.AllocateUninitializedArray<byte>(Math.Abs(_length));
+            _buffer.AsSpan(_start + LengthBytes, _begunBytes).CopyTo(_begun);
+            (_start, _end) = (0, 0);
         }
 
-        _isReason = length < 0;
-        _begun = GC.AllocateUninitializedArray<byte>(Math.Abs(length));
-        _begunBytes = Math.Min(_begun.Length, waiting.Length - LengthBytes);
-        waiting.Slice(LengthBytes, _begunBytes).CopyTo(_begun);
-        (_start, _end) = (0, 0);
-        return true;
+        return _begun;
     }
 
     private int LengthAt(int place) => BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(place));

@@ -1,16 +1,15 @@
 using System.IO.Pipelines;
 using System.Text;
 using CsCheck;
-using Grpc.Core;
 using Testbed.Transport;
 using Testbed.Wire;
 
 namespace Testbed.Tests.Unit.Transport;
 
 /// <summary>Two ends of a stream without HTTP, with pipes in place of a connection.</summary>
-public sealed class BareStreamTests
+public sealed class RawStreamTests
 {
-    private const int Patience = 3;
+    private const int SilenceSeconds = 3;
 
     // What is written has been read when the write returns.
     private static readonly PipeOptions s_atOnce = new(
@@ -46,30 +45,30 @@ public sealed class BareStreamTests
             iter: 60, threads: 1);
 
     [Fact]
-    public async Task A_connection_is_given_up_when_nothing_comes_for_too_long_and_a_sign_of_life_is_enough()
+    public async Task A_connection_is_given_up_when_nothing_comes_for_too_long_and_a_heartbeat_is_enough()
     {
         var (there, back) = (new Pipe(s_atOnce), new Pipe(s_atOnce));
         var isGivenUp = false;
-        using var one = new BareStream(
-            there.Reader.AsStream(), back.Writer.AsStream(), Patience, () => isGivenUp = true);
-        using var other = new BareStream(
-            back.Reader.AsStream(), there.Writer.AsStream(), Patience, () => { });
-        var reading = one.MoveNext(Cancel);
-        for (var look = 0; look < 3 * Patience; look++)
+        using var one = new RawStream(
+            there.Reader.AsStream(), back.Writer.AsStream(), SilenceSeconds, () => isGivenUp = true);
+        using var other = new RawStream(
+            back.Reader.AsStream(), there.Writer.AsStream(), SilenceSeconds, () => { });
+        var reading = one.ReadAsync(Cancel);
+        for (var look = 0; look < 3 * SilenceSeconds; look++)
         {
-            other.Look();
-            one.Look();
+            other.OnHeartbeatTimer();
+            one.OnHeartbeatTimer();
         }
 
         Assert.False(isGivenUp);
-        for (var look = 0; look < Patience; look++)
+        for (var look = 0; look < SilenceSeconds; look++)
         {
-            one.Look();
+            one.OnHeartbeatTimer();
         }
 
         Assert.True(isGivenUp);
         await there.Writer.CompleteAsync();
-        Assert.False(await reading);
+        Assert.True((await reading).IsEmpty);
     }
 
     [Fact]
@@ -79,13 +78,11 @@ public sealed class BareStreamTests
         var pipe = new Pipe(s_atOnce);
         using var one = To(pipe);
         using var other = From(pipe);
-        await one.WriteAsync(StreamFrame.Of(message), Cancel);
-        await one.EndAsync(new Status(StatusCode.FailedPrecondition, "this is a node of 'blåbær'"), Cancel);
-        Assert.True(await other.MoveNext(Cancel));
-        Assert.Equal(message, other.Current.Payload.ToArray());
-        var ended = await Assert.ThrowsAsync<RpcException>(() => other.MoveNext(Cancel));
-        Assert.Equal((StatusCode.FailedPrecondition, "this is a node of 'blåbær'"),
-            (ended.StatusCode, ended.Status.Detail));
+        await one.WriteAsync(StreamFrame.Of(message));
+        await one.EndAsync(new StreamEndedException(StreamEnd.Refused, "this is a node of 'blåbær'"), Cancel);
+        Assert.Equal(message, (await other.ReadAsync(Cancel)).ToArray());
+        var ended = await Assert.ThrowsAsync<StreamEndedException>(() => other.ReadAsync(Cancel));
+        Assert.Equal((StreamEnd.Refused, "this is a node of 'blåbær'"), (ended.End, ended.Message));
     }
 
     [Theory]
@@ -95,14 +92,14 @@ public sealed class BareStreamTests
     {
         var pipe = new Pipe(s_atOnce);
         using var stream = From(pipe);
-        var reading = stream.MoveNext(Cancel);
+        var reading = stream.ReadAsync(Cancel);
         foreach (var one in BitConverter.GetBytes(length))
         {
             await pipe.Writer.WriteAsync(new[] { one }, Cancel);
         }
 
-        Assert.True(await reading);
-        Assert.Equal("frame larger than the limit", stream.Current.Refusal);
+        var refused = await Assert.ThrowsAsync<StreamEndedException>(() => reading);
+        Assert.Equal("frame larger than the limit", refused.Message);
     }
 
     [Fact]
@@ -111,8 +108,8 @@ public sealed class BareStreamTests
         var pipe = new Pipe(s_atOnce);
         using var stream = From(pipe);
         await pipe.Writer.WriteAsync(new byte[] { 2, 0, 0, 0, 1, 2 }, Cancel);
-        Assert.True(await stream.MoveNext(Cancel));
-        Assert.Equal("frame ends inside a length", stream.Current.Refusal);
+        var refused = await Assert.ThrowsAsync<StreamEndedException>(() => stream.ReadAsync(Cancel));
+        Assert.Equal("frame ends inside a length", refused.Message);
     }
 
     [Fact]
@@ -122,13 +119,11 @@ public sealed class BareStreamTests
         using var stream = From(pipe);
         await pipe.Writer.WriteAsync(
             new byte[] { 5, 0, 0, 0, 1, 0, 0, 0, 7, 11, 0, 0, 0, 1, 0, 0, 0, 8, 2, 0 }, Cancel);
-        Assert.True(await stream.MoveNext(Cancel));
-        Assert.Equal([1, 0, 0, 0, 7], stream.Current.Payload.ToArray());
-        var reading = stream.MoveNext(Cancel);
+        Assert.Equal([1, 0, 0, 0, 7], (await stream.ReadAsync(Cancel)).ToArray());
+        var reading = stream.ReadAsync(Cancel);
         Assert.False(reading.IsCompleted);
         await pipe.Writer.WriteAsync(new byte[] { 0, 0, 9, 9, 5, 0, 0, 0, 1, 0 }, Cancel);
-        Assert.True(await reading);
-        Assert.Equal([1, 0, 0, 0, 8, 2, 0, 0, 0, 9, 9], stream.Current.Payload.ToArray());
+        Assert.Equal([1, 0, 0, 0, 8, 2, 0, 0, 0, 9, 9], (await reading).ToArray());
     }
 
     [Fact]
@@ -151,12 +146,12 @@ public sealed class BareStreamTests
     }
 
     [Fact]
-    public async Task A_stream_has_ended_when_its_last_sign_of_life_is_written_or_will_never_be()
+    public async Task A_stream_has_ended_when_its_last_heartbeat_is_written_or_will_never_be()
     {
         var pipe = new Pipe();
         var stream = To(pipe);
-        var writing = stream.WriteAsync(StreamFrame.Of(new byte[1024 * 1024]), Cancel);
-        stream.Look();
+        var writing = stream.WriteAsync(StreamFrame.Of(new byte[1024 * 1024]));
+        stream.OnHeartbeatTimer();
         var ending = stream.DisposeAsync().AsTask();
         Assert.False(ending.IsCompleted);
         await pipe.Reader.CompleteAsync(new IOException("the other end is gone"));
@@ -169,8 +164,8 @@ public sealed class BareStreamTests
     [InlineData("blåbær")]
     public async Task The_first_line_brings_the_name_of_the_cluster_and_nothing_that_follows(string cluster)
     {
-        using var said = new MemoryStream([.. BareOpening.Line(cluster), (byte)'!']);
-        Assert.Equal(cluster, (await BareOpening.ReadAsync(said, Cancel)).Cluster);
+        using var said = new MemoryStream([.. RawOpening.Line(cluster), (byte)'!']);
+        Assert.Equal(cluster, (await RawOpening.ReadAsync(said, Cancel)).Cluster);
         Assert.Equal('!', said.ReadByte());
     }
 
@@ -181,7 +176,7 @@ public sealed class BareStreamTests
     public async Task What_begins_otherwise_is_left_to_others(string said)
     {
         using var input = new MemoryStream(Encoding.ASCII.GetBytes(said));
-        var (cluster, taken) = await BareOpening.ReadAsync(input, Cancel);
+        var (cluster, taken) = await RawOpening.ReadAsync(input, Cancel);
         Assert.Null(cluster);
         Assert.Equal(said, Encoding.ASCII.GetString([.. taken, .. input.ToArray()[(int)input.Position..]]));
     }
@@ -191,26 +186,27 @@ public sealed class BareStreamTests
     [InlineData(5_000)]
     public async Task A_first_line_without_an_end_ends_the_connection(int nameBytes)
     {
-        using var input = new MemoryStream(BareOpening.Line(new string('a', nameBytes))[..^1]);
-        await Assert.ThrowsAnyAsync<IOException>(() => BareOpening.ReadAsync(input, Cancel));
+        using var input = new MemoryStream(RawOpening.Line(new string('a', nameBytes))[..^1]);
+        await Assert.ThrowsAnyAsync<IOException>(() => RawOpening.ReadAsync(input, Cancel));
     }
 
     /// <summary>An end that reads what is written to the pipe.</summary>
-    private static BareStream From(Pipe pipe) =>
-        new(pipe.Reader.AsStream(), Stream.Null, Patience, () => { });
+    private static RawStream From(Pipe pipe) =>
+        new(pipe.Reader.AsStream(), Stream.Null, SilenceSeconds, () => { });
 
     /// <summary>An end that writes to it.</summary>
-    private static BareStream To(Pipe pipe) => new(Stream.Null, pipe.Writer.AsStream(), Patience, () => { });
+    private static RawStream To(Pipe pipe) =>
+        new(Stream.Null, pipe.Writer.AsStream(), SilenceSeconds, () => { });
 
     /// <summary>The bytes that a stream writes, each message as a frame of its own.</summary>
     private static async Task<byte[]> WrittenAsync(byte[][] messages)
     {
         using var written = new MemoryStream();
-        using var stream = new BareStream(Stream.Null, written, Patience, () => { });
+        using var stream = new RawStream(Stream.Null, written, SilenceSeconds, () => { });
         foreach (var message in messages)
         {
             await stream.WriteAsync(
-                StreamFrame.Of([.. BitConverter.GetBytes(message.Length), .. message]), Cancel);
+                StreamFrame.Of([.. BitConverter.GetBytes(message.Length), .. message]));
         }
 
         return written.ToArray();
@@ -233,7 +229,7 @@ public sealed class BareStreamTests
 
         async Task ReadAsync()
         {
-            while (await stream.MoveNext(Cancel))
+            while (!(await stream.ReadAsync(Cancel)).IsEmpty)
             {
                 isReadByOthers |= !isWriting || Environment.CurrentManagedThreadId != writer;
             }
@@ -241,13 +237,13 @@ public sealed class BareStreamTests
     }
 
     /// <summary>All that comes: the messages of each frame.</summary>
-    private static async Task<List<List<byte[]>>> FramesAsync(BareStream stream)
+    private static async Task<List<List<byte[]>>> FramesAsync(RawStream stream)
     {
         List<List<byte[]>> frames = [];
-        while (await stream.MoveNext(Cancel))
+        while (await stream.ReadAsync(Cancel) is { IsEmpty: false } frame)
         {
-            Assert.Null(FrameReader.Refusal(stream.Current.Payload.Span));
-            frames.Add(Messages(stream.Current.Payload));
+            Assert.Null(FrameReader.Refusal(frame.Span));
+            frames.Add(Messages(frame));
         }
 
         return frames;

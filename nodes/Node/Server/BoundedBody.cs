@@ -1,0 +1,77 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Testbed.Transport;
+
+namespace Testbed.Node.Server;
+
+/// <summary>
+/// The body of a gRPC request, whose unfinished message counts into a <see cref="FrameRoom"/>. The server
+/// leaves a message in the body until it is whole, and would do so for any number of calls.
+/// </summary>
+internal sealed class BoundedBody(HttpContext context, PipeReader body, IncomingFrame incoming, bool isStream)
+    : PipeReader, IRequestBodyPipeFeature
+{
+    private const string StreamPath = "/testbed.v1.KvStore/Stream";
+
+    // A flag for compression, and the length.
+    private const int HeaderBytes = 5;
+
+    public IncomingFrame Incoming => incoming;
+
+    PipeReader IRequestBodyPipeFeature.Reader => this;
+
+    /// <summary>The middleware.</summary>
+    public static async Task AroundAsync(HttpContext context, RequestDelegate next, FrameRoom clients)
+    {
+        var isStream = context.Request.Path == StreamPath;
+        using var incoming = new IncomingFrame(context.Abort) { Room = isStream ? null : clients };
+        context.Features.Set<IRequestBodyPipeFeature>(
+            new BoundedBody(context, context.Request.BodyReader, incoming, isStream));
+        await next(context).ConfigureAwait(false);
+    }
+
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        var read = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
+        var (length, came) = (LengthOf(read.Buffer), read.Buffer.Length - HeaderBytes);
+
+        // The server keeps the request of a unary call until its body ends.
+        if (read.IsCompleted || (isStream && came >= length))
+        {
+            incoming.Finish();
+            return read;
+        }
+
+        try
+        {
+            var cancel = cancellationToken.CanBeCanceled ? cancellationToken : context.RequestAborted;
+            await incoming.GoOnAsync(length, came, cancel).ConfigureAwait(false);
+            return read;
+        }
+        catch (StreamEndedException refused)
+        {
+            throw KvStoreService.AsStatus(refused);
+        }
+    }
+
+    public override bool TryRead(out ReadResult result) => throw new NotSupportedException();
+
+    public override void AdvanceTo(SequencePosition consumed) => body.AdvanceTo(consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
+        body.AdvanceTo(consumed, examined);
+
+    public override void CancelPendingRead() => body.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => body.Complete(exception);
+
+    // 0 where it is not known yet, and where the server refuses the message by itself.
+    private static int LengthOf(in ReadOnlySequence<byte> buffer)
+    {
+        var reader = new SequenceReader<byte>(buffer);
+        return reader.TryRead(out _) && reader.TryReadBigEndian(out int length)
+            && length is > 0 and <= GrpcStream.MaxMessageBytes ? length : 0;
+    }
+}

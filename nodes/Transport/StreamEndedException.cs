@@ -1,0 +1,30 @@
+using Testbed.Wire;
+
+namespace Testbed.Transport;
+
+/// <summary>Why a stream ends. Both transports send these numbers, which are gRPC's status codes.</summary>
+internal enum StreamEnd : byte
+{
+    Cancelled = 1,
+    Malformed = 3,
+    TimedOut = 4,
+    NoRoom = 8,
+
+    /// <summary>The handshake does not fit the node; trying again will not help.</summary>
+    Refused = 9,
+    Unavailable = 14,
+}
+
+/// <summary>This end or the other one ends a stream, and says why.</summary>
+internal sealed class StreamEndedException(StreamEnd end, string reason) : Exception(reason)
+{
+    public StreamEnd End { get; } = end;
+
+    /// <summary>Returns a frame that consists of whole messages, and throws for any other.</summary>
+    public static ReadOnlyMemory<byte> UnlessWellFormed(ReadOnlyMemory<byte> frame) =>
+        FrameReader.Refusal(frame.Span) is { } refusal
+            ? throw new StreamEndedException(StreamEnd.Malformed, refusal) : frame;
+
+    public static StreamEndedException NoHandshake() =>
+        new(StreamEnd.Malformed, "the first frame is not a handshake");
+}
