@@ -31,8 +31,16 @@ internal static class ClusterVerbs
         given is null ? ClusterState.DefaultPath() : Path.GetFullPath(given, context.Folder);
 
     /// <summary>The cluster that is up; throws <see cref="UsageException"/> when none is.</summary>
-    public static DetachedCluster Require(string path) => DetachedCluster.Open(path)
-        ?? throw new UsageException("no cluster is up; start one with: harness cluster up");
+    public static DetachedCluster Require(string path) => DetachedCluster.Open(path) ?? throw NoneIsUp();
+
+    /// <summary>The same for a command that changes it; waits while another does.</summary>
+    public static async Task<DetachedCluster> LockAsync(
+        string? given, CliContext context, CancellationToken cancel) =>
+        StatePath(given, context) is var path && File.Exists(path)
+        && await DetachedCluster.LockAsync(path, cancel).ConfigureAwait(false) is { } cluster
+            ? cluster : throw NoneIsUp();
+
+    private static UsageException NoneIsUp() => new("no cluster is up; start one with: harness cluster up");
 
     /// <summary>Where no node runs: that, and how to go on.</summary>
     public static string NoNodeRuns(ClusterState state) => state.HasKeptData
@@ -81,7 +89,8 @@ internal static class ClusterVerbs
             "harness cluster down --keep").With(keep, state).Does(
             async (parse, cancel) =>
             {
-                using var cluster = Require(StatePath(parse.GetValue(state), context));
+                using var cluster = await LockAsync(parse.GetValue(state), context, cancel)
+                    .ConfigureAwait(false);
                 if (!cluster.IsAnyAlive)
                 {
                     RefuseElsewhere(cluster.State.Folder);

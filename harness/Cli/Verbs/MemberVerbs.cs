@@ -19,7 +19,8 @@ internal static class MemberVerbs
             + "at its old address, or else a new one. Raft only.",
             "harness cluster add").With(state).Does(async (parse, cancel) =>
         {
-            using var cluster = ClusterVerbs.Require(ClusterVerbs.StatePath(parse.GetValue(state), context));
+            using var cluster = await ClusterVerbs.LockAsync(parse.GetValue(state), context, cancel)
+                .ConfigureAwait(false);
             Require(cluster.State.Strategy, "add");
             using var line = new ProgressLine(context);
             var steps = new ClusterSteps(cluster, force: false, line.Show);

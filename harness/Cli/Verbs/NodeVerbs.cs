@@ -45,7 +45,8 @@ internal static class NodeVerbs
                 throw new UsageException($"'{text}' is not the number of a node, such as 2");
             }
 
-            using var cluster = ClusterVerbs.Require(ClusterVerbs.StatePath(parse.GetValue(state), context));
+            using var cluster = await ClusterVerbs.LockAsync(parse.GetValue(state), context, cancel)
+                .ConfigureAwait(false);
             requires?.Invoke(cluster.State.Strategy);
             var count = cluster.State.Members.Count;
             if (target.Index >= count)

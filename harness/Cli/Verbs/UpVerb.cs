@@ -40,6 +40,7 @@ internal sealed class UpVerb(CliContext context)
         var path = ClusterVerbs.StatePath(parse.GetValue(_state), context);
         var folder = parse.GetValue(_data) is { } data
             ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(data, context.Folder)) : null;
+        using var alone = await StateLock.AcquireAsync(path, cancel).ConfigureAwait(false);
         using var known = DetachedCluster.Open(path);
         if (known is { IsAnyAlive: true })
         {

@@ -148,6 +148,20 @@ public sealed class OperatorTests : IAsyncDisposable
             path => File.GetLastWriteTimeUtc(path) >= begun);
     }
 
+    [Fact]
+    public async Task Nodes_that_are_started_at_once_all_end_with_the_cluster()
+    {
+        await DoAsync(0, "cluster", "up", "--strategy", "raft", "--nodes", "3", "--durability", "os");
+        await Task.WhenAll(DoAsync(0, "node", "kill", "1"), DoAsync(0, "node", "kill", "2"));
+        var starts = await Task.WhenAll(((string[])["1", "1", "2"]).Select(
+            node => HarnessProcess.RunAsync("node", "start", node, "--state", _state)));
+        Assert.Equal([0, 0, 4], starts.Select(start => start.ExitCode).Order());
+
+        Assert.StartsWith("3 of 3 nodes ended", await DoAsync(0, "cluster", "down"), StringComparison.Ordinal);
+        Assert.Empty(_folder.Orphans());
+        Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Root));
+    }
+
     private async Task FillAsync()
     {
         await using var client = Connect();

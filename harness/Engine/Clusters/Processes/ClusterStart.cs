@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Testbed.Injectors;
 
@@ -67,14 +66,14 @@ internal static class ClusterStart
             CertificateFolder.Ensure(certificates);
         }
 
-        var started = new List<(int Node, Process Process)>();
+        var started = new List<(int Node, NodeProcess Process)>();
         try
         {
             for (var node = 0; node < state.Members.Count; node++)
             {
                 if (!state.Members[node].Removed)
                 {
-                    started.Add((node, cluster.Launch(node)));
+                    started.Add((node, await cluster.LaunchAsync(node).ConfigureAwait(false)));
                 }
             }
 
@@ -85,10 +84,6 @@ internal static class ClusterStart
         {
             _ = await cluster.KeepAsync(CancellationToken.None).ConfigureAwait(false);
             throw e is NodeControlException ? new ClusterStartException(e.Message) : e;
-        }
-        finally
-        {
-            started.ForEach(s => s.Process.Dispose());
         }
     }
 

@@ -17,6 +17,7 @@ internal sealed class DetachedCluster : IDisposable
 
     private readonly string _path;
     private INodeProbe? _probe;
+    private IDisposable? _lock;
 
     /// <summary>The cluster of a state that lies, or shall lie, at this path.</summary>
     public DetachedCluster(string path, ClusterState state)
@@ -45,6 +46,28 @@ internal sealed class DetachedCluster : IDisposable
     /// <summary>The cluster of a state file; null when there is none.</summary>
     public static DetachedCluster? Open(string path) =>
         ClusterState.Load(path) is { } state ? new DetachedCluster(path, state) : null;
+
+    /// <summary>
+    /// The same for a command that changes it, once no other does; see <see cref="Unlock"/>.
+    /// </summary>
+    public static async Task<DetachedCluster?> LockAsync(string path, CancellationToken cancel)
+    {
+        var held = await StateLock.AcquireAsync(path, cancel).ConfigureAwait(false);
+        DetachedCluster? cluster = null;
+        try
+        {
+            cluster = Open(path);
+            cluster?._lock = held;
+            return cluster;
+        }
+        finally
+        {
+            (cluster is null ? held : null)?.Dispose();
+        }
+    }
+
+    /// <summary>This command changes nothing any more, and only waits.</summary>
+    public void Unlock() => _lock?.Dispose();
 
     /// <summary>True when the node's process lives and is the one of the state file.</summary>
     public bool IsAlive(int node) => IsAlive(State.Members[node]);
@@ -83,7 +106,7 @@ internal sealed class DetachedCluster : IDisposable
         }
 
         var member = State.Members[node];
-        await EndAsync([member], orderly, cancel).ConfigureAwait(false);
+        await EndAsync(member, orderly, cancel).ConfigureAwait(false);
         Remember(node, member with { Pid = 0, Start = null });
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -99,16 +122,14 @@ internal sealed class DetachedCluster : IDisposable
         }
 
         var begun = Stopwatch.GetTimestamp();
-        using var process = Launch(node);
+        var process = await LaunchAsync(node).ConfigureAwait(false);
         await ReadyAsync(node, process, cancel).ConfigureAwait(false);
-        var took = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{NameOf(node)} serves again after {took:F0} ms (pid {process.Id})");
+        return FormattableString.Invariant(
+            $"{NameOf(node)} serves again after {Stopwatch.GetElapsedTime(begun).TotalMilliseconds:F0} ms ({process.Where})");
     }
 
     /// <summary>Starts a node's process; to be waited for with <see cref="ReadyAsync"/>.</summary>
-    public Process Launch(int node)
+    public async Task<NodeProcess> LaunchAsync(int node)
     {
         var member = State.Members[node];
         var options = new ClusterOptions
@@ -121,34 +142,33 @@ internal sealed class DetachedCluster : IDisposable
             Durability = State.Durability,
             LogFolder = State.LogFolder,
             DataFolder = State.DataFolder,
-            TieToParent = false,
             Seed = State.Seed,
-            Certificates = State.Certificates,
         };
         var data = Path.Combine(State.DataFolder, NameOf(node));
 
         // Whoever emptied a node's folder took its votes with it: as a founder it would vote twice.
         var joins = member.Joins || (State.Durability != "memory" && !DataFolders.HoldsAnything(data));
+        var site = new NodeSite(member.Address, [.. State.Members.Select(m => m.Address)], data)
+        {
+            Metrics = member.Metrics, Certificates = State.Certificates,
+        };
         string[] words =
         [
             .. NodeProgram.Command(State.System, State.NodeProgram),
-            .. NodeProgram.Arguments(
-                options, node, [.. State.Members.Select(m => m.Address)], data, member.Metrics ?? "off"),
-            .. joins ? ["--join"] : Array.Empty<string>(),
+            .. NodeLaunch.Of(options, node, site, new Launch(), joins).Arguments,
         ];
         DataFolders.Make(State.LogFolder);
-        var process = Process.Start(NodeProgram.StartInfo(words, LogOf(node), tied: false, State.Cluster))
-            ?? throw new NodeControlException($"{NameOf(node)} did not start");
+        var process = new NodeProcess(
+            NameOf(node), NodeProgram.StartInfo(words, LogOf(node), tied: false, State.Cluster), LogOf(node));
         try
         {
-            Remember(node, member with { Pid = process.Id, Start = ProcessIdentity.StartToken(process.Id) });
+            Remember(node, member with { Pid = process.Pid, Start = process.StartToken });
             return process;
         }
         catch
         {
             // A process of which no state file knows would run for ever.
-            process.Kill();
-            process.Dispose();
+            await process.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -156,16 +176,13 @@ internal sealed class DetachedCluster : IDisposable
     /// <summary>
     /// Waits until a node that was launched serves; throws <see cref="NodeControlException"/> with the cause.
     /// </summary>
-    public async Task ReadyAsync(int node, Process process, CancellationToken cancel)
+    public async Task ReadyAsync(int node, NodeProcess process, CancellationToken cancel)
     {
         try
         {
             await NodeReadiness.WaitAsync(
-                Probe, State.Members[node].Address, NameOf(node),
-                () => process.HasExited ? new NodeEnd(process.ExitCode).ToString() : null,
-                () => Task.FromResult(LogTail.LastLine(
-                    LogOf(node), process.HasExited ? process.ExitCode : null)),
-                cancel).ConfigureAwait(false);
+                Probe, State.Members[node].Address, NameOf(node), () => process.Ended?.ToString(),
+                process.LastLogLineAsync, cancel).ConfigureAwait(false);
         }
         catch (ClusterStartException e)
         {
@@ -247,7 +264,11 @@ internal sealed class DetachedCluster : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => (_probe as IDisposable)?.Dispose();
+    public void Dispose()
+    {
+        Unlock();
+        (_probe as IDisposable)?.Dispose();
+    }
 
     /// <summary>A node's name.</summary>
     public static string NameOf(int node) => string.Create(CultureInfo.InvariantCulture, $"n{node}");
@@ -256,7 +277,8 @@ internal sealed class DetachedCluster : IDisposable
     private async Task<int> EndAllAsync(CancellationToken cancel)
     {
         var alive = State.Members.Where(IsAlive).ToList();
-        await EndAsync(alive, orderly: true, cancel).ConfigureAwait(false);
+        await Task.WhenAll(alive.Select(member => EndAsync(member, orderly: true, cancel)))
+            .ConfigureAwait(false);
         return alive.Count;
     }
 
@@ -266,51 +288,44 @@ internal sealed class DetachedCluster : IDisposable
     private static bool IsAlive(MemberState member) =>
         member is { Pid: > 1, Start: { } start } && ProcessIdentity.IsAlive(member.Pid, start);
 
-    private static async Task EndAsync(
-        IReadOnlyList<MemberState> members, bool orderly, CancellationToken cancel)
+    private static async Task EndAsync(MemberState member, bool orderly, CancellationToken cancel)
     {
-        foreach (var member in members)
+        var tree = OperatingSystem.IsLinux() ? new ProcessTree(member.Pid, mark: null) : null;
+        if (orderly && !OperatingSystem.IsWindows())
         {
-            Signal(member.Pid, orderly);
+            // A paused process takes a SIGTERM only once it runs again.
+            Send(UnixSignal.Terminate);
+            Send(UnixSignal.Continue);
+            await GoneAsync().ConfigureAwait(false);
         }
 
-        foreach (var member in members)
+        Send(UnixSignal.Kill);
+        await GoneAsync().ConfigureAwait(false);
+
+        void Send(int signal)
         {
-            if (!await GoneAsync(member, cancel).ConfigureAwait(false))
+            if (tree is not null)
             {
-                Signal(member.Pid, orderly: false);
-                _ = await GoneAsync(member, cancel).ConfigureAwait(false);
+                _ = tree.Signal(signal);
+            }
+            else if (IsAlive(member) && signal == UnixSignal.Kill)
+            {
+                using var process = Process.GetProcessById(member.Pid);
+                process.Kill(entireProcessTree: true);
+            }
+            else
+            {
+                _ = IsAlive(member) && UnixSignal.TrySend(member.Pid, signal, out _);
             }
         }
-    }
 
-    private static void Signal(int pid, bool orderly)
-    {
-        if (OperatingSystem.IsWindows())
+        async Task GoneAsync()
         {
-            using var process = Process.GetProcessById(pid);
-            process.Kill();
-            return;
-        }
-
-        _ = UnixSignal.TrySend(pid, orderly ? UnixSignal.Terminate : UnixSignal.Kill, out _);
-        // A paused process takes a SIGTERM only once it runs again.
-        _ = orderly && UnixSignal.TrySend(pid, UnixSignal.Continue, out _);
-    }
-
-    private static async Task<bool> GoneAsync(MemberState member, CancellationToken cancel)
-    {
-        var begun = Stopwatch.GetTimestamp();
-        while (ProcessIdentity.IsAlive(member.Pid, member.Start ?? ""))
-        {
-            if (Stopwatch.GetElapsedTime(begun) > GoneLimit)
+            var begun = Stopwatch.GetTimestamp();
+            while ((tree?.IsAlive ?? IsAlive(member)) && Stopwatch.GetElapsedTime(begun) < GoneLimit)
             {
-                return false;
+                await Task.Delay(Poll, cancel).ConfigureAwait(false);
             }
-
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
-
-        return true;
     }
 }

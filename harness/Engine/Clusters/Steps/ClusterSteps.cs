@@ -74,6 +74,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
 
         await EmptyAsync(node, cancel).ConfigureAwait(false);
         var started = await cluster.StartAsync(node, cancel).ConfigureAwait(false);
+        cluster.Unlock();
         var replaced = await changes.ReplacedAsync(node, former, cancel).ConfigureAwait(false);
         return $"{started}; {replaced}{await WholeAsync(node, cancel).ConfigureAwait(false)}";
     }
@@ -97,6 +98,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
             {
                 await EmptyAsync(node, token).ConfigureAwait(false);
                 note(await cluster.StartAsync(node, token).ConfigureAwait(false));
+                cluster.Unlock();
             },
             note, cancel)
             .ConfigureAwait(false);
@@ -178,6 +180,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
     /// <summary>Waits until a node that serves has its whole share; says how long that took.</summary>
     private async Task<string> WholeAsync(int node, CancellationToken cancel)
     {
+        cluster.Unlock();
         var begun = Stopwatch.GetTimestamp();
         var (moved, before) = (begun, "");
         while (true)
