@@ -374,6 +374,7 @@ internal sealed class RunOptionSet
         var options = ReadCluster(parse, context, strategy) with
         {
             Cluster = parse.GetValue(_cluster) ?? defaults.Cluster,
+            Platform = Platforms.Of(parse.GetValue(_cluster) ?? defaults.Cluster),
             NodeCpus = parse.GetValue(_nodeCpus),
             NodeMemoryBytes = parse.GetValue(_nodeMemory),
             NodeDiskBytes = parse.GetValue(_nodeDisk),

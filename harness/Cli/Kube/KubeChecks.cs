@@ -1,3 +1,4 @@
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Kubernetes;
 
 namespace Testbed.Harness.Cli.Kube;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 
 namespace Testbed.Harness.Cli.Kube;

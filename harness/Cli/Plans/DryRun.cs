@@ -111,6 +111,7 @@ internal static class DryRun
                 NodeImage = options.NodeImage,
                 NodeAccess = options.NodeAccess,
                 Kube = options.Kube,
+                Platform = options.Platform,
                 LinkProxy = run.Plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
                 LogFolder = "",
                 DataFolder = "",

@@ -1,3 +1,4 @@
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Docker.Images;
 
 namespace Testbed.Harness.Cli.Verbs;
@@ -9,7 +10,8 @@ internal static class ImageVerb
     public static Verb Create(CliContext context)
     {
         var program = ContainerVerbs.NodeProgramOption();
-        var tag = Values.Text("--tag", "NAME", $"What to call it. [default: {HarnessFiles.Name}]");
+        var tag = Values.Text(
+            "--tag", "NAME", $"What to call it. [default: {ContainerLayout.HarnessImage}]");
         var file = Values.Text(
             "--file", "PATH", "Writes it into an archive instead, as docker load, kind and ctr take it; needs no engine.");
         return new Verb(
@@ -18,7 +20,7 @@ internal static class ImageVerb
                 + "without builder or registry.",
             "harness image", "harness image --file testbed.tar").With(program, tag, file).Does(async (parse, cancel) =>
             {
-                var name = parse.GetValue(tag) ?? HarnessFiles.Name;
+                var name = parse.GetValue(tag) ?? ContainerLayout.HarnessImage;
                 if (parse.GetValue(file) is { } path)
                 {
                     return Write(
@@ -26,8 +28,8 @@ internal static class ImageVerb
                 }
 
                 var exitCode = await ContainerVerbs.MakeAsync(
-                    context, parse.GetValue(program), HarnessFiles.Of, name, HarnessFiles.Name, cancel)
-                    .ConfigureAwait(false);
+                    context, parse.GetValue(program), HarnessFiles.Of, name, ContainerLayout.HarnessImage,
+                    cancel).ConfigureAwait(false);
                 context.Out.WriteLine($"docker run --rm -v \"$PWD:/results\" {name} run --kill 2");
                 return exitCode;
             });

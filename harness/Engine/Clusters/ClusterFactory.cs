@@ -1,5 +1,3 @@
-using Testbed.Harness.Clusters.Docker;
-using Testbed.Harness.Clusters.Kubernetes;
 using Testbed.Harness.Clusters.Processes;
 
 namespace Testbed.Harness.Clusters;
@@ -44,13 +42,9 @@ internal static class ClusterFactory
         {
             await Cluster.CheckAsync(options, o => new ProcessHost(o), cancel).ConfigureAwait(false);
         }
-        else if (kind == "docker")
+        else if (options.Platform is { } platform)
         {
-            await DockerCluster.CheckAsync(options, cancel).ConfigureAwait(false);
-        }
-        else if (kind == "kubernetes")
-        {
-            await KubernetesCluster.CheckAsync(options, cancel).ConfigureAwait(false);
+            await platform.CheckAsync(options, cancel).ConfigureAwait(false);
         }
     }
 
@@ -63,8 +57,8 @@ internal static class ClusterFactory
 
             // Its client is all there is to start: a store of its own, or the way to one.
             _ when options.System.MostNodes == 0 => new AttachedCluster([], system: options.System),
-            "docker" => await DockerCluster.StartAsync(options, cancel).ConfigureAwait(false),
-            "kubernetes" => await KubernetesCluster.StartAsync(options, cancel).ConfigureAwait(false),
+            _ when options.Platform is { } platform =>
+                await platform.StartAsync(options, cancel).ConfigureAwait(false),
             _ => throw new ClusterStartException($"there is no cluster of the kind '{kind}'"),
         };
 }

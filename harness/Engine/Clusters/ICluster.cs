@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Kubernetes;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
 using Testbed.Results;
@@ -192,6 +191,9 @@ public sealed record ClusterOptions
 
     /// <summary>Image to run instead of one built from the node program; null: built.</summary>
     public string? NodeImage { get; init; }
+
+    /// <summary>What runs the nodes; null: they are processes of this machine.</summary>
+    public IPlatform? Platform { get; init; }
 
     /// <summary>Where on Kubernetes it shall run.</summary>
     public KubePlace Kube { get; init; } = new();

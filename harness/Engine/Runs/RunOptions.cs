@@ -1,6 +1,6 @@
 using System.Globalization;
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Kubernetes;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
 using Testbed.Reports;
 
@@ -144,12 +144,15 @@ public sealed record RunOptions
     /// <summary>Image to run instead of one built from the node program; null: built.</summary>
     public string? NodeImage { get; init; }
 
+    /// <summary>What runs the nodes where <see cref="Cluster"/> is Docker or Kubernetes.</summary>
+    public IPlatform? Platform { get; init; }
+
     /// <summary>Where on Kubernetes the nodes shall run.</summary>
     public KubePlace Kube { get; init; } = new();
 
     /// <summary>True where operations reach the nodes through the API server of a Kubernetes.</summary>
     internal bool GoesThroughApiServer =>
-        Cluster == "kubernetes" && Generators == 0 && !PodAccess.IsDirectBy(NodeAccess);
+        Cluster == "kubernetes" && Generators == 0 && !KubePlace.IsDirect(NodeAccess);
 
     /// <summary>True where nodes run in containers, which can be limited.</summary>
     internal bool IsContained => Cluster is "docker" or "kubernetes";

@@ -151,6 +151,7 @@ internal sealed class RunSession(
             NodeAccess = options.NodeAccess,
             NodeImage = options.NodeImage,
             Kube = options.Kube,
+            Platform = options.Platform,
             LosesPackets = plan.Faults.Any(f => f.Kind.ActsOnPackets),
             Owner = folder.RunId,
             Tell = view.Detail,

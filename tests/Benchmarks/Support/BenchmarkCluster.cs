@@ -64,6 +64,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             Seed = 1,
             Faults = linkProxy ? [Testbed.Faults.FaultKinds.Partition] : [],
             NodeAccess = access,
+            Platform = Harness.Cli.Platforms.Of(kind),
             NodeProgram = NamedProgram,
             Owner = "benchmark",
         };

@@ -37,11 +37,13 @@ public sealed class ProjectReferenceTests
         [
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
         ],
+        ["Docker"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
+        ["Kubernetes"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
         ["Harness"] =
         [
             "Reports.Png",
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
-            "Engine",
+            "Engine", "Docker", "Kubernetes",
         ],
     };
 
@@ -96,6 +98,15 @@ public sealed class ProjectReferenceTests
                 packages, package => Assert.True(package == "System.IO.Hashing", $"{name} uses {package}"));
         }
     }
+
+    [Theory]
+    [InlineData("Docker.DotNet", "Docker")]
+    [InlineData("KubernetesClient", "Kubernetes")]
+    public void Only_a_platform_brings_its_packages(string package, string platform) =>
+        Assert.Equal([platform], ProductProjects()
+            .Where(project => project.Value.Descendants("PackageReference").Attributes("Include")
+                .Any(used => used.Value.StartsWith(package, StringComparison.Ordinal)))
+            .Select(project => project.Key));
 
     /// <summary>
     /// References the compiler sees; build-order-only references (the node program beside the harness) do not

@@ -1,5 +1,5 @@
 using k8s.Models;
-using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Kubernetes;
 
 namespace Testbed.Tests.Unit.Clusters;
@@ -28,7 +28,7 @@ public sealed class KubeOwnersTests
         var owners = new KubeOwners(home.FullPath);
         owners.Add(Cluster);
 
-        Assert.False(owners.IsLeftOver(PartOf(DockerLabels.Me())));
+        Assert.False(owners.IsLeftOver(PartOf(ContainerLabels.Me())));
         Assert.False(owners.IsLeftOver(PartOf("not-" + Dead)));
         Assert.False(owners.IsLeftOver(PartOf(null)));
     }
@@ -71,7 +71,7 @@ public sealed class KubeOwnersTests
         using var home = new Unit.Results.TemporaryFolder();
         var owners = new KubeOwners(home.FullPath);
         owners.Add(Cluster);
-        var (used, pod, other) = (PartOf(DockerLabels.Me()), PartOf("runner-7/1/22"), PartOf("bench/1/23"));
+        var (used, pod, other) = (PartOf(ContainerLabels.Me()), PartOf("runner-7/1/22"), PartOf("bench/1/23"));
 
         Assert.Null(owners.WhyLeft([]));
         Assert.Equal(
@@ -83,7 +83,8 @@ public sealed class KubeOwnersTests
 
     private static V1ObjectMeta PartOf(string? owner) => new()
     {
-        Labels = new Dictionary<string, string> { [DockerLabels.Cluster] = Cluster },
-        Annotations = owner is null ? null : new Dictionary<string, string> { [DockerLabels.Owner] = owner },
+        Labels = new Dictionary<string, string> { [ContainerLabels.Cluster] = Cluster },
+        Annotations = owner is null
+            ? null : new Dictionary<string, string> { [ContainerLabels.Owner] = owner },
     };
 }

@@ -1,0 +1,17 @@
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Clusters.Kubernetes;
+
+namespace Testbed.Harness.Cli;
+
+/// <summary>Plugs Docker and Kubernetes into the engine, which knows neither.</summary>
+internal static class Platforms
+{
+    /// <summary>That of a value of <c>--cluster</c>; null where the engine needs none.</summary>
+    public static IPlatform? Of(string? cluster) => cluster switch
+    {
+        "docker" => new DockerPlatform(),
+        "kubernetes" => new KubernetesPlatform(),
+        _ => null,
+    };
+}

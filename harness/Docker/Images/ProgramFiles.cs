@@ -1,0 +1,83 @@
+using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Clusters.Processes;
+
+namespace Testbed.Harness.Clusters.Docker.Images;
+
+/// <summary>
+/// What an image must hold so that one of our programs runs in it with nothing else: the program; for a build
+/// that the runtime compiles also this machine's .NET; and the system libraries they need.
+/// </summary>
+/// <param name="Files">The files.</param>
+/// <param name="Entry">The command that starts the program in the image.</param>
+/// <param name="Build">How it was compiled, see <see cref="ProgramBuild"/>.</param>
+internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyList<string> Entry, string Build)
+{
+    /// <summary>
+    /// The command that tells whether a node in a container serves, on the port that all images agree on;
+    /// null for programs that cannot be asked. Compose files leave it to the image, which knows where its
+    /// program is.
+    /// </summary>
+    public IReadOnlyList<string>? Health => Path.GetFileNameWithoutExtension(Entry[^1]) == "testbed-node"
+        ? [.. Entry, "--health", "127.0.0.1:7000"]
+        : null;
+
+    /// <summary>What the image is called in its own label.</summary>
+    public string Title { get; init; } = "testbed-node";
+
+    /// <summary>The folder that the program works in.</summary>
+    public string WorkFolder { get; init; } = ContainerLayout.DataDirectory[1..];
+
+    /// <summary>Whether it begins as root; otherwise it is nobody in particular.</summary>
+    public bool BeginsAsRoot { get; init; }
+
+    /// <summary>Variables of its environment besides those that every image has.</summary>
+    public IReadOnlyList<string> Variables { get; init; } = [];
+
+    /// <summary>
+    /// The files of a program: a native one stands alone, one with an assembly beside it brings its folder.
+    /// </summary>
+    /// <param name="program">Path of the program or of its assembly on this machine.</param>
+    public static ProgramFiles Of(string program)
+    {
+        RequireLinux();
+        var folder = Path.GetDirectoryName(Path.GetFullPath(program))!;
+        var name = Path.GetFileNameWithoutExtension(program);
+        return File.Exists(Path.Combine(folder, name + ".dll")) ? Compiled(folder, name) : Native(program);
+    }
+
+    /// <summary>Images hold programs of this machine, and engines run those of Linux.</summary>
+    public static void RequireLinux()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            throw new ClusterStartException(
+                "images are made from programs of Linux: build one with 'docker build -f compose/Dockerfile -t "
+                + "testbed-node:local .' and give --node-image testbed-node:local");
+        }
+    }
+
+    /// <summary>Whether a program that the runtime compiles needs ASP.NET Core.</summary>
+    public static bool IsServer(string folder, string name) =>
+        File.ReadAllText(Path.Combine(folder, name + ".runtimeconfig.json"))
+            .Contains("Microsoft.AspNetCore.App", StringComparison.Ordinal);
+
+    /// <summary>The files, and the system's libraries that they need.</summary>
+    public static IReadOnlyList<ImageFile> WithLibraries(IReadOnlyList<ImageFile> files) =>
+        [.. files, .. LoaderClosure.Of([.. files.Where(f => f.Executable).Select(f => f.Source)])];
+
+    private static ProgramFiles Native(string program)
+    {
+        var name = Path.GetFileName(program);
+        return new ProgramFiles(
+            WithLibraries([new ImageFile(name, program, Executable: true)]), ["/" + name], ProgramBuild.Aot);
+    }
+
+    private static ProgramFiles Compiled(string folder, string name)
+    {
+        List<ImageFile> files =
+            [.. ImageFile.Of(folder, "app"), .. RuntimeFiles.Of(IsServer(folder, name))];
+        return new ProgramFiles(
+            WithLibraries(files), [ContainerLayout.Dotnet, $"/app/{name}.dll"],
+            ProgramBuild.Of(Path.Combine(folder, name + ".dll")));
+    }
+}

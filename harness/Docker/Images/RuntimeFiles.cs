@@ -1,0 +1,49 @@
+using System.Runtime.InteropServices;
+using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Clusters.Processes;
+
+namespace Testbed.Harness.Clusters.Docker.Images;
+
+/// <summary>This machine's .NET as files of an image, for programs that the runtime compiles.</summary>
+internal static class RuntimeFiles
+{
+    private const string Folder = ContainerLayout.DotnetRoot;
+
+    /// <summary>Host and runtime; with <paramref name="web"/> also what servers need.</summary>
+    public static IReadOnlyList<ImageFile> Of(bool web)
+    {
+        var root = DotnetInstallation.Root ?? throw new ClusterStartException(
+            "no .NET installation runs this harness; give --node-program with a native build, or --node-image");
+        var runtime = Path.GetFileName(RuntimeEnvironment.GetRuntimeDirectory().TrimEnd('/'));
+        var host = Newest(Path.Combine(root, "host", "fxr"));
+        List<ImageFile> files =
+        [
+            new ImageFile(Folder + "/dotnet", Path.Combine(root, "dotnet"), Executable: true),
+            .. ImageFile.Of(host, $"{Folder}/host/fxr/{Path.GetFileName(host)}"),
+            .. ImageFile.Of(Path.Combine(root, "shared", "Microsoft.NETCore.App", runtime),
+                $"{Folder}/shared/Microsoft.NETCore.App/{runtime}"),
+        ];
+        if (web)
+        {
+            var folder = Newest(Path.Combine(root, "shared", "Microsoft.AspNetCore.App"));
+            files.AddRange(ImageFile.Of(
+                folder, $"{Folder}/shared/Microsoft.AspNetCore.App/{Path.GetFileName(folder)}"));
+        }
+
+        return files;
+    }
+
+    /// <summary>The newest version of the harness's own major version.</summary>
+    private static string Newest(string folder)
+    {
+        var wanted = Environment.Version.Major;
+        var found = Directory.Exists(folder)
+            ? Directory.EnumerateDirectories(folder)
+                .Select(d => (Path: d, Version: Version.TryParse(Path.GetFileName(d), out var v) ? v : null))
+                .Where(d => d.Version?.Major == wanted).OrderByDescending(d => d.Version)
+                .FirstOrDefault().Path
+            : null;
+        return found ?? throw new ClusterStartException(
+            $"{folder} has no version {wanted}; give --node-program with a native build, or --node-image");
+    }
+}

@@ -1,0 +1,32 @@
+using Testbed.Harness.Clusters.Containers;
+
+namespace Testbed.Harness.Clusters;
+
+/// <summary>Where on Kubernetes a cluster is started, and from which image.</summary>
+public sealed record KubePlace
+{
+    /// <summary>Context of the kubeconfig; null: the current one.</summary>
+    public string? Context { get; init; }
+
+    /// <summary>Namespace; null: that of the context.</summary>
+    public string? Namespace { get; init; }
+
+    /// <summary>
+    /// The image that <c>harness image</c> makes, by the name under which the cluster's machines find it.
+    /// </summary>
+    public string Image { get; init; } = ContainerLayout.HarnessImage;
+
+    /// <summary>How long a Pod may wait for a machine: others may give up theirs, or some be added.</summary>
+    public long MachineWaitNanos { get; init; } = 30_000_000_000;
+
+    /// <summary>The same as a time span.</summary>
+    internal TimeSpan MachineWait => TimeSpan.FromMicroseconds(MachineWaitNanos / 1000);
+
+    /// <summary>This process runs in a Pod, from which others are reached by their addresses.</summary>
+    internal static bool IsInside =>
+        !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST"))
+        && File.Exists("/var/run/secrets/kubernetes.io/serviceaccount/token");
+
+    /// <summary>True when <c>--node-access</c> leaves only the network between here and the Pods.</summary>
+    internal static bool IsDirect(string access) => access == "direct" || (access == "auto" && IsInside);
+}

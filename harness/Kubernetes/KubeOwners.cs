@@ -1,0 +1,82 @@
+using k8s.Models;
+using Testbed.Harness.Clusters.Containers;
+
+namespace Testbed.Harness.Clusters.Kubernetes;
+
+/// <summary>
+/// Knows which clusters are this user's own, made from here. Machines of several people may have one name,
+/// and a process id of one says nothing on another, so an empty file here stands for each cluster.
+/// </summary>
+/// <param name="folder">Where these files are.</param>
+internal sealed class KubeOwners(string folder)
+{
+    /// <summary>The file of a cluster that nobody can ask any more goes by its age.</summary>
+    private static readonly TimeSpan LongestLife = TimeSpan.FromDays(90);
+
+    /// <summary>Those of this user.</summary>
+    public static KubeOwners OfUser { get; } = new(Path.Combine(UserFolders.Cache, "kubernetes"));
+
+    /// <summary>The cluster to which a part belongs.</summary>
+    public static string ClusterOf(V1ObjectMeta part) => part.Labels[ContainerLabels.Cluster];
+
+    /// <summary>A cluster is going to be made from here.</summary>
+    public void Add(string cluster) => TryTo(() =>
+    {
+        Directory.CreateDirectory(folder);
+        File.WriteAllText(FileOf(cluster), "");
+        var since = DateTime.UtcNow - LongestLife;
+        Directory.EnumerateFiles(folder).Where(file => File.GetLastWriteTimeUtc(file) < since).ToList()
+            .ForEach(File.Delete);
+    });
+
+    /// <summary>Nothing is left of a cluster.</summary>
+    public void Remove(string cluster) => TryTo(() => File.Delete(FileOf(cluster)));
+
+    /// <summary>True for what a harness left that ran here and is dead.</summary>
+    public bool IsLeftOver(V1ObjectMeta part) => IsOwn(part) && !ContainerLabels.MayLive(OwnerOf(part));
+
+    /// <summary>Why clusters were left alone, in one line; null: there are none.</summary>
+    /// <param name="clusters">A part of each.</param>
+    public string? WhyLeft(IReadOnlyList<V1ObjectMeta> clusters)
+    {
+        var others = clusters.Where(part => !IsOwn(part)).ToList();
+        var machines = string.Join(", ", others.Select(MachineOf).Order(StringComparer.Ordinal).Distinct());
+        List<string> reasons = [];
+        if (others.Count < clusters.Count)
+        {
+            reasons.Add($"{clusters.Count - others.Count} in use by a harness here");
+        }
+
+        if (others.Count > 0)
+        {
+            reasons.Add($"{others.Count} made elsewhere ({machines}), whose harness cannot be seen from here");
+        }
+
+        return reasons.Count == 0 ? null
+            : $"clusters left alone: {string.Join("; ", reasons)}. --all removes them in any case";
+    }
+
+    private static string OwnerOf(V1ObjectMeta part) =>
+        part.Annotations?.TryGetValue(ContainerLabels.Owner, out var owner) == true ? owner : "unknown";
+
+    private static string MachineOf(V1ObjectMeta part) => OwnerOf(part).Split('/')[0];
+
+    /// <summary>Several machines may share the folder, which have names of their own then.</summary>
+    private bool IsOwn(V1ObjectMeta part) =>
+        MachineOf(part) == Environment.MachineName && File.Exists(FileOf(ClusterOf(part)));
+
+    private string FileOf(string cluster) => Path.Combine(folder, cluster);
+
+    /// <summary>Without its file a cluster counts as one of others, which are not ended by mistake.</summary>
+    private static void TryTo(Action change)
+    {
+        try
+        {
+            change();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // Somebody may have a home that cannot be written, or none.
+        }
+    }
+}

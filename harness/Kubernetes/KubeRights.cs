@@ -1,0 +1,98 @@
+using k8s;
+using k8s.Models;
+
+namespace Testbed.Harness.Clusters.Kubernetes;
+
+/// <summary>What a user must be allowed in the namespace; docs/KUBERNETES.md has it as a Role.</summary>
+internal static class KubeRights
+{
+    /// <summary>By resource what has to be done with it.</summary>
+    public static IReadOnlyList<(string Resource, IReadOnlyList<string> Verbs)> Needed { get; } =
+    [
+        ("pods", ["create", "delete", "list", "watch"]),
+        ("pods/log", ["get"]),
+        ("pods/exec", ["create", "get"]),
+        ("pods/portforward", ["create", "get"]),
+        ("services", ["create", "delete", "list"]),
+        ("persistentvolumeclaims", ["create", "delete", "list"]),
+        ("secrets", ["create", "delete", "list"]),
+    ];
+
+    /// <summary>Those that the user does not have, such as <c>create pods/exec</c>.</summary>
+    public static Task<IReadOnlyList<string>> MissingAsync(KubeApi api) => MissingAsync(api, All);
+
+    /// <summary>
+    /// Throws <see cref="KubeException"/> where the user may not do what a cluster needs. To be asked before
+    /// anything is made: who may not connect into Pods is told no reason there, and who may not list things
+    /// leaves them behind.
+    /// </summary>
+    public static async Task RequireAsync(KubeApi api, ClusterOptions options)
+    {
+        IReadOnlyList<string> missing;
+        try
+        {
+            missing = await MissingAsync(api, NeededBy(options)).ConfigureAwait(false);
+        }
+        catch (KubeException)
+        {
+            // Not everybody may ask that. What is forbidden shows later then.
+            return;
+        }
+
+        if (missing.Count > 0)
+        {
+            throw new KubeException(Refusal(api, missing));
+        }
+    }
+
+    /// <summary>Those that a cluster cannot do without.</summary>
+    internal static IEnumerable<(string Resource, string Verb)> NeededBy(ClusterOptions options) =>
+        All.Where(right => right switch
+        {
+            // Whoever clears away looks for everything.
+            (_, "list") => true,
+            ("pods/log", _) => false,
+            ("pods/portforward", _) => !KubePlace.IsDirect(options.NodeAccess),
+            ("persistentvolumeclaims", _) => NodePods.KeepsData(options),
+            ("secrets", _) => options.Certificates is not null,
+            _ => true,
+        });
+
+    private static IEnumerable<(string Resource, string Verb)> All =>
+        Needed.SelectMany(right => right.Verbs, (right, verb) => (right.Resource, Verb: verb));
+
+    private static async Task<IReadOnlyList<string>> MissingAsync(
+        KubeApi api, IEnumerable<(string Resource, string Verb)> asked)
+    {
+        var refused = await Task.WhenAll(asked.Select(async right =>
+            await IsAllowedAsync(api, right.Resource, right.Verb).ConfigureAwait(false)
+                ? null : $"{right.Verb} {right.Resource}")).ConfigureAwait(false);
+        return [.. refused.OfType<string>()];
+    }
+
+    /// <summary>What to say where some are missing.</summary>
+    public static string Refusal(KubeApi api, IReadOnlyList<string> missing) =>
+        $"{api.Name} does not allow you to {string.Join(", ", missing)}; docs/KUBERNETES.md has the Role that is needed";
+
+    private static async Task<bool> IsAllowedAsync(KubeApi api, string resource, string verb)
+    {
+        var parts = resource.Split('/');
+        var question = new V1SelfSubjectAccessReview
+        {
+            ApiVersion = "authorization.k8s.io/v1",
+            Kind = "SelfSubjectAccessReview",
+            Spec = new V1SelfSubjectAccessReviewSpec
+            {
+                ResourceAttributes = new V1ResourceAttributes
+                {
+                    NamespaceProperty = api.Namespace, Verb = verb, Resource = parts[0],
+                    Subresource = parts.Length > 1 ? parts[1] : null,
+                },
+            },
+        };
+        var review = await KubeApi.CallAsync(
+            c => api.Client.AuthorizationV1.CreateSelfSubjectAccessReviewAsync(
+                question, cancellationToken: c)).ConfigureAwait(false);
+        return review.Status?.Allowed == true;
+    }
+}

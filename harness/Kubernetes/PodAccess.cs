@@ -1,0 +1,57 @@
+using System.Globalization;
+using k8s;
+using Testbed.Harness.Clusters.Kubernetes.Pods;
+
+namespace Testbed.Harness.Clusters.Kubernetes;
+
+/// <summary>
+/// How this process reaches Pods: by the addresses of their Services, or through the API server.
+/// </summary>
+/// <param name="api">The cluster.</param>
+/// <param name="chosen">What was asked for: <c>auto</c>, <c>direct</c> or <c>published</c>.</param>
+internal sealed class PodAccess(KubeApi api, string chosen) : IAsyncDisposable
+{
+    private readonly List<PodTunnel> _tunnels = [];
+
+    /// <summary>True when nothing is between this process and the Pods but the network.</summary>
+    public bool IsDirect { get; } = KubePlace.IsDirect(chosen);
+
+    /// <summary>host:port.</summary>
+    public static string At(string host, int port) =>
+        (host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)
+        + string.Create(CultureInfo.InvariantCulture, $":{port}");
+
+    /// <summary>
+    /// Makes the Service of a Pod that may come later; returns its address, which stays whatever becomes of
+    /// the Pod. Throws <see cref="KubeException"/>.
+    /// </summary>
+    public async Task<string> ServeAsync(
+        string cluster, string name, IReadOnlyDictionary<string, string> labels, IEnumerable<int> ports) =>
+        (await KubeApi.CallAsync(c => api.Client.CoreV1.CreateNamespacedServiceAsync(
+            PodSpecs.Service(cluster, name, labels, ports), api.Namespace, cancellationToken: c))
+            .ConfigureAwait(false)).Spec.ClusterIP;
+
+    /// <summary>host:port at which this process reaches a port of a Pod.</summary>
+    /// <param name="pod">Name of the Pod.</param>
+    /// <param name="host">Address of its Service.</param>
+    /// <param name="port">The port.</param>
+    public string WayTo(string pod, string host, int port)
+    {
+        if (IsDirect)
+        {
+            return At(host, port);
+        }
+
+        var tunnel = new PodTunnel(api, pod, port);
+        lock (_tunnels)
+        {
+            _tunnels.Add(tunnel);
+        }
+
+        return tunnel.Address;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_tunnels.Select(tunnel => tunnel.DisposeAsync().AsTask())).ConfigureAwait(false);
+}
