@@ -64,15 +64,15 @@ internal static class GateFiles
               matrix:
                 strategy: [{{{string.Join(", ", KnownSystems.Names)}}}]
             steps:
-              - uses: actions/checkout@v4
+              - uses: actions/checkout@v7
                 with:
                   fetch-depth: 2
-              - uses: actions/setup-dotnet@v4
+              - uses: actions/setup-dotnet@v6
                 with:
                   global-json-file: global.json
               - run: sudo apt-get update -qq && sudo apt-get install -y -qq zlib1g-dev
               - run: ./harness.sh gate --options {{{Options}}} --strategy ${{ matrix.strategy }} --results gate
-              - uses: actions/upload-artifact@v4
+              - uses: actions/upload-artifact@v7
                 if: always()
                 with:
                   name: gate-${{ matrix.strategy }}
