@@ -25,14 +25,14 @@ internal static class EngineTls
             ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".docker");
         try
         {
-            var authority = DockerTlsCertificates.LoadCertificateAuthorityFromPemFile(
-                Path.Combine(folder, "ca.pem"));
+            var authorities = new X509Certificate2Collection();
+            authorities.ImportFromPemFile(Path.Combine(folder, "ca.pem"));
             return new CertificateCredentials(DockerTlsCertificates.LoadCertificateFromPemFiles(
                 Path.Combine(folder, "cert.pem"), Path.Combine(folder, "key.pem")))
             {
-                ServerCertificateValidationCallback = (_, certificate, _, errors) =>
+                ServerCertificateValidationCallback = (_, certificate, sent, errors) =>
                     !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-                    && certificate is not null && IsSignedBy(authority, certificate),
+                    && certificate is not null && IsSignedBy(authorities, certificate, sent),
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
@@ -43,12 +43,16 @@ internal static class EngineTls
         }
     }
 
-    private static bool IsSignedBy(X509Certificate2 authority, X509Certificate certificate)
+    private static bool IsSignedBy(
+        X509Certificate2Collection authorities, X509Certificate certificate, X509Chain? sent)
     {
         using var chain = new X509Chain();
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(authority);
+        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
+
+        // The intermediate certificates that the engine sent along.
+        chain.ChainPolicy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
         using var server = X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
         return chain.Build(server);
     }

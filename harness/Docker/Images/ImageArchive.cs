@@ -17,7 +17,7 @@ internal static class ImageArchive
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Append(hash, FormattableString.Invariant(
-            $"layout 3;{architecture};{ContainerLayout.UserId};{string.Join(' ', program.Entry)}\n"));
+            $"layout 4;{architecture};{ContainerLayout.UserId};{string.Join(' ', program.Entry)}\n"));
         foreach (var file in Ordered(program))
         {
             using var stream = File.OpenRead(file.Source);
@@ -120,7 +120,10 @@ internal static class ImageArchive
                 ["Entrypoint"] = program.Entry,
                 ["WorkingDir"] = "/" + program.WorkFolder,
                 ["StopSignal"] = "SIGTERM",
-                ["Env"] = (string[])["DOTNET_EnableDiagnostics=0", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
+
+                // A program that stands alone lies at the root, and is started by its name.
+                ["Env"] = (string[])["PATH=/usr/bin:/bin:/",
+                    "DOTNET_EnableDiagnostics=0", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
                     "DOTNET_gcServer=0", .. program.Variables],
                 ["Labels"] = new Dictionary<string, string>
                 {

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Testbed.Tests.EndToEnd.Harness;
 
 namespace Testbed.Tests.EndToEnd.Docker;
@@ -83,7 +82,7 @@ public sealed class RemoteEngineTests
     {
         using var folder = new ResultsFolder();
         Directory.CreateDirectory(folder.Root);
-        using var server = Certificates.Write(folder.Root);
+        var server = Certificates.Write(folder.Root);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
@@ -142,7 +141,8 @@ public sealed class RemoteEngineTests
     }
 
     private static async Task AnswerAsync(
-        TcpListener listener, string json, CancellationToken cancel, X509Certificate2? certificate = null)
+        TcpListener listener, string json, CancellationToken cancel,
+        SslStreamCertificateContext? certificate = null)
     {
         try
         {
@@ -154,7 +154,7 @@ public sealed class RemoteEngineTests
                 stream = secured;
                 await secured.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
                 {
-                    ServerCertificate = certificate,
+                    ServerCertificateContext = certificate,
                     ClientCertificateRequired = true,
                 }, cancel);
             }
