@@ -13,48 +13,38 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// The Kubernetes that a run talks to: that of the kubeconfig, as kubectl finds it, or the one in which this
 /// process runs. What it refuses becomes one line for a person.
 /// </summary>
-internal sealed class KubeApi : IDisposable
+internal sealed class KubeApi(IKubernetes client, string space, string version) : IDisposable
 {
     private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(1);
 
-    private KubeApi(
-        IKubernetes client, KubernetesClientConfiguration configuration, string space, string version)
-    {
-        Client = client;
-        Namespace = space;
-        Name = $"Kubernetes {version} at {configuration.Host}, namespace {space}";
-    }
-
-    /// <summary>The client.</summary>
-    public IKubernetes Client { get; }
+    public IKubernetes Client => client;
 
     /// <summary>Where everything is made.</summary>
-    public string Namespace { get; }
+    public string Namespace => space;
 
-    /// <summary>How a person would call it.</summary>
-    public string Name { get; }
+    public string Name => $"Kubernetes {version} at {HostOf(client)}, namespace {space}";
 
     /// <summary>Connects; throws <see cref="KubeException"/> with what is wrong and what to do.</summary>
     public static async Task<KubeApi> ConnectAsync(KubePlace place, CancellationToken cancel)
     {
-        var (client, configuration) = Open(place);
+        var (client, ofContext) = Kubeconfig.Open(
+            Environment.GetEnvironmentVariable("KUBECONFIG"), place.Context);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(FirstAnswerLimit);
         try
         {
             var version = await client.Version.GetCodeAsync(limit.Token).ConfigureAwait(false);
-            var space = place.Namespace ?? configuration.Namespace;
-            return new KubeApi(
-                client, configuration, string.IsNullOrEmpty(space) ? "default" : space, version.GitVersion);
+            var space = place.Namespace ?? ofContext;
+            return new KubeApi(client, string.IsNullOrEmpty(space) ? "default" : space, version.GitVersion);
         }
         catch (Exception e) when (IsRefusal(e) && !cancel.IsCancellationRequested)
         {
             client.Dispose();
             throw e is HttpOperationException
-                ? KubeRefusal.Of(e) : KubeRefusal.OfSilence(configuration.Host, e);
+                ? KubeRefusal.Of(e) : KubeRefusal.OfSilence(HostOf(client), e);
         }
         catch
         {
@@ -127,48 +117,5 @@ internal sealed class KubeApi : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Client.Dispose();
 
-    private static (IKubernetes Client, KubernetesClientConfiguration Configuration) Open(KubePlace place)
-    {
-        try
-        {
-            var configuration = Configuration(place);
-            // Calls have limits of their own, and watches and logs have none.
-            configuration.HttpClientTimeout = Timeout.InfiniteTimeSpan;
-            return (new k8s.Kubernetes(configuration), configuration);
-        }
-        catch (Exception e) when (e is not KubeException)
-        {
-            throw KubeRefusal.OfConfig(e);
-        }
-    }
-
-    private static KubernetesClientConfiguration Configuration(KubePlace place)
-    {
-        var named = Environment.GetEnvironmentVariable("KUBECONFIG");
-        var files = (string.IsNullOrEmpty(named)
-            ? KubernetesClientConfiguration.KubeConfigDefaultLocation : named)
-            .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Where(File.Exists).ToList();
-        if (files.Count > 1 && place.Context is null)
-        {
-            return KubernetesClientConfiguration.BuildDefaultConfig();
-        }
-
-        if (files.Count > 0)
-        {
-            // Of several files the one that knows the context.
-            var all = files.Select(file => KubernetesClientConfiguration.LoadKubeConfig(file)).ToList();
-            var config = all.Find(known =>
-                known.Contexts?.Any(context => context.Name == place.Context) == true) ?? all[0];
-            return KubernetesClientConfiguration.BuildConfigFromConfigObject(config, place.Context);
-        }
-
-        return KubePlace.IsInside && place.Context is null && string.IsNullOrEmpty(named)
-            ? KubernetesClientConfiguration.InClusterConfig()
-            : throw new KubeException(
-                "no Kubernetes is known here: " + (string.IsNullOrEmpty(named)
-                    ? "there is no ~/.kube/config, and KUBECONFIG names no other file"
-                    : $"KUBECONFIG names {named}, which is not there")
-                + "; clusters of processes need none: leave out --cluster kubernetes");
-    }
+    private static string HostOf(IKubernetes client) => client.BaseUri.AbsoluteUri.TrimEnd('/');
 }

@@ -100,7 +100,8 @@ public sealed class PodReadingTests
         "went down with its machine h2", true)]
     [InlineData(
         """{"phase":"Running","conditions":[{"type":"ContainersReady","status":"True"},{"type":"Ready","status":"False"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""",
-        "went away with its machine h2, of which the cluster hears nothing", true)]
+        "went away with its machine h2, of which the cluster hears nothing (it was not seen to end: if it "
+            + "ran on beside its successor, wrong answers are not the store's fault)", true)]
     [InlineData(
         """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":137,"reason":"OOMKilled"}}}]}""",
         "ended by itself with exit code 137, killed for memory (OOM); --node-memory gives it more", false)]

@@ -1,0 +1,134 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using k8s;
+using k8s.KubeConfigModels;
+
+namespace Testbed.Harness.Clusters.Kubernetes;
+
+/// <summary>
+/// Reads kubeconfig files as kubectl does. The client library fails on empty and missing entries of
+/// <c>KUBECONFIG</c>, takes all relative paths from the first file, and knows no <c>proxy-url</c>.
+/// </summary>
+internal static partial class Kubeconfig
+{
+    /// <summary>A client for a context, and its namespace; throws <see cref="KubeException"/>.</summary>
+    /// <param name="variable">The value of <c>KUBECONFIG</c>.</param>
+    /// <param name="context">Null: the current one.</param>
+    public static (k8s.Kubernetes Client, string? Namespace) Open(string? variable, string? context)
+    {
+        try
+        {
+            var (configuration, proxy) = Read(variable, context);
+            // Calls have timeouts of their own, and watches and logs have none.
+            configuration.HttpClientTimeout = Timeout.InfiniteTimeSpan;
+            configuration.FirstMessageHandlerSetup = handler => handler.Proxy = proxy;
+            var client = new k8s.Kubernetes(configuration);
+            if (proxy is not null)
+            {
+                client.CreateWebSocketBuilder = () => new WebSocketBuilder { Options = { Proxy = proxy } };
+            }
+
+            return (client, configuration.Namespace);
+        }
+        catch (Exception e) when (e is not KubeException)
+        {
+            throw KubeRefusal.OfConfig(e);
+        }
+    }
+
+    internal static (KubernetesClientConfiguration Configuration, WebProxy? Proxy) Read(
+        string? variable, string? context)
+    {
+        var isNamed = !string.IsNullOrEmpty(variable);
+        var files = (isNamed ? variable! : KubernetesClientConfiguration.KubeConfigDefaultLocation)
+            .Split(Path.PathSeparator, StringSplitOptions.TrimEntries).Where(File.Exists).ToList();
+        if (files.Count == 0)
+        {
+            return KubePlace.IsInside && context is null && !isNamed
+                ? (KubernetesClientConfiguration.InClusterConfig(), null)
+                : throw new KubeException("no Kubernetes is known here: "
+                    + (isNamed ? $"KUBECONFIG names {variable}, which is not there"
+                        : "there is no ~/.kube/config, and KUBECONFIG names no other file")
+                    + "; clusters of processes need none: leave out --cluster kubernetes");
+        }
+
+        // The library takes the first entry of each name, which is kubectl's rule for merging, too.
+        var all = files.Select(Load).ToList();
+        var merged = new K8SConfiguration
+        {
+            Contexts = [.. all.SelectMany(file => file.Contexts ?? [])],
+            Clusters = [.. all.SelectMany(file => file.Clusters ?? [])],
+            Users = [.. all.SelectMany(file => file.Users ?? [])],
+            CurrentContext = context
+                ?? all.Find(file => !string.IsNullOrEmpty(file.CurrentContext))?.CurrentContext
+                ?? throw new KubeException("the kubeconfig has no current context; give --context"),
+        };
+        var configuration = KubernetesClientConfiguration.BuildConfigFromConfigObject(merged);
+        var chosen = merged.Contexts.First(known => known.Name == configuration.CurrentContext);
+        return (configuration, ProxyOf(files, chosen.ContextDetails.Cluster));
+    }
+
+    private static K8SConfiguration Load(string file)
+    {
+        var config = KubernetesYaml.Deserialize<K8SConfiguration?>(File.ReadAllText(file)) ?? new();
+        var directory = Path.GetDirectoryName(Path.GetFullPath(file))!;
+        foreach (var cluster in (config.Clusters ?? [])
+            .Select(c => c.ClusterEndpoint).OfType<ClusterEndpoint>())
+        {
+            cluster.CertificateAuthority = Rooted(cluster.CertificateAuthority);
+        }
+
+        foreach (var user in (config.Users ?? []).Select(u => u.UserCredentials).Where(u => u is not null))
+        {
+            user.ClientCertificate = Rooted(user.ClientCertificate);
+            user.ClientKey = Rooted(user.ClientKey);
+            if (user.ExternalExecution is { Command: { } command } plugin)
+            {
+                plugin.Command = Path.GetFileName(command) == command ? command : Rooted(command);
+
+                // The library joins them with blanks, and .NET splits them again by the rules of Windows.
+                plugin.Arguments = plugin.Arguments?.Select(Quoted).ToList();
+            }
+        }
+
+        return config;
+
+        string? Rooted(string? path) => string.IsNullOrEmpty(path) ? path : Path.Combine(directory, path);
+    }
+
+    private static string Quoted(string word) =>
+        '"' + BeforeQuote().Replace(word, "$1$1").Replace("\"", "\\\"", StringComparison.Ordinal) + '"';
+
+    private static WebProxy? ProxyOf(IEnumerable<string> files, string cluster)
+    {
+        var entry = files
+            .SelectMany(file => KubernetesYaml.Deserialize<RawFile?>(File.ReadAllText(file))?.Clusters ?? [])
+            .First(known => string.Equals(known.Name, cluster, StringComparison.OrdinalIgnoreCase));
+        if (entry.Cluster.GetValueOrDefault("proxy-url") is not string { Length: > 0 } text)
+        {
+            return null;
+        }
+
+        var url = new Uri(text);
+        return new WebProxy(url)
+        {
+            Credentials = url.UserInfo.Split(':', 2) is [var user, var secret]
+                ? new NetworkCredential(Uri.UnescapeDataString(user), Uri.UnescapeDataString(secret)) : null,
+        };
+    }
+
+    [GeneratedRegex("""(\\+)(?="|\z)""")]
+    private static partial Regex BeforeQuote();
+
+    private sealed class RawFile
+    {
+        public List<RawCluster>? Clusters { get; set; }
+    }
+
+    private sealed class RawCluster
+    {
+        public string? Name { get; set; }
+
+        public Dictionary<string, object?> Cluster { get; set; } = [];
+    }
+}
