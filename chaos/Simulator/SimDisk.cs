@@ -10,14 +10,14 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     : ILogDirectory
 {
     private readonly MemoryLogDirectory _disk = new();
-    private (string Name, byte[] Content)? _beforeCorruption;
+    private readonly List<(string Name, byte[] Content)> _beforeDamage = [];
     private byte[] _read = [];
 
     /// <summary>Times of this disk are so many times the usual.</summary>
     public int Slowness { get; set; } = 1;
 
-    /// <summary>A bit that was durable is wrong: the node must not start.</summary>
-    public bool IsCorrupt => _beforeCorruption is not null;
+    /// <summary>Something that was durable is wrong or gone: the node must not start on it.</summary>
+    public bool IsCorrupt => _beforeDamage.Count > 0;
 
     /// <summary>
     /// Sequence of the last record that became durable; recovery may find torn ones behind it.
@@ -30,8 +30,8 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     /// </summary>
     public ulong Released { get; set; }
 
-    /// <summary>Groups that were written.</summary>
-    public long Groups { get; private set; }
+    /// <summary>The last record that was durable when the node last marked its log.</summary>
+    public ulong MarkedSequence { get; set; }
 
     /// <summary>Syncs fail while true.</summary>
     public bool FailSyncs
@@ -73,8 +73,8 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
         }
 
         _disk.Sync();
-        (DurableSequence, Released) = (0, 0);
-        _beforeCorruption = null;
+        (DurableSequence, MarkedSequence, Released) = (0, 0, 0);
+        _beforeDamage.Clear();
     }
 
     /// <summary>The process is gone.</summary>
@@ -103,7 +103,7 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     /// </summary>
     public bool Corrupt()
     {
-        var names = _disk.List().Where(name => SegmentFormat.TryNumber(name, out _)).ToList();
+        var names = Segments();
         if (IsCorrupt || names.Count == 0)
         {
             return false;
@@ -111,48 +111,80 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
 
         var name = names[(int)random.Below(names.Count)];
         var content = _disk.Content(name);
-        var (last, behind) = LastGroup(content);
+        var (last, behind, _) = Groups(content).LastOrDefault();
         var end = name == names[^1] ? last : behind;
         if (last <= SegmentFormat.HeaderBytes)
         {
             return false;
         }
 
-        _beforeCorruption = (name, content.ToArray());
+        _beforeDamage.Add((name, content.ToArray()));
         var at = SegmentFormat.HeaderBytes + (int)random.Below(end - SegmentFormat.HeaderBytes);
         content[at] ^= (byte)(1 << (int)random.Below(8));
         _disk.SetContent(name, content);
         return true;
     }
 
-    /// <summary>The operator puts the file back from a copy.</summary>
-    public void Restore()
+    /// <summary>
+    /// Takes away a record that was marked as durable, mostly with what follows it, and says how; null when
+    /// there is none.
+    /// </summary>
+    public string? Shorten(SimRandom draw)
     {
-        if (_beforeCorruption is { } before)
+        var names = Segments();
+        var marked = names.SelectMany(name => Groups(_disk.Content(name))
+            .Where(group => group.FirstSequence <= MarkedSequence)
+            .Select(group => (Name: name, group.Start, group.End))).ToList();
+        if (IsCorrupt || marked.Count == 0)
         {
-            _disk.SetContent(before.Name, before.Content);
-            _beforeCorruption = null;
+            return null;
         }
+
+        // The system has written everything back, so that no later power failure undoes the damage.
+        _beforeDamage.AddRange(_disk.List().Select(name => (name, _disk.Content(name))));
+        _beforeDamage.ForEach(file => _disk.SetContent(file.Name, file.Content));
+
+        var (victim, start, end) = draw.Of(marked[0], marked[^1], marked[(int)draw.Below(marked.Count)]);
+        var content = _disk.Content(victim);
+        var at = (int)draw.Between(start, content.AsSpan(0, end).LastIndexOfAnyExcept((byte)0));
+        var place = names.IndexOf(victim);
+        var (way, left, from, to) = draw.Of<(string, byte[]?, int, int)>(
+            ("cut", content[..at], place + 1, names.Count),
+            ("zeroed", [.. content[..at], .. new byte[content.Length - at]], place + 1, names.Count),
+            ("emptied", [], 0, 0),
+            ("removed", null, place, place + 1),
+            ("gone", null, 0, names.Count));
+        if (left is not null)
+        {
+            _disk.SetContent(victim, left);
+        }
+
+        names[from..to].ForEach(_disk.Delete);
+        (var failed, FailSyncs) = (FailSyncs, false);
+        _disk.Sync();
+        FailSyncs = failed;
+        return way;
     }
 
-    // Where the last whole group of a segment begins and ends; 0 when there is none.
-    private static (int Start, int End) LastGroup(ReadOnlySpan<byte> content)
+    /// <summary>The operator puts the files back from a copy.</summary>
+    public void Restore()
     {
-        var (last, at) = (0, SegmentFormat.HeaderBytes);
-        while (at < content.Length)
-        {
-            if (!GroupFormat.TryRead(content[at..], out var header) || header.Bytes > content.Length - at
-                || !GroupFormat.CrcHolds(
-                    header, content.Slice(at, header.Bytes), SegmentFormat.Salt(content)))
-            {
-                break;
-            }
+        _beforeDamage.ForEach(file => _disk.SetContent(file.Name, file.Content));
+        _beforeDamage.Clear();
+    }
 
-            last = at;
+    private List<string> Segments() => [.. _disk.List().Where(name => SegmentFormat.TryNumber(name, out _))];
+
+    private static IEnumerable<(int Start, int End, ulong FirstSequence)> Groups(byte[] content)
+    {
+        var at = SegmentFormat.HeaderBytes;
+        while (at < content.Length && GroupFormat.TryRead(content.AsSpan(at), out var header)
+            && header.Bytes <= content.Length - at
+            && GroupFormat.CrcHolds(header, content.AsSpan(at, header.Bytes), SegmentFormat.Salt(content)))
+        {
+            yield return (at, at + header.Bytes, header.FirstSequence);
             at += header.Bytes;
         }
-
-        return (last, last == 0 ? 0 : at);
     }
 
     private void Announce(ILogFile file, long offset, int bytesWritten)
@@ -165,7 +197,6 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
             return;
         }
 
-        Groups++;
         DurableSequence = header.FirstSequence + (ulong)header.Records - 1;
         var at = GroupFormat.HeaderBytes;
         for (var record = 0; record < header.Records; record++)

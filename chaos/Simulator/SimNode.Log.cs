@@ -22,6 +22,7 @@ internal sealed partial class SimNode
     private long _durable;
     private long _announced;
     private long _recovered;
+    private long _markedAt;
 
     /// <summary>The disk has taken a group, or ended a sync.</summary>
     public void DiskEvent(in SimEvent happened)
@@ -71,6 +72,10 @@ internal sealed partial class SimNode
         {
             Disk.Released = ulong.Max(Disk.Released, (ulong)_handedRelease);
             _log!.Release((ulong)_handedRelease);
+            if (Cluster.Now - _markedAt >= WriteAheadLog.MarkIntervalMillis * 1_000)
+            {
+                Mark(sync: false);
+            }
         }
         catch (IOException refused)
         {
@@ -103,6 +108,7 @@ internal sealed partial class SimNode
                 SegmentBytes = Cluster.Shape.SegmentBytes,
                 SpareSegments = 2,
                 TestAcceptTornTail = Cluster.Shape.Bugs.AcceptTornTail,
+                TestAcceptShortLog = Cluster.Shape.Bugs.AcceptShortLog,
             },
             (type, payload) => records.Add((type, payload)));
         _recovered = records.Count;
@@ -122,9 +128,17 @@ internal sealed partial class SimNode
         }
 
         Disk.DurableSequence = _log.LastSequence;
+        Mark(sync: true);
+        Cluster.Count("torn_tails", _log.Cuts.Count);
         Recoveries += _recovered > 0 ? 1 : 0;
         _appended = _durable = _announced = _handedUpTo = (long)_log.LastSequence;
         _release = _handedRelease = 0;
+    }
+
+    private void Mark(bool sync)
+    {
+        _log!.Mark(sync);
+        (Disk.MarkedSequence, _markedAt) = (Disk.DurableSequence, Cluster.Now);
     }
 
     private void ForgetLog()
@@ -184,6 +198,7 @@ internal sealed partial class SimNode
             SyncAtFsync();
             _log!.Write(_open);
             SyncAtFsync();
+            Mark(sync: true);
             return true;
         }
         catch (Exception refused) when (refused is IOException or InvalidOperationException)

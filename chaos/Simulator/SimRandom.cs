@@ -38,6 +38,9 @@ internal enum Concern : ulong
 
     /// <summary>What operators do to a cluster that is kept.</summary>
     Operators = 11,
+
+    /// <summary>Logs that lose their beginning or their end.</summary>
+    ShortLogs = 12,
 }
 
 /// <summary>The room's generator (SplitMix64: Steele, Lea, Flood, OOPSLA 2014).</summary>

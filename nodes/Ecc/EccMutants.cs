@@ -93,6 +93,9 @@ internal enum EccMutants
 
     /// <summary>A node that registers does not learn the fences.</summary>
     FencesForgotten = 1 << 25,
+
+    /// <summary>A recovering log does not notice that its beginning or its end is gone.</summary>
+    ShortLogAccepted = 1 << 26,
 }
 
 /// <summary>Names of planted bugs.</summary>

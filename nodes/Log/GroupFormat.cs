@@ -16,6 +16,8 @@ namespace Testbed.Log;
 /// this segment: its sequence is lower than expected, its chain differs, and its crc began from another salt,
 /// so that it does not even hold. Nor can a client's value that looks like a group: the client does not know
 /// the salt.
+/// The byte after the first record's type is 1 if the writer kept the <see cref="LogExtent"/>. Releases that
+/// keep none write 0 there and do not read it.
 /// </summary>
 internal static class GroupFormat
 {
@@ -30,6 +32,9 @@ internal static class GroupFormat
 
     /// <summary>First four bytes of a group.</summary>
     public const uint Magic = 0x50524754;
+
+    /// <summary>Where a group says whether its writer kept the extent.</summary>
+    public const int KeepsExtentOffset = HeaderBytes + 5;
 
     private const int CrcOffset = 32;
 

@@ -5,12 +5,12 @@ namespace Testbed.Log;
 /// silently forget acknowledged operations and votes: the node must not take part until it is restored or
 /// reset.
 /// </summary>
-public sealed class LogCorruptException(string file, long offset, string reason)
-    : Exception($"log file {file} is corrupt at byte {offset}: {reason}")
+public sealed class LogCorruptException(string message) : Exception(message)
 {
-    /// <summary>Name of the file.</summary>
-    public string File { get; } = file;
+    /// <summary>For damage to one file, which begins at this offset.</summary>
+    public LogCorruptException(string file, long offset, string reason)
+        : this($"log file {file} is corrupt at byte {offset}: {reason}") => File = file;
 
-    /// <summary>Where the bytes that do not fit begin.</summary>
-    public long Offset { get; } = offset;
+    /// <summary>Name of the file; null if the damage is in no single one.</summary>
+    public string? File { get; }
 }

@@ -4,8 +4,8 @@ namespace Testbed.Log;
 /// Another version of this program wrote the log. It is whole, for all that is known, and stays as it is:
 /// nothing was changed.
 /// </summary>
-public sealed class LogFormatException(string file, uint format)
-    : Exception($"log file {file} has format {format}, this program reads format {SegmentFormat.Format}")
+public sealed class LogFormatException(string file, uint format, uint known)
+    : Exception($"log file {file} has format {format}, this program reads format {known}")
 {
     /// <summary>The format that was found.</summary>
     public long Format { get; } = format;

@@ -64,9 +64,10 @@ public sealed class LogGroup
 
     /// <summary>The group as it goes to disk, and its crc, which the next group's chain continues.</summary>
     internal ReadOnlySpan<byte> Seal(
-        ulong firstSequence, ulong durableBefore, uint chain, uint salt, out uint crc)
+        ulong firstSequence, ulong durableBefore, uint chain, uint salt, bool keepsExtent, out uint crc)
     {
         var group = _buffer.AsSpan(0, Bytes);
+        group[GroupFormat.KeepsExtentOffset] = keepsExtent ? (byte)1 : (byte)0;
         crc = GroupFormat.Seal(group, Count, firstSequence, durableBefore, chain, salt);
         return group;
     }

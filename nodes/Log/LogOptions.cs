@@ -28,6 +28,12 @@ public sealed record LogOptions
     /// </summary>
     public int SpareSegments { get; init; }
 
+    /// <summary>True if a log is known to have been here: to find none is damage, not a new log.</summary>
+    public bool MustExist { get; init; }
+
+    /// <summary>Test only, a planted bug: recovery does not look at the extent.</summary>
+    public bool TestAcceptShortLog { get; init; }
+
     /// <summary>Test only, a planted bug: recovery does not look at the checksum of a group.</summary>
     public bool TestAcceptTornTail { get; init; }
 

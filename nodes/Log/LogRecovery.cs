@@ -4,8 +4,8 @@ namespace Testbed.Log;
 
 /// <summary>
 /// Finds where a log ends and hands over its records. Invalid bytes are the torn tail of the last writes, and
-/// are cut, unless a later group knew them to be durable. Then they were lost afterwards:
-/// <see cref="LogCorruptException"/>.
+/// are cut, unless a later group or the <see cref="LogExtent"/> knew them to be durable. Then they were lost
+/// afterwards: <see cref="LogCorruptException"/>.
 /// </summary>
 internal sealed class LogRecovery(
     ILogDirectory directory, LogOptions options, SegmentFiles files,
@@ -16,6 +16,9 @@ internal sealed class LogRecovery(
 
     // What follows the last group is the beginning of one that was never completed.
     private bool _tailIsTorn;
+
+    // The last group is from a writer that did not keep the extent.
+    private bool _ignoredExtent;
 
     /// <summary>Sequence of the first record that is there; of the next when there is none.</summary>
     public ulong FirstSequence { get; private set; } = 1;
@@ -35,6 +38,11 @@ internal sealed class LogRecovery(
     /// <summary>The salt of the last segment.</summary>
     public uint Salt => _salt;
 
+    /// <summary>See <see cref="LogExtent.Adopted"/>.</summary>
+    public ulong Adopted { get; private set; }
+
+    public List<TornTail> Cuts { get; } = [];
+
     /// <summary>
     /// Throws <see cref="LogFormatException"/> when a file of the log, be it one that waits for its next use,
     /// has a format of another version. Changes nothing.
@@ -48,7 +56,7 @@ internal sealed class LogRecovery(
             var bytes = file.Read(0, header);
             if (SegmentFormat.OtherFormat(header[..bytes]) is { } format)
             {
-                throw new LogFormatException(name, format);
+                throw new LogFormatException(name, format, SegmentFormat.Format);
             }
         }
     }
@@ -60,6 +68,7 @@ internal sealed class LogRecovery(
     public void Run()
     {
         CheckFormat(directory);
+        var extent = options.TestAcceptShortLog ? null : LogExtent.Read(directory);
         var numbers = SegmentNumbers(out var spares);
         for (var i = 0; i < numbers.Count; i++)
         {
@@ -68,7 +77,7 @@ internal sealed class LogRecovery(
             var before = new Segment(LastSegment, NextSequence - 1, Position);
             if (!ReadHeader(reader, numbers[i], isFirst: i == 0))
             {
-                DropTornSegment(reader, numbers, i);
+                CheckTornSegment(reader, numbers, i);
                 break;
             }
 
@@ -88,12 +97,49 @@ internal sealed class LogRecovery(
             }
         }
 
+        CheckExtent(extent);
+        if (numbers.Count > 0 && numbers[^1] != LastSegment)
+        {
+            Cuts.Add(new TornTail(SegmentFormat.Name(numbers[^1]), 0, NextSequence - 1));
+            directory.Delete(Cuts[0].File);
+            files.SyncDirectory();
+        }
+
         if (_tailIsTorn)
         {
             CutTail();
         }
 
         spares.ForEach(files.AddSpare);
+    }
+
+    private void CheckExtent(LogExtent? extent)
+    {
+        var last = NextSequence - 1;
+        if (LastSegment == 0 && (options.MustExist || extent is not null))
+        {
+            throw new LogCorruptException("the log is gone: no segment of it is left");
+        }
+
+        // An older release that ran here meanwhile has left the extent as it was, whatever it did to the log.
+        if (extent is not { } known || (_ignoredExtent && last > known.Adopted))
+        {
+            Adopted = last;
+            return;
+        }
+
+        Adopted = known.Adopted;
+        if (last < known.Last)
+        {
+            throw new LogCorruptException(SegmentFormat.Name(LastSegment), Position,
+                $"the log ends with record {last}, but had reached record {known.Last}");
+        }
+
+        if (FirstSequence > known.First)
+        {
+            throw new LogCorruptException(SegmentFormat.Name(LastSegment - files.Count - 1), 0,
+                $"the segment is missing, with records {known.First} to {FirstSequence - 1}");
+        }
     }
 
     private List<long> SegmentNumbers(out List<string> spares)
@@ -159,7 +205,7 @@ internal sealed class LogRecovery(
     // A segment whose creation was cut short holds no group of its own, because its header is durable before
     // its first group, and no segment comes after it. A group that belongs to the missing header proves that
     // the header was there.
-    private void DropTornSegment(SegmentReader reader, List<long> numbers, int place)
+    private void CheckTornSegment(SegmentReader reader, List<long> numbers, int place)
     {
         var name = SegmentFormat.Name(numbers[place]);
         if (place < numbers.Count - 1 || (place == 0 && numbers[0] != 1))
@@ -177,8 +223,6 @@ internal sealed class LogRecovery(
         _salt = SegmentFormat.Write(header, numbers[place], NextSequence, Chain);
         SearchBehind(reader, 0, headerHolds: false);
         _salt = salt;
-        directory.Delete(name);
-        files.SyncDirectory();
     }
 
     private long ReadGroups(SegmentReader reader, long position)
@@ -200,6 +244,7 @@ internal sealed class LogRecovery(
             }
 
             HandOver(header, group, position);
+            _ignoredExtent = group.Span[GroupFormat.KeepsExtentOffset] == 0;
             NextSequence += (ulong)header.Records;
             Chain = header.Crc;
             position += header.Bytes;
@@ -261,8 +306,14 @@ internal sealed class LogRecovery(
 
     private void Judge(SegmentReader reader, long position, long candidate, bool headerHolds)
     {
-        if (!GroupFormat.TryRead(reader.Read(candidate, GroupFormat.HeaderBytes).Span, out var header)
-            || header.FirstSequence < NextSequence)
+        if (!GroupFormat.TryRead(reader.Read(candidate, GroupFormat.HeaderBytes).Span, out var header))
+        {
+            // Right behind the last group this is a header that was torn.
+            _tailIsTorn |= headerHolds && candidate == position;
+            return;
+        }
+
+        if (header.FirstSequence < NextSequence)
         {
             return;
         }
@@ -283,6 +334,7 @@ internal sealed class LogRecovery(
     // byte as one in that tail, stale groups behind it would continue its chain.
     private void CutTail()
     {
+        Cuts.Add(new TornTail(SegmentFormat.Name(LastSegment), Position, NextSequence - 1));
         using var file = directory.Open(SegmentFormat.Name(LastSegment));
         file.Truncate(Position);
         file.Sync();

@@ -14,6 +14,9 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
     /// <summary>Bytes of groups and headers in the segments.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>How many segments there are before the one that is written.</summary>
+    public int Count => _closed.Count;
+
     /// <summary>
     /// Begins a segment: its header is durable when this returns. No group a used file still holds can be
     /// taken for one of this segment.
@@ -57,6 +60,23 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
         {
             directory.Delete(name);
         }
+    }
+
+    /// <summary>The last record that <see cref="Release"/> would give up; 0: none.</summary>
+    public ulong LastReleased(ulong upTo)
+    {
+        var last = 0UL;
+        foreach (var segment in _closed)
+        {
+            if (segment.LastSequence > upTo)
+            {
+                break;
+            }
+
+            last = segment.LastSequence;
+        }
+
+        return last;
     }
 
     /// <summary>Gives up the segments that end with this sequence or before.</summary>

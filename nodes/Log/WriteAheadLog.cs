@@ -4,12 +4,17 @@ namespace Testbed.Log;
 
 /// <summary>
 /// An append-only log of typed records in segments, see <see cref="GroupFormat"/>, of which the oldest can be
-/// given up. One thread at a time calls it. After an <see cref="IOException"/> from <see cref="Write"/>,
-/// <see cref="Sync"/> or <see cref="Release"/> it is not known what the disk holds: every further call
-/// throws, and the process must stop.
+/// given up. One thread at a time calls it. After an <see cref="IOException"/> it is not known what the disk
+/// holds: every further call throws, and the process must stop.
 /// </summary>
 public sealed class WriteAheadLog : IDisposable
 {
+    /// <summary>The file that <see cref="Mark"/> writes.</summary>
+    public const string ExtentFile = LogExtent.FileName;
+
+    /// <summary>Hosts call <see cref="Mark"/> no more often while they write.</summary>
+    public const int MarkIntervalMillis = 10;
+
     // From here on it takes longer to write every byte twice than to sync a file that has grown.
     private const int LargeGroupBytes = 32 * 1024;
 
@@ -17,6 +22,7 @@ public sealed class WriteAheadLog : IDisposable
     // then counts as several times its bytes in /proc/<pid>/io.
     private static readonly byte[] Zeros = new byte[4096];
 
+    private readonly ILogDirectory _directory;
     private readonly LogOptions _options;
     private readonly SegmentFiles _files;
     private ILogFile _file;
@@ -37,12 +43,19 @@ public sealed class WriteAheadLog : IDisposable
     private uint _salt;
     private bool _broken;
 
+    // Null until the first mark.
+    private ILogFile? _extentFile;
+    private LogExtent _extent;
+
     private WriteAheadLog(
         ILogDirectory directory, LogOptions options, SegmentFiles files, LogRecovery recovery)
     {
+        _directory = directory;
         _options = options;
         _files = files;
         FirstSequence = recovery.FirstSequence;
+        Cuts = recovery.Cuts;
+        _extent = new LogExtent(FirstSequence, 0, recovery.Adopted);
         _nextSequence = recovery.NextSequence;
         _chain = recovery.Chain;
         _salt = recovery.Salt;
@@ -78,12 +91,18 @@ public sealed class WriteAheadLog : IDisposable
     /// </summary>
     public ulong LastSequence => _nextSequence - 1;
 
+    /// <summary>What recovery cut off.</summary>
+    public IReadOnlyList<TornTail> Cuts { get; }
+
+    /// <summary>True while records are durable that <see cref="Mark"/> has not noted.</summary>
+    public bool NeedsMark => _extent.Last != _durable;
+
     /// <summary>Bytes in all segments.</summary>
     public long Bytes => _files.Bytes + _position;
 
     /// <summary>True for the name of a file that belongs to a log.</summary>
     public static bool IsFile(string name) =>
-        SegmentFormat.TryNumber(name, out _) || SegmentFormat.IsSpare(name);
+        SegmentFormat.TryNumber(name, out _) || SegmentFormat.IsSpare(name) || name == ExtentFile;
 
     /// <summary>Throws when the log has another format than this program reads; changes nothing.</summary>
     /// <exception cref="LogFormatException">Another version of this program wrote it.</exception>
@@ -128,7 +147,7 @@ public sealed class WriteAheadLog : IDisposable
             Roll();
         }
 
-        var bytes = group.Seal(_nextSequence, _durable, _chain, _salt, out var crc);
+        var bytes = group.Seal(_nextSequence, _durable, _chain, _salt, _extentFile is not null, out var crc);
         _usualGroupBytes += (bytes.Length - _usualGroupBytes) / 8;
         if (_usualGroupBytes < LargeGroupBytes)
         {
@@ -158,6 +177,32 @@ public sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>
+    /// Notes which records are durable, so that recovery refuses a log that holds fewer. It costs one small
+    /// write. A host marks with <paramref name="sync"/> after opening and before closing the log, and without
+    /// it in between: a mark that a power failure takes away only leaves an earlier one.
+    /// </summary>
+    public void Mark(bool sync)
+    {
+        ThrowIfBroken();
+        _broken = true;
+        var isFirst = _extentFile is null;
+        _extentFile ??= _directory.Open(ExtentFile);
+        _extent = _extent with { Last = _durable };
+        _extent.Write(_extentFile);
+        if ((sync || isFirst) && !_options.WriteIsDurable)
+        {
+            _extentFile.Sync();
+        }
+
+        if (isFirst)
+        {
+            _files.SyncDirectory();
+        }
+
+        _broken = false;
+    }
+
+    /// <summary>
     /// Gives up whole segments whose records all have this sequence or a lower one, oldest first; never the
     /// one that is written. What supersedes them must be durable: everything written has been synced.
     /// </summary>
@@ -170,6 +215,15 @@ public sealed class WriteAheadLog : IDisposable
                 "records are released before all that was written is durable");
         }
 
+        if (_files.LastReleased(upTo) is > 0 and var last)
+        {
+            _extent = _extent with { First = last + 1 };
+            if (_extentFile is not null)
+            {
+                Mark(sync: true);
+            }
+        }
+
         _broken = true;
         _files.Release(upTo);
         _broken = false;
@@ -180,6 +234,7 @@ public sealed class WriteAheadLog : IDisposable
     {
         _broken = true;
         _file.Dispose();
+        _extentFile?.Dispose();
     }
 
     // The old segment is durable before the new one exists, and the new one's header before its first group:

@@ -157,7 +157,7 @@ internal sealed class NodeHost : IAsyncDisposable
         var (core, log, recovered) = _options.IsVolatile
             ? (CreateCore(former with { Amnesia = _options.Joins || sign.IsThere }),
                 new VolatileLog(), 0)
-            : OpenLog(folder!.Files, former, () => loop!.LogAdvanced());
+            : OpenLog(folder!, former, () => loop!.LogAdvanced());
         if (folder is not null)
         {
             folder.Sign(_log);
@@ -226,33 +226,40 @@ internal sealed class NodeHost : IAsyncDisposable
     private bool CanDoWithoutUs => _options.Nodes.Count - Math.Max(1, _options.DataElements) >= 2;
 
     private (INodeCore Core, INodeLog Log, long Recovered) OpenLog(
-        DiskLogDirectory directory, NodeOptions options, Action advanced)
+        NodeFolder folder, NodeOptions options, Action advanced)
     {
         try
         {
-            return Recover(directory, options, advanced);
+            return Recover(folder, options, advanced);
         }
         catch (LogCorruptException corrupt) when (!_options.RefusesDamagedLog && CanDoWithoutUs)
         {
             // What this node had promised is lost, so it must not vote as who it was; a majority that
             // remembers takes it in as a new member.
-            var folder = directory.PutAside();
-            _log.PutAside(corrupt.Message, folder);
-            return Recover(directory, options, advanced);
+            var aside = folder.Files.PutAside();
+            _log.PutAside(corrupt.Message, aside);
+            return Recover(folder, options, advanced);
         }
     }
 
     private (INodeCore Core, INodeLog Log, long Recovered) Recover(
-        DiskLogDirectory directory, NodeOptions options, Action advanced)
+        NodeFolder folder, NodeOptions options, Action advanced)
     {
+        var directory = folder.Files;
         var core = CreateCore(options with { Amnesia = directory.HasPutAside || _options.Joins });
         var recovered = 0L;
         var disk = _node.Faults?.Over(directory) ?? directory;
-        var log = WriteAheadLog.Open(disk, _options.Log, (type, payload) =>
+        var logOptions = _options.Log with { MustExist = folder.MustHaveLog };
+        var log = WriteAheadLog.Open(disk, logOptions, (type, payload) =>
         {
             recovered++;
             core.Recover(type, payload);
         });
+        foreach (var cut in log.Cuts)
+        {
+            _log.CutTornTail(cut.File, cut.Offset, cut.LastSequence);
+        }
+
         var writer = new LogWriter(log, _options.Durability == "fsync", advanced,
             refused => End(NodeExit.Disk, $"the log cannot be written: {refused.Message}"));
         return (core, writer, recovered);

@@ -23,6 +23,10 @@ internal static partial class NodeLog
         Message = "{Damage}; the log was put aside in {Folder}, the node starts with an empty one")]
     public static partial void PutAside(this ILogger log, string damage, string folder);
 
+    [LoggerMessage(EventId = 20, Level = LogLevel.Warning,
+        Message = "log file {File} was cut at byte {Offset}: a torn write followed record {Record}")]
+    public static partial void CutTornTail(this ILogger log, string file, long offset, ulong record);
+
     [LoggerMessage(EventId = 7, Level = LogLevel.Warning, Message = "{Peer} refuses this node: {Reason}")]
     public static partial void PeerRefuses(this ILogger log, string peer, string reason);
 

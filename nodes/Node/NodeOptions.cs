@@ -134,6 +134,7 @@ internal sealed partial record NodeOptions
         PrefillBytes = Durability == "fsync" ? PrefillBytes : 0,
         SpareSegments = Durability == "fsync" ? SpareSegments : 0,
         TestAcceptTornTail = TestPlant == "TornTailAccepted",
+        TestAcceptShortLog = TestPlant == "ShortLogAccepted",
     };
 
     /// <summary>What holds for an option of the core.</summary>

@@ -91,6 +91,9 @@ internal enum RaftMutants
 
     /// <summary>Clocks differ by more than leases allow for.</summary>
     LeaseUnderDrift = 1 << 16,
+
+    /// <summary>A recovering log does not notice that its beginning or its end is gone.</summary>
+    ShortLogAccepted = 1 << 17,
 }
 
 /// <summary>Names of planted bugs.</summary>

@@ -6,6 +6,7 @@ namespace Testbed.Simulator;
 internal static class FaultDraw
 {
     private const int MostFaults = 400;
+    private const int MaxRestartRounds = 2;
     private const long FirstMicros = 300_000;
 
     /// <summary>The faults of a shape.</summary>
@@ -45,14 +46,14 @@ internal static class FaultDraw
             faults.Add(fault);
         }
 
-        return [.. faults, .. Restarts(shape)];
+        return [.. faults, .. Restarts(shape), .. ShortLogs(shape)];
     }
 
     /// <summary>What operators do to a third of the clusters, whatever else happens.</summary>
     private static IEnumerable<SimFault> Restarts(ClusterShape shape)
     {
         var random = SimRandom.For(shape.Seed, Concern.Operators, (int)shape.Strategy);
-        var rounds = random.OneIn(3) ? random.Between(1, 2) : 0;
+        var rounds = random.OneIn(3) ? random.Between(1, MaxRestartRounds) : 0;
         for (var round = 1; round <= rounds; round++)
         {
             var at = FirstMicros + random.Below(shape.FaultyMicros / 2);
@@ -63,6 +64,25 @@ internal static class FaultDraw
                 Target = FaultTarget.Node((int)random.Below(shape.Nodes)),
                 AtMicros = at,
                 ForMicros = Math.Max(1, shape.FaultyMicros - at),
+                Detail = random.Next(),
+            };
+        }
+    }
+
+    /// <summary>What happens to a third of the clusters that have disks, whatever else happens.</summary>
+    private static IEnumerable<SimFault> ShortLogs(ClusterShape shape)
+    {
+        var random = SimRandom.For(shape.Seed, Concern.ShortLogs, (int)shape.Strategy);
+        var count = !shape.Volatile && random.OneIn(3) ? random.Between(1, 4) : 0;
+        for (var i = 1; i <= count; i++)
+        {
+            yield return new SimFault
+            {
+                Number = MostFaults + MaxRestartRounds + i,
+                Kind = SimFaultKinds.ShortLog,
+                Target = FaultTarget.Node((int)random.Below(shape.Nodes)),
+                AtMicros = random.Between(FirstMicros, shape.FaultyMicros - 1),
+                ForMicros = 5_000 + random.Below(shape.FaultMicros),
                 Detail = random.Next(),
             };
         }

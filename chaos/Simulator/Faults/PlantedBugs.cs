@@ -22,6 +22,10 @@ internal sealed record PlantedBugs
     public bool AcceptTornTail =>
         ((int)(Raft & RaftMutants.TornTailAccepted) | (int)(Ecc & EccMutants.TornTailAccepted)) != 0;
 
+    /// <summary>Recovering logs do not look at their extent.</summary>
+    public bool AcceptShortLog =>
+        ((int)(Raft & RaftMutants.ShortLogAccepted) | (int)(Ecc & EccMutants.ShortLogAccepted)) != 0;
+
     /// <summary>Names that <see cref="Parse"/> takes for a strategy.</summary>
     public static IReadOnlyList<string> Names(SimulatedStrategy strategy) =>
         strategy == SimulatedStrategy.Raft

@@ -7,7 +7,7 @@ namespace Testbed.Node.Disk;
 
 /// <summary>
 /// Whose a data folder is, and in which formats it is written. Lies in the folder as <c>node.json</c>, for
-/// people as well; written before the log, so that whatever lies there is known to be this node's.
+/// people as well; written before any record, so that whatever lies there is known to be this node's.
 /// </summary>
 internal sealed record FolderIdentity
 {

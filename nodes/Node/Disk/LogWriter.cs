@@ -34,6 +34,10 @@ internal sealed class LogWriter : INodeLog
     private long _handedRelease;
     private bool _stopping;
 
+    // The thread's, and the owner's once it has ended.
+    private long _markedAt;
+    private bool _hasFailed;
+
     private long _durable;
     private long _logBytes;
     private int _openBytes;
@@ -51,6 +55,7 @@ internal sealed class LogWriter : INodeLog
         _appended = (long)log.LastSequence;
         _durable = _appended;
         _logBytes = log.Bytes;
+        log.Mark(sync: true);
         _thread = new Thread(Main) { IsBackground = true, Name = "testbed log" };
         _thread.Start();
     }
@@ -117,9 +122,10 @@ internal sealed class LogWriter : INodeLog
         _thread.Join();
         try
         {
-            if (_open.Count > 0)
+            if (!_hasFailed)
             {
                 Write(_open);
+                _log.Mark(sync: true);
             }
         }
         catch (Exception refused)
@@ -147,13 +153,41 @@ internal sealed class LogWriter : INodeLog
                 _advanced();
                 _log.Release((ulong)handed.Release);
                 Volatile.Write(ref _logBytes, _log.Bytes);
+                MarkSoon();
             }
         }
         catch (Exception refused)
         {
             // After a failed write or sync nobody knows what the disk holds: the group is never announced.
+            _hasFailed = true;
             _failed(refused);
         }
+    }
+
+    // After the acknowledgements, and at most once in an interval. A group that comes while the thread waits
+    // for the interval's end takes the mark over.
+    private void MarkSoon()
+    {
+        if (!_log.NeedsMark)
+        {
+            return;
+        }
+
+        var since = Stopwatch.GetElapsedTime(_markedAt).TotalMilliseconds;
+        if (since < WriteAheadLog.MarkIntervalMillis)
+        {
+            lock (_lock)
+            {
+                if (_handed is not null || _stopping
+                    || Monitor.Wait(_lock, WriteAheadLog.MarkIntervalMillis - (int)since))
+                {
+                    return;
+                }
+            }
+        }
+
+        _log.Mark(sync: false);
+        _markedAt = Stopwatch.GetTimestamp();
     }
 
     // Waits for the next group; null: the writer stops.

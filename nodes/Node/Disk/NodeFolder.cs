@@ -10,6 +10,7 @@ namespace Testbed.Node.Disk;
 internal sealed class NodeFolder : IDisposable
 {
     private readonly FolderIdentity _identity;
+    private readonly bool _hadLog;
     private string? _written;
 
     private NodeFolder(DiskLogDirectory files, FolderIdentity identity, string? written)
@@ -17,10 +18,17 @@ internal sealed class NodeFolder : IDisposable
         Files = files;
         _identity = identity;
         _written = written;
+        _hadLog = files.List().Any(WriteAheadLog.IsFile);
     }
 
     /// <summary>Name of the cluster it belongs to; null: it has none.</summary>
     public string? Cluster => _identity.Cluster;
+
+    /// <summary>
+    /// True if a log must be there: the folder was signed, which comes after the log is made, and none was
+    /// put aside.
+    /// </summary>
+    public bool MustHaveLog => _written is not null && !Files.HasPutAside;
 
     /// <summary>The files there.</summary>
     public DiskLogDirectory Files { get; }
@@ -40,13 +48,7 @@ internal sealed class NodeFolder : IDisposable
             var (identity, written) = Check(options.DataFolder, asked);
             WriteAheadLog.CheckFormat(files);
             files.EndPuttingAside();
-            var folder = new NodeFolder(files, identity, written);
-            if (!files.List().Any(WriteAheadLog.IsFile))
-            {
-                folder.Sign();
-            }
-
-            return folder;
+            return new NodeFolder(files, identity, written);
         }
         catch
         {
@@ -56,15 +58,15 @@ internal sealed class NodeFolder : IDisposable
     }
 
     /// <summary>
-    /// Writes down whose the folder is. A log that was there before is read first: it may contradict the
-    /// options.
+    /// Writes down whose the folder is. The log is opened first: one that was there before may contradict the
+    /// options, and a signed folder without one has lost it.
     /// </summary>
     public void Sign(ILogger? log = null)
     {
         var text = _identity.ToText();
         if (text != _written)
         {
-            if (_written is null)
+            if (_written is null && _hadLog)
             {
                 log?.Adopted(_identity.ToString());
             }

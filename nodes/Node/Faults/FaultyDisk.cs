@@ -208,7 +208,16 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
             {
                 owner.StopIfOff();
                 Fail(ref owner._failingWrites, "write");
-                Unsynced.Add(offset, bytes);
+                if (name != WriteAheadLog.ExtentFile)
+                {
+                    Unsynced.Add(offset, bytes);
+                }
+                else if (owner._isDying)
+                {
+                    // It is overwritten in place: a lost write leaves the one before, not zeros.
+                    return;
+                }
+
                 _file.Write(offset, bytes);
             }
         }

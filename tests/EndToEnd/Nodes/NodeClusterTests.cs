@@ -155,6 +155,46 @@ public sealed class NodeClusterTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("raft", "os")]
+    [InlineData("ecc", "fsync")]
+    public async Task A_cluster_whose_logs_have_all_lost_half_says_that_it_is_lost_and_serves_nothing(
+        string strategy, string level)
+    {
+        var addresses = StartedNode.FreeAddresses(3);
+        var nodes = await StartAllAsync();
+        try
+        {
+            await using var client = NodeTests.Connect(strategy, addresses);
+            await PutAllAsync(client, "old");
+            await PutAllAsync(client, "new");
+            await CaughtUpAsync(strategy, addresses);
+            for (var id = 0; id < 3; id++)
+            {
+                Assert.Equal(0, await nodes[id].TerminateAsync());
+                await nodes[id].DisposeAsync();
+                var segment = Path.Combine(_folder.Of(id), "0000000001.wal");
+                var bytes = await File.ReadAllBytesAsync(segment, Cancel);
+                var half = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 2;
+                await File.WriteAllBytesAsync(segment, bytes[..half], Cancel);
+            }
+
+            nodes = await StartAllAsync();
+            await UntilAsync(addresses, status => status.All(node => node["lost"] == "1"));
+            Assert.Equal(Outcome.Failed, (await client.GetAsync(Key(0), NodeTests.Long)).Outcome);
+        }
+        finally
+        {
+            foreach (var node in nodes)
+            {
+                await node.DisposeAsync();
+            }
+        }
+
+        Task<StartedNode[]> StartAllAsync() => Task.WhenAll(Enumerable.Range(0, 3).Select(id =>
+            StartedNode.StartAsync(strategy, addresses, id, _folder.Of(id), "--durability", level)));
+    }
+
     /// <summary>
     /// Turns a bit in the first record of a log, behind the headers of its segment and group: only later
     /// groups prove that it was whole once, and the last ones might pass for a torn tail.

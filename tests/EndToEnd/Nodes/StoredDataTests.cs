@@ -22,6 +22,8 @@ public sealed class StoredDataTests : IDisposable
     [Theory]
     [InlineData("raft", "2abd54a")]
     [InlineData("ecc", "2abd54a")]
+    [InlineData("raft", "b8afb92")]
+    [InlineData("ecc", "b8afb92")]
     public async Task Released_folders_open_whole_and_from_then_on_refuse_another_cluster(
         string strategy, string commit)
     {
@@ -31,6 +33,7 @@ public sealed class StoredDataTests : IDisposable
         try
         {
             await Task.WhenAll(nodes.Select(node => node.ServingAsync()));
+            Assert.Empty(Directory.GetDirectories(_folder.Path, "damaged-*", SearchOption.AllDirectories));
             await using var client = KvClients.Connect(new KvClientOptions
             {
                 Strategy = strategy, Nodes = addresses, DataElements = 2, Seed = 7,

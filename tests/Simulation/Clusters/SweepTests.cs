@@ -97,7 +97,8 @@ public sealed class SweepTests(ITestOutputHelper output)
             "recoveries", "stream_breaks", "refused_corrupt_log", "disk_deaths", "failed_starts",
             "fault_PowerLoss",
             "fault_PowerLossOfAll", "fault_ClockDrift", "fault_HalfOpen", "fault_PartitionIn", "fault_Bridge",
-            "patient_restarts", "hasty_restarts", "rolled_restarts",
+            "patient_restarts", "hasty_restarts", "rolled_restarts", "torn_tails", "log_cut", "log_zeroed",
+            "log_emptied", "log_removed", "log_gone", "logs_put_aside",
         ];
         string[] own = strategy == SimulatedStrategy.Raft
             ?

@@ -6,8 +6,8 @@ using Testbed.Wire;
 namespace Testbed.Tests.Unit.Log;
 
 /// <summary>
-/// A log that rolls, releases and uses files again, ended at each of its steps: what is found is a run of
-/// records that holds everything durable and not released.
+/// A log that rolls, marks, releases and uses files again, ended at each of its steps: what is found is a run
+/// of records that holds everything durable and not released.
 /// </summary>
 public sealed class ReleaseCrashTests
 {
@@ -95,10 +95,16 @@ public sealed class ReleaseCrashTests
             try
             {
                 using var log = Open();
+                log.Mark(sync: true);
                 for (var i = 0; i < Groups; i++)
                 {
                     log.Write(Next(1 + (int)random.Below(3), (int)random.Below(900)));
                     _durable = options.WriteIsDurable ? _written.Count : _durable;
+                    if (i % 5 == 0)
+                    {
+                        log.Mark(sync: false);
+                    }
+
                     if (random.Below(3) > 0)
                     {
                         log.Sync();
@@ -137,10 +143,10 @@ public sealed class ReleaseCrashTests
             Assert.Equal(_written[(first - 1)..last], found);
             _written.RemoveRange(last, _written.Count - last);
             _durable = last;
-            var names = disk.List().Where(name => !SegmentFormat.IsSpare(name)).ToList();
+            var names = disk.List().Where(name => SegmentFormat.TryNumber(name, out _)).ToList();
             Assert.Equal(
                 Enumerable.Range(0, names.Count).Select(i => Number(names[0]) + i), names.Select(Number));
-            Assert.InRange(disk.List().Count - names.Count, 0, options.SpareSegments);
+            Assert.InRange(disk.List().Count(SegmentFormat.IsSpare), 0, options.SpareSegments);
             return log;
         }
 

@@ -44,27 +44,72 @@ internal static partial class SimFaultKinds
         Takes = One,
         Act = acting =>
         {
-            var node = acting.Met;
-            node.Die(power: false);
-            acting.Done = node.Disk.Corrupt();
-            node.Boot();
-            if (node.Disk.IsCorrupt && node.Alive)
-            {
-                throw new SimulationViolation(
-                    $"n{node.Index} runs on a log in which a durable bit is wrong");
-            }
+            acting.Met.Die(power: false);
+            acting.Done = acting.Met.Disk.Corrupt();
+            BootOnDamage(acting.Met);
         },
-        Undo = acting =>
-        {
-            if (acting.Done)
-            {
-                acting.Met.Disk.Restore();
-                acting.Met.Boot();
-            }
-        },
+        Undo = Restore,
     };
 
-    private static SimFaultKind[] OnDisks => [SlowDisk, SyncError, DiskFull, Corruption];
+    /// <summary>
+    /// A log loses its end, a segment or all of them after a stop or a kill: the node must refuse it. Then
+    /// the log is restored, or put aside where the cluster can do without it. Drawn apart from all others.
+    /// </summary>
+    public static SimFaultKind ShortLog { get; } = new()
+    {
+        Name = "ShortLog",
+        Act = acting =>
+        {
+            var (node, cluster) = (acting.Met, acting.Cluster);
+            if (!node.Alive)
+            {
+                // A power failure may have taken its last marks.
+                return;
+            }
+
+            if (acting.Random.OneIn(2))
+            {
+                node.Stop();
+            }
+
+            node.Die(power: false);
+            if (node.Disk.Shorten(acting.Random) is { } way)
+            {
+                acting.Done = true;
+                cluster.Note("log_" + way, $"the log of n{node.Index} is damaged: {way}");
+            }
+
+            BootOnDamage(node);
+            if (acting.Done && Wipe!.Suits(cluster.Shape) && !acting.Random.OneIn(3)
+                && cluster.MayForget(Wipe, node.Index))
+            {
+                cluster.Note("logs_put_aside", $"n{node.Index} puts its log aside");
+                node.Wipe();
+                node.Boot();
+            }
+        },
+        Undo = Restore,
+    };
+
+    private static SimFaultKind[] OnDisks => [SlowDisk, SyncError, DiskFull, Corruption, ShortLog];
 
     private static bool HasDisks(ClusterShape shape) => !shape.Volatile;
+
+    private static void BootOnDamage(SimNode node)
+    {
+        node.Boot();
+        if (node.Disk.IsCorrupt && node.Alive)
+        {
+            throw new SimulationViolation($"n{node.Index} runs on a log of which a durable part is damaged");
+        }
+    }
+
+    private static void Restore(ActingFault acting)
+    {
+        if (acting.Done)
+        {
+            acting.Met.Disk.Restore();
+            acting.Met.Boot();
+        }
+    }
 }

@@ -70,6 +70,18 @@ public sealed class NodeFolderTests : IDisposable
     }
 
     [Fact]
+    public void A_log_must_be_there_once_a_start_has_come_to_its_end_and_until_one_is_put_aside()
+    {
+        NodeFolder.Open(Options(Raft)).Dispose();
+        using var folder = NodeFolder.Open(Options(Raft));
+        Assert.False(folder.MustHaveLog);
+        folder.Sign();
+        Assert.True(folder.MustHaveLog);
+        folder.Files.PutAside();
+        Assert.False(folder.MustHaveLog);
+    }
+
+    [Fact]
     public void A_name_once_taken_stays()
     {
         Start(Raft);

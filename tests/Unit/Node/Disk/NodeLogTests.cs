@@ -2,6 +2,7 @@ using Testbed.Log;
 using Testbed.Node;
 using Testbed.Node.Disk;
 using Testbed.Tests.Unit.Log;
+using Testbed.Tests.Unit.Results;
 using Testbed.Transport;
 using Testbed.Wire;
 
@@ -55,7 +56,35 @@ public sealed class NodeLogTests
         await writer.Failed.Task.WaitAsync(TestContext.Current.CancellationToken);
         writer.Log.Stop();
         disk.FailSyncs = false;
-        Assert.Equal(["0000000001.wal", "0000000002.wal", "0000000003.wal"], disk.List());
+        Assert.Equal(["0000000001.wal", "0000000002.wal", "0000000003.wal", "extent"], disk.List());
+    }
+
+    [Fact]
+    public async Task An_orderly_stop_marks_the_last_record()
+    {
+        var disk = new MemoryLogDirectory();
+        var writer = new Writer(disk);
+        await writer.AppendAsync();
+        writer.Log.Append(1, [], new byte[10]);
+        writer.Log.Stop();
+        disk.Crash();
+        Assert.Equal(2UL, LogExtent.Read(disk)?.Last);
+    }
+
+    [Fact]
+    public async Task A_writer_that_falls_idle_marks_its_last_record()
+    {
+        using var folder = new TemporaryFolder();
+        using var disk = new DiskLogDirectory(folder.FullPath);
+        var writer = new Writer(disk);
+        for (var i = 0; i < 3; i++)
+        {
+            await writer.AppendAsync();
+        }
+
+        var extent = Path.Combine(folder.FullPath, WriteAheadLog.ExtentFile);
+        Assert.True(SpinWait.SpinUntil(() => File.ReadAllBytes(extent)[24] == 3, TimeSpan.FromSeconds(20)));
+        writer.Log.Stop();
     }
 
     [Fact]
@@ -74,14 +103,14 @@ public sealed class NodeLogTests
         Assert.DoesNotContain("durable 2", core.Calls.Skip(5));
     }
 
-    private static WriteAheadLog Opened(MemoryLogDirectory disk) =>
+    private static WriteAheadLog Opened(ILogDirectory disk) =>
         WriteAheadLog.Open(disk, Small, LogTests.Ignore);
 
     private sealed class Writer
     {
         private readonly SemaphoreSlim _advanced = new(0);
 
-        public Writer(MemoryLogDirectory disk) => Log = new LogWriter(
+        public Writer(ILogDirectory disk) => Log = new LogWriter(
             Opened(disk), sync: true, () => _advanced.Release(), Failed.SetResult);
 
         public LogWriter Log { get; }

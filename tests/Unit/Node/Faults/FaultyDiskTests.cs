@@ -65,10 +65,12 @@ public sealed class FaultyDiskTests
         var options = s_synced with { WriteIsDurable = true, PrefillBytes = 0 };
         using var log = WriteAheadLog.Open(disk, options, LogTests.Ignore);
         log.Write(LogTests.Group(2, 100));
+        log.Mark(sync: false);
         var before = log.Bytes;
         disk.BeginToDie();
         log.Write(LogTests.Group(3, 100));
         log.Write(LogTests.Group(4, 100));
+        log.Mark(sync: false);
         var loss = disk.LosePower();
         Assert.Equal(log.Bytes - before, loss.LostBytes + loss.TornBytes);
         Assert.Equal(2, LogTests.Read(real).Count);
