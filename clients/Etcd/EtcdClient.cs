@@ -10,28 +10,41 @@ namespace Testbed.Clients.Etcd;
 /// that fail or are silent while another serves. Reads are repeated within their timeout; writes only after
 /// an error that proves them undone, see <see cref="EtcdFault"/>.
 /// </summary>
-internal sealed class EtcdClient : ForeignClient
+internal sealed class EtcdClient : ExternalClient
 {
     /// <summary>Waited each time a majority of the members has refused, as etcd's own client does.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
 
+    private static readonly EtcdLogin LateLogin =
+        new(Fault: new EtcdFault("no login before the deadline", NothingDone: true, IsPassing: false));
+
     private readonly ByteCounters _network = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly EtcdMember[] _members;
+    private readonly Task _tlsWatch;
     private TaskCompletionSource _reachable = NewSignal();
     private uint _turn;
     private long _calls;
     private long _repeats;
 
-    public EtcdClient(ForeignClientOptions options)
-        : base(options.MaxInFlight)
+    public EtcdClient(ExternalClientOptions options)
+        : base(options)
     {
         if (options.Nodes.Count == 0)
         {
-            throw new ForeignClientException("a client of etcd needs the address of at least one member");
+            throw new ExternalClientException("a client of etcd needs the address of at least one member");
         }
 
-        _members = [.. options.Nodes.Select(node => new EtcdMember(node, _network, Reachable, _stop.Token))];
+        var security = new ClientSecurity(options);
+        if (security is { User: null, Password: not null })
+        {
+            throw new ExternalClientException("etcd takes a password only with a user; add user to client.settings");
+        }
+
+        _members =
+            [.. options.Nodes.Select(
+                node => new EtcdMember(node, security, _network, Reachable, _stop.Token))];
+        _tlsWatch = WatchTlsAsync(security, options.Nodes, _stop.Token);
         _turn = (uint)(options.Seed % (ulong)_members.Length);
     }
 
@@ -52,6 +65,7 @@ internal sealed class EtcdClient : ForeignClient
 
     protected override async ValueTask ReleaseAsync()
     {
+        await _tlsWatch.ConfigureAwait(false);
         foreach (var member in _members)
         {
             await member.DisposeAsync().ConfigureAwait(false);
@@ -68,31 +82,43 @@ internal sealed class EtcdClient : ForeignClient
         End(operation, await AnswerAsync(EtcdRequest.Of(operation), deadline).ConfigureAwait(false));
     }
 
-    private async Task<ForeignAnswer> AnswerAsync(EtcdRequest request, DateTime deadline)
+    private async Task<ClientAnswer> AnswerAsync(EtcdRequest request, DateTime deadline)
     {
-        var options = new CallOptions(deadline: deadline, cancellationToken: _stop.Token);
         for (var attempt = 1; ; attempt++)
         {
             if (await MemberAsync(deadline).ConfigureAwait(false) is not { } member)
             {
-                return new ForeignAnswer(Outcome.Failed, IsClosed ? "client closed" : "no connection");
+                return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : "no connection");
             }
 
             member.Asked();
-            Interlocked.Increment(ref _calls);
 
             // Nothing is thrown here: in a bad second thousands of calls fail, and each throw costs more
             // than a call.
-            var call = request.SendAsync(member.Store, options);
-            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (call.IsCompletedSuccessfully)
+            var login = member.LoginAsync();
+            if (!login.IsCompleted)
             {
-                member.Answered();
-                return request.Read(call);
+                await ((Task)login.WaitAsync(Until(deadline), _stop.Token))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            var fault = EtcdFault.Of((call.Exception?.InnerException as RpcException)?.Status
-                ?? new Status(StatusCode.Cancelled, ""));
+            var (headers, refusal) = login.IsCompleted ? await login.ConfigureAwait(false) : LateLogin;
+            if (refusal is not { } fault)
+            {
+                Interlocked.Increment(ref _calls);
+                var call = request.SendAsync(member.Store, new CallOptions(headers, deadline, _stop.Token));
+                await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (call.IsCompletedSuccessfully)
+                {
+                    member.Answered();
+                    return request.Read(call);
+                }
+
+                fault = EtcdFault.Of((call.Exception?.InnerException as RpcException)?.Status
+                    ?? new Status(StatusCode.Cancelled, ""));
+            }
+
+            member.Expire(login, fault);
             member.Failed(fault);
             var isUndone = fault.NothingDone || request.IsRead;
             if (!isUndone || !fault.IsPassing
@@ -102,7 +128,10 @@ internal sealed class EtcdClient : ForeignClient
                 var reason = IsClosed ? "client closed"
                     : !fault.NothingDone && Now() + Pause >= deadline ? EtcdFault.Late
                     : fault.Reason;
-                return new ForeignAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, reason);
+                return new ClientAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, reason)
+                {
+                    IsDenied = fault.IsDenied,
+                };
             }
 
             Interlocked.Increment(ref _repeats);
@@ -141,9 +170,7 @@ internal sealed class EtcdClient : ForeignClient
 
             try
             {
-                var left = deadline - Now();
-                await reachable.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _stop.Token)
-                    .ConfigureAwait(false);
+                await reachable.WaitAsync(Until(deadline), _stop.Token).ConfigureAwait(false);
             }
             catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
             {
@@ -173,6 +200,9 @@ internal sealed class EtcdClient : ForeignClient
 
     private static TaskCompletionSource NewSignal() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private static TimeSpan Until(DateTime deadline) =>
+        TimeSpan.FromTicks(Math.Max(0, (deadline - Now()).Ticks));
 
     private static DateTime Now() => TimeProvider.System.GetUtcNow().UtcDateTime;
 }

@@ -16,11 +16,13 @@ internal readonly record struct EtcdFault(
 {
     public const string Late = "no answer before the deadline";
 
+    public const string AuthIsOff = "etcdserver: authentication is not enabled";
+
     // Begins grpc-go's refusal of a message that it has not read to the end; sizes follow.
     private const string TooLarge = "grpc: received message larger than max";
 
     /// <summary>
-    /// The answers of etcd 3.4 that prove a request undone, by their texts, as rpctypes/error.go has them.
+    /// Known answers of etcd 3.4, by their texts, as rpctypes/error.go has them.
     /// What is missing here proves nothing, above all:
     /// <list type="bullet">
     /// <item>"request timed out" with all its endings, "server stopped", "leader changed": the request was or may
@@ -50,8 +52,20 @@ internal readonly record struct EtcdFault(
 
         // Users are on, and we are none: apply_auth.go looks before it changes anything. Its other refusals
         // are no proof: members whose permissions have come apart do not all refuse (etcd issue 11651).
-        Final("etcdserver: user name is empty"),
+        Final("etcdserver: user name is empty") with { IsDenied = true },
+        Final("etcdserver: authentication failed, invalid user ID or password") with { IsDenied = true },
+        new("etcdserver: permission denied", NothingDone: false, IsPassing: false) { IsDenied = true },
+        new("etcdserver: revision of auth store is old", NothingDone: false, IsPassing: true) { NeedsLogin = true },
+
+        // Before it is proposed, too. A member forgets tokens when they expire and when it restarts.
+        new("etcdserver: invalid auth token", NothingDone: true, IsPassing: true) { NeedsLogin = true },
     }.ToFrozenDictionary(fault => fault.Reason, StringComparer.Ordinal);
+
+    /// <summary>The member does not let this user do it.</summary>
+    public bool IsDenied { get; private init; }
+
+    /// <summary>The token is of no use any more.</summary>
+    public bool NeedsLogin { get; private init; }
 
     /// <summary>Reads the status of a failed call.</summary>
     public static EtcdFault Of(in Status status) => status switch
@@ -64,7 +78,7 @@ internal readonly record struct EtcdFault(
 
         // No connection could be made, so nothing was sent.
         { DebugException: HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError
-            or HttpRequestError.NameResolutionError } } =>
+            or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError } } =>
             new("no connection", NothingDone: true, IsPassing: true, EtcdMemberState.Away),
         { StatusCode: StatusCode.Unimplemented } => Final("the server does not know etcd's version 3 interface"),
         { StatusCode: StatusCode.DeadlineExceeded } =>

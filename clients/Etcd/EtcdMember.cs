@@ -24,6 +24,9 @@ internal enum EtcdMemberState
     Away,
 }
 
+/// <summary>The headers that calls need, or why a member did not give its token.</summary>
+internal sealed record EtcdLogin(Metadata? Headers = null, EtcdFault? Fault = null);
+
 /// <summary>
 /// One member and the one connection to it. A member that failed is asked again and again, linearizably,
 /// until it answers: one that is cut off from the others still answers anything less.
@@ -31,36 +34,45 @@ internal enum EtcdMemberState
 internal sealed class EtcdMember : IAsyncDisposable
 {
     private const long SilenceMillis = 500;
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ProbeLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(50);
 
     private static readonly RangeRequest Probe = new() { Key = ByteString.CopyFrom(0), CountOnly = true };
 
     private readonly GrpcChannel _channel;
+    private readonly ClientSecurity _security;
+    private readonly Lock _loginLock = new();
     private readonly Action _reachable;
     private readonly CancellationToken _stop;
     private volatile EtcdMemberState _state;
+    private volatile Task<EtcdLogin>? _login;
     private int _waiting;
     private long _heardMillis;
     private int _probing;
     private Task _probe = Task.CompletedTask;
 
     /// <param name="address">host:port.</param>
+    /// <param name="security">User, password and TLS.</param>
     /// <param name="network">Counts the connection's bytes.</param>
     /// <param name="reachable">Called when a member that was away can be asked again.</param>
     /// <param name="stop">Ends its probes.</param>
-    public EtcdMember(string address, ByteCounters network, Action reachable, CancellationToken stop)
+    public EtcdMember(
+        string address, ClientSecurity security, ByteCounters network, Action reachable,
+        CancellationToken stop)
     {
+        _security = security;
         _reachable = reachable;
         _stop = stop;
-        _channel = GrpcChannel.ForAddress("http://" + address, new GrpcChannelOptions
+        _channel = GrpcChannel.ForAddress((security.UsesTls ? "https://" : "http://") + address, new GrpcChannelOptions
         {
             DisposeHttpClient = true,
             MaxReceiveMessageSize = null,
             HttpHandler = new SocketsHttpHandler
             {
                 UseProxy = false,
+                SslOptions = security.Tls(),
                 EnableMultipleHttp2Connections = false,
 
                 // With a callback of its own a channel does not back off: a member that comes back is seen
@@ -72,6 +84,34 @@ internal sealed class EtcdMember : IAsyncDisposable
     }
 
     public KV.KVClient Store { get; }
+
+    /// <summary>
+    /// Logs in, once for all calls: the member takes a tenth of a second for it. Never throws.
+    /// </summary>
+    public Task<EtcdLogin> LoginAsync()
+    {
+        if (_login is { } known)
+        {
+            return known;
+        }
+
+        lock (_loginLock)
+        {
+            return _login ??= AuthenticateAsync();
+        }
+    }
+
+    /// <summary>Makes the next call log in anew, if a call with this login has failed for its sake.</summary>
+    public void Expire(Task<EtcdLogin> login, in EtcdFault fault)
+    {
+        if (fault.NeedsLogin || login is { IsCompletedSuccessfully: true, Result.Fault.IsDenied: false })
+        {
+            lock (_loginLock)
+            {
+                _login = _login == login ? null : _login;
+            }
+        }
+    }
 
     /// <summary>What is known now.</summary>
     public EtcdMemberState Look()
@@ -128,7 +168,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         SocketsHttpConnectionContext context, ByteCounters network, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(ConnectLimit);
+        limit.CancelAfter(ConnectTimeout);
         try
         {
             var stream = await CountingStream.ConnectAsync(context.DnsEndPoint, network, limit.Token)
@@ -189,23 +229,60 @@ internal sealed class EtcdMember : IAsyncDisposable
             && Interlocked.CompareExchange(ref _probing, 1, 0) == 0);
     }
 
-    private async Task AskAsync()
+    private async Task<EtcdLogin> AuthenticateAsync()
     {
+        if (_security.User is not { } user)
+        {
+            return new EtcdLogin();
+        }
+
         try
         {
-            var limit = TimeProvider.System.GetUtcNow().UtcDateTime + ProbeLimit;
-            await Store.RangeAsync(Probe, new CallOptions(deadline: limit, cancellationToken: _stop))
+            var request = new AuthenticateRequest { Name = user, Password = _security.Password ?? "" };
+            var answer = await new Auth.AuthClient(_channel).AuthenticateAsync(request, Within(LoginTimeout))
                 .ConfigureAwait(false);
-            Serves();
+            return new EtcdLogin(new Metadata { { "token", answer.Token } });
         }
         catch (RpcException refused)
         {
-            if (EtcdFault.Of(refused.Status).Member == EtcdMemberState.Away)
-            {
-                _state = EtcdMemberState.Away;
-            }
-
-            await Task.Delay(ProbePause, CancellationToken.None).ConfigureAwait(false);
+            return refused.Status.Detail == EtcdFault.AuthIsOff ? new EtcdLogin()
+                : new EtcdLogin(Fault: EtcdFault.Of(refused.Status) with { NothingDone = true });
         }
     }
+
+    private async Task AskAsync()
+    {
+        var login = LoginAsync();
+        var (headers, fault) = await login.ConfigureAwait(false);
+        try
+        {
+            if (fault is null)
+            {
+                await Store.RangeAsync(Probe, Within(ProbeTimeout).WithHeaders(headers!))
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (RpcException refused)
+        {
+            fault = EtcdFault.Of(refused.Status);
+        }
+
+        // A member looks at permissions only once the read is linearizable.
+        if (fault is not { IsDenied: false } failure)
+        {
+            Serves();
+            return;
+        }
+
+        Expire(login, failure);
+        if (failure.Member == EtcdMemberState.Away)
+        {
+            _state = EtcdMemberState.Away;
+        }
+
+        await Task.Delay(ProbePause, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    private CallOptions Within(TimeSpan timeout) =>
+        new(deadline: TimeProvider.System.GetUtcNow().UtcDateTime + timeout, cancellationToken: _stop);
 }

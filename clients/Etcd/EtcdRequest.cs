@@ -52,11 +52,11 @@ internal sealed class EtcdRequest
     };
 
     /// <summary>What a call that succeeded has brought.</summary>
-    public ForeignAnswer Read(Task call) => call switch
+    public ClientAnswer Read(Task call) => call switch
     {
         Task<RangeResponse> range => Found(range.Result),
-        Task<TxnResponse> { Result.Succeeded: false } => new ForeignAnswer(Outcome.PreconditionFailed),
-        _ => new ForeignAnswer(Outcome.Ok),
+        Task<TxnResponse> { Result.Succeeded: false } => new ClientAnswer(Outcome.PreconditionFailed),
+        _ => new ClientAnswer(Outcome.Ok),
     };
 
     private static ByteString Copy(ReadOnlyMemory<byte> bytes) => ByteString.CopyFrom(bytes.Span);
@@ -79,11 +79,11 @@ internal sealed class EtcdRequest
         },
     };
 
-    private ForeignAnswer Found(RangeResponse found) => _kind == RequestKind.Scan
-        ? new ForeignAnswer(Outcome.Ok)
+    private ClientAnswer Found(RangeResponse found) => _kind == RequestKind.Scan
+        ? new ClientAnswer(Outcome.Ok)
         {
             Entries = [.. found.Kvs.Select(entry => new KvEntry(entry.Key.Memory, entry.Value.Memory))],
         }
-        : found.Kvs.Count == 0 ? new ForeignAnswer(Outcome.NotFound)
-        : new ForeignAnswer(Outcome.Ok) { Value = found.Kvs[0].Value.Memory };
+        : found.Kvs.Count == 0 ? new ClientAnswer(Outcome.NotFound)
+        : new ClientAnswer(Outcome.Ok) { Value = found.Kvs[0].Value.Memory };
 }

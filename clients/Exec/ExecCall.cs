@@ -20,6 +20,9 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
     /// <summary>What it was asked for; the operation may be another one's after the end.</summary>
     public RequestKind Kind { get; } = operation.Kind;
 
+    /// <summary>A compare-and-set that needs the key to be absent.</summary>
+    public bool Creates { get; } = operation is { Kind: RequestKind.CompareAndSet, ExpectsValue: false };
+
     public long Number { get; } = number;
 
     public long DeadlineMillis { get; } = deadlineMillis;

@@ -13,30 +13,29 @@ namespace Testbed.Clients.Exec;
 /// to its standard output, one line of JSON each, see <see cref="ExecMessages"/>. Any number of requests
 /// may be under way, and answers may come in any order. One thread writes, one reads.
 /// </summary>
-internal sealed class ExecClient : ForeignClient
+internal sealed class ExecClient : ExternalClient
 {
     /// <summary>Setting: a file that takes what the program says on standard error.</summary>
     public const string LogSetting = "log";
 
     private const int BatchBytes = 64 * 1024;
-    private const int MostLineBytes = 32 * 1024 * 1024;
-    private const int MostNonsense = 100;
+    private const int MaxLineBytes = 32 * 1024 * 1024;
+    private const int MaxNonsense = 100;
     private const int ShownBytes = 80;
-    private const int WriteLimitMillis = 10_000;
-    private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(2);
+    private const int WriteTimeoutMillis = 10_000;
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
     private readonly ExecProgram _program;
     private readonly IReadOnlyList<string> _nodes;
-    private readonly TimeSpan _initLimit;
-    private readonly ExecErrors _errors = new();
+    private readonly TimeSpan _initTimeout;
+    private readonly ExecErrors _errors;
     private readonly ConcurrentDictionary<long, ExecCall> _calls = new();
     private readonly BlockingCollection<ExecCall> _queue = [];
     private readonly ManualResetEventSlim _ready = new();
     private readonly Thread _writer;
     private readonly Thread _reader;
     private readonly Timer _timer;
-    private string? _fault;
     private volatile bool _gone;
     private long _lastNumber = ExecMessages.Init;
     private long _writingSince;
@@ -44,16 +43,17 @@ internal sealed class ExecClient : ForeignClient
     private long _receivedBytes;
     private int _nonsense;
 
-    public ExecClient(ForeignClientOptions options)
+    public ExecClient(ExternalClientOptions options)
         : this(options, TimeSpan.FromSeconds(10))
     {
     }
 
-    internal ExecClient(ForeignClientOptions options, TimeSpan initLimit)
-        : base(options.MaxInFlight)
+    internal ExecClient(ExternalClientOptions options, TimeSpan initTimeout)
+        : base(options)
     {
-        _initLimit = initLimit;
+        _initTimeout = initTimeout;
         _nodes = options.Nodes;
+        _errors = new ExecErrors(options.Redact);
         _program = ExecProgram.Start(options, options.Settings.GetValueOrDefault(LogSetting));
         _writer = new Thread(Write) { IsBackground = true, Name = "testbed exec writer" };
         _reader = new Thread(Read) { IsBackground = true, Name = "testbed exec reader" };
@@ -61,8 +61,6 @@ internal sealed class ExecClient : ForeignClient
         _writer.Start();
         _timer = new Timer(static client => ((ExecClient)client!).Sweep(), this, Tick, Tick);
     }
-
-    public override string? Fault => Volatile.Read(ref _fault);
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
@@ -75,7 +73,7 @@ internal sealed class ExecClient : ForeignClient
     {
         if (operation.Kind == RequestKind.Scan)
         {
-            End(operation, new ForeignAnswer(Outcome.Failed, "a client program answers no scans"));
+            End(operation, new ClientAnswer(Outcome.Failed, "a client program answers no scans"));
             return;
         }
 
@@ -119,7 +117,7 @@ internal sealed class ExecClient : ForeignClient
         _program.Stop();
 
         // Something it started may live on and hold its output open; then the reader is left behind.
-        if (_reader.Join(EndLimit))
+        if (_reader.Join(EndTimeout))
         {
             _program.Dispose();
         }
@@ -134,10 +132,10 @@ internal sealed class ExecClient : ForeignClient
             ExecMessages.WriteInit(json, _nodes);
             EndLine(json, text);
             Flush(text);
-            if (!_ready.Wait(_initLimit))
+            if (!_ready.Wait(_initTimeout))
             {
                 GiveUp(string.Create(CultureInfo.InvariantCulture,
-                    $"did not answer the first message, init, within {_initLimit.TotalSeconds} s{_program.Words}"));
+                    $"did not answer the first message, init, within {_initTimeout.TotalSeconds} s{_program.Words}"));
                 return;
             }
 
@@ -160,7 +158,7 @@ internal sealed class ExecClient : ForeignClient
         catch (IOException)
         {
             // Mostly it has ended, which the reader sees, too, and can say more about.
-            if (!_reader.Join(EndLimit))
+            if (!_reader.Join(EndTimeout))
             {
                 GiveUp("has closed its standard input" + _program.Words);
             }
@@ -201,7 +199,7 @@ internal sealed class ExecClient : ForeignClient
                 length = TakeLines(buffer, length, length + count);
                 if (length == buffer.Length)
                 {
-                    if (length >= MostLineBytes)
+                    if (length >= MaxLineBytes)
                     {
                         Nonsense(buffer);
                         break;
@@ -242,6 +240,12 @@ internal sealed class ExecClient : ForeignClient
         var reply = ExecMessages.Read(line);
         if (reply.To == ExecMessages.Init)
         {
+            // A program that needs no init may say that it does not know it.
+            if (reply.IsError && reply.Code != ExecErrors.NotSupported)
+            {
+                GiveUp("answered init with " + _errors.Phrase(reply.Code, reply.Text));
+            }
+
             _ready.Set();
         }
         else if (reply.To <= 0 || reply.To > Interlocked.Read(ref _lastNumber))
@@ -261,22 +265,22 @@ internal sealed class ExecClient : ForeignClient
             else if (call.TryEnd(out _))
             {
                 _calls.TryRemove(reply.To, out _);
-                End(call.Operation, Answer(call.Kind, reply));
+                End(call.Operation, Answer(call, reply));
             }
         }
     }
 
-    private ForeignAnswer Answer(RequestKind kind, in ExecReply reply) =>
-        reply.IsError ? _errors.Of(kind, reply.Code, reply.Text)
-        : kind != RequestKind.Get ? new ForeignAnswer(Outcome.Ok)
-        : reply.Value is { } value ? new ForeignAnswer(Outcome.Ok) { Value = value }
-        : new ForeignAnswer(Outcome.NotFound);
+    private ClientAnswer Answer(ExecCall call, in ExecReply reply) =>
+        reply.IsError ? _errors.Of(call, reply.Code, reply.Text)
+        : call.Kind != RequestKind.Get ? new ClientAnswer(Outcome.Ok)
+        : reply.Value is { } value ? new ClientAnswer(Outcome.Ok) { Value = value }
+        : new ClientAnswer(Outcome.NotFound);
 
     private void Nonsense(ReadOnlySpan<byte> line)
     {
         var shown = LastWords.Plain(Encoding.UTF8.GetString(line[..Math.Min(line.Length, ShownBytes)]));
         var text = $"wrote '{shown}' to its standard output, which is no answer; it must log to standard error";
-        if (Interlocked.Increment(ref _nonsense) < MostNonsense && line.Length < MostLineBytes)
+        if (Interlocked.Increment(ref _nonsense) < MaxNonsense && line.Length < MaxLineBytes)
         {
             Blame(text);
         }
@@ -286,8 +290,7 @@ internal sealed class ExecClient : ForeignClient
         }
     }
 
-    private void Blame(string what) =>
-        Interlocked.CompareExchange(ref _fault, $"the client program {_program.Name} {what}", null);
+    private void Blame(string what) => ReportFault($"the client program {_program.Name} {what}");
 
     private void GiveUp(string what)
     {
@@ -305,10 +308,11 @@ internal sealed class ExecClient : ForeignClient
     private void Sweep()
     {
         var now = Environment.TickCount64;
-        if (!_gone && Volatile.Read(ref _writingSince) is > 0 and var since && now - since > WriteLimitMillis)
+        if (!_gone && Volatile.Read(ref _writingSince) is > 0 and var since
+            && now - since > WriteTimeoutMillis)
         {
             GiveUp(string.Create(CultureInfo.InvariantCulture,
-                $"has read nothing from its standard input for {WriteLimitMillis / 1000} s{_program.Words}"));
+                $"has read nothing from its standard input for {WriteTimeoutMillis / 1000} s{_program.Words}"));
             return;
         }
 
@@ -318,7 +322,7 @@ internal sealed class ExecClient : ForeignClient
             if ((reason is not null || now >= call.DeadlineMillis) && call.TryEnd(out var mayHaveEffect))
             {
                 _calls.TryRemove(number, out _);
-                End(call.Operation, new ForeignAnswer(
+                End(call.Operation, new ClientAnswer(
                     mayHaveEffect && call.Kind != RequestKind.Get ? Outcome.Unknown : Outcome.Failed,
                     reason ?? "no answer before the deadline"));
             }

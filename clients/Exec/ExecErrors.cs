@@ -9,20 +9,22 @@ namespace Testbed.Clients.Exec;
 /// What the numbers of errors mean, as Maelstrom's protocol has them (resources/errors.edn): definite
 /// errors prove that nothing was done; after all others, and those nobody knows, a write is unknown.
 /// </summary>
-internal sealed class ExecErrors
+internal sealed class ExecErrors(Func<string, string> redact)
 {
+    public const int NotSupported = 10;
+
     private const int KeyDoesNotExist = 20;
     private const int KeyExists = 21;
     private const int PreconditionFailed = 22;
 
     // Phrases are counted; a program that makes up a new one for each error must not fill the memory.
-    private const int MostPhrases = 100;
+    private const int MaxPhrases = 100;
 
     private static readonly Dictionary<int, (string Name, bool IsDefinite)> Known = new()
     {
         [0] = ("timeout", false),
         [1] = ("node not found", true),
-        [10] = ("not supported", true),
+        [NotSupported] = ("not supported", true),
         [11] = ("temporarily unavailable", true),
         [12] = ("malformed request", true),
         [13] = ("crash", false),
@@ -35,24 +37,29 @@ internal sealed class ExecErrors
 
     private readonly ConcurrentDictionary<(int Code, string? Text), string> _phrases = new();
 
-    public ForeignAnswer Of(RequestKind kind, int code, string? text)
+    public ClientAnswer Of(ExecCall call, int code, string? text)
     {
+        var kind = call.Kind;
         var isDefinite = Known.TryGetValue(code, out var known) && known.IsDefinite;
         return (kind, code) switch
         {
-            (RequestKind.Get or RequestKind.Delete, KeyDoesNotExist) => new ForeignAnswer(Outcome.NotFound),
+            (RequestKind.Get or RequestKind.Delete, KeyDoesNotExist) => new ClientAnswer(Outcome.NotFound),
+
+            // The key is absent, so the condition held: lin-kv itself has no create_if_not_exists.
+            (_, KeyDoesNotExist) when call.Creates =>
+                new ClientAnswer(Outcome.Failed, "the client program ignores create_if_not_exists"),
             (RequestKind.CompareAndSet, KeyDoesNotExist or KeyExists or PreconditionFailed) =>
-                new ForeignAnswer(Outcome.PreconditionFailed),
-            _ => new ForeignAnswer(
+                new ClientAnswer(Outcome.PreconditionFailed),
+            _ => new ClientAnswer(
                 isDefinite || kind == RequestKind.Get ? Outcome.Failed : Outcome.Unknown, Phrase(code, text)),
         };
     }
 
-    private string Phrase(int code, string? text) =>
+    public string Phrase(int code, string? text) =>
         _phrases.TryGetValue((code, text), out var phrase) ? phrase
-        : _phrases.Count >= MostPhrases ? "one of many errors"
-        : _phrases.GetOrAdd((code, text), static error => string.Create(CultureInfo.InvariantCulture,
-            $"error {error.Code}: {(error.Text is { } said ? LastWords.Plain(said) : Name(error.Code))}"));
+        : _phrases.Count >= MaxPhrases ? "one of many errors"
+        : _phrases.GetOrAdd((code, text), error => string.Create(CultureInfo.InvariantCulture,
+            $"error {error.Code}: {(error.Text is { } said ? LastWords.Plain(redact(said)) : Name(error.Code))}"));
 
     private static string Name(int code) => Known.TryGetValue(code, out var known) ? known.Name : "no text";
 }

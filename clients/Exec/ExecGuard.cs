@@ -27,7 +27,7 @@ internal sealed class ExecGuard : IDisposable
         [ "$(began "$program")" = "$start" ] && kill -KILL "$program"
         """;
 
-    private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Process _shell;
 
@@ -61,7 +61,7 @@ internal sealed class ExecGuard : IDisposable
             // Somebody ended it.
         }
 
-        _shell.WaitForExit(EndLimit);
+        _shell.WaitForExit(EndTimeout);
         _shell.Dispose();
     }
 

@@ -7,7 +7,7 @@ namespace Testbed.Clients.Exec;
 /// <summary>The program behind a client: its three streams, its end and its last words.</summary>
 internal sealed class ExecProgram : IDisposable
 {
-    private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
 
     // Ctrl-C on a terminal goes to all programs in the foreground; this one is still needed while the run
     // that it serves comes to its end. A signal that is ignored stays ignored across exec.
@@ -37,7 +37,7 @@ internal sealed class ExecProgram : IDisposable
     /// <summary>Its last words, after a colon; empty when it said nothing.</summary>
     public string Words => _words.Line is { Length: > 0 } line ? ": " + line : "";
 
-    public static ExecProgram Start(ForeignClientOptions options, string? logFile)
+    public static ExecProgram Start(ExternalClientOptions options, string? logFile)
     {
         var program = Find(options.Program);
         var info = new ProcessStartInfo
@@ -67,7 +67,7 @@ internal sealed class ExecProgram : IDisposable
         catch (Win32Exception e)
         {
             log?.Dispose();
-            throw new ForeignClientException($"the client program {program} could not be started: {e.Message}");
+            throw new ExternalClientException($"the client program {program} could not be started: {e.Message}");
         }
     }
 
@@ -77,10 +77,10 @@ internal sealed class ExecProgram : IDisposable
     /// </summary>
     public string End()
     {
-        var ended = _process.WaitForExit(EndLimit);
+        var ended = _process.WaitForExit(EndTimeout);
         Kill();
         _process.WaitForExit();
-        _listener.Join(EndLimit);
+        _listener.Join(EndTimeout);
         return (ended
             ? string.Create(CultureInfo.InvariantCulture, $"ended with exit code {_process.ExitCode}")
             : "closed its standard output") + Words;
@@ -111,7 +111,7 @@ internal sealed class ExecProgram : IDisposable
             // It does not read any more.
         }
 
-        _process.WaitForExit(EndLimit);
+        _process.WaitForExit(EndTimeout);
         Kill();
         _process.WaitForExit();
         _guard?.Dispose();
@@ -120,7 +120,7 @@ internal sealed class ExecProgram : IDisposable
     /// <summary>Gives back what is left of it.</summary>
     public void Dispose()
     {
-        _listener.Join(EndLimit);
+        _listener.Join(EndTimeout);
         _process.Dispose();
     }
 
@@ -128,13 +128,13 @@ internal sealed class ExecProgram : IDisposable
     {
         if (string.IsNullOrEmpty(program))
         {
-            throw new ForeignClientException("a client of kind exec needs a program");
+            throw new ExternalClientException("a client of kind exec needs a program");
         }
 
         if (program.Contains('/') || program.Contains(Path.DirectorySeparatorChar))
         {
             return File.Exists(program) ? Path.GetFullPath(program)
-                : throw new ForeignClientException($"the client program {program} does not exist");
+                : throw new ExternalClientException($"the client program {program} does not exist");
         }
 
         string[] names = OperatingSystem.IsWindows() ? [program, program + ".exe"] : [program];
@@ -142,7 +142,7 @@ internal sealed class ExecProgram : IDisposable
             .Where(Path.IsPathRooted)
             .SelectMany(folder => names.Select(name => Path.Combine(folder, name)))
             .FirstOrDefault(File.Exists)
-            ?? throw new ForeignClientException(
+            ?? throw new ExternalClientException(
                 $"the client program {program} is not on the PATH; install it or give its path");
     }
 
@@ -154,7 +154,7 @@ internal sealed class ExecProgram : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new ForeignClientException($"the log of the client program cannot be written: {e.Message}");
+            throw new ExternalClientException($"the log of the client program cannot be written: {e.Message}");
         }
     }
 

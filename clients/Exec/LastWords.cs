@@ -9,8 +9,8 @@ namespace Testbed.Clients.Exec;
 internal sealed class LastWords
 {
     private const int KeptBytes = 4096;
-    private const int MostShown = 200;
-    private const long MostLogged = 64L * 1024 * 1024;
+    private const int MaxShown = 200;
+    private const long MaxLogged = 64L * 1024 * 1024;
 
     private static readonly string[] Causes =
         ["error", "exception", "panic", "fatal", "fail", "refused", "denied", "not found", "cannot"];
@@ -38,11 +38,11 @@ internal sealed class LastWords
         }
     }
 
-    /// <summary>A piece of foreign text as part of one line: no control characters, not too long.</summary>
+    /// <summary>A piece of its text as part of one line: no control characters, not too long.</summary>
     public static string Plain(string text)
     {
         var plain = string.Concat(text.Select(letter => char.IsControl(letter) ? ' ' : letter)).Trim();
-        return plain.Length <= MostShown ? plain : string.Concat(plain.AsSpan(0, MostShown), "...");
+        return plain.Length <= MaxShown ? plain : string.Concat(plain.AsSpan(0, MaxShown), "...");
     }
 
     /// <summary>
@@ -55,7 +55,7 @@ internal sealed class LastWords
         while (from.Read(buffer) is > 0 and var count)
         {
             Keep(buffer.AsSpan(0, count));
-            if (log is { Position: < MostLogged })
+            if (log is { Position: < MaxLogged })
             {
                 log = TryWrite(log, buffer.AsSpan(0, count)) ? log : null;
             }

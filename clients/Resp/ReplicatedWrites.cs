@@ -15,7 +15,7 @@ internal sealed class ReplicatedWrites(IDatabase database, int replicas)
     /// </summary>
     private const int WaitMillis = 500;
 
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromMilliseconds(2 * WaitMillis);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(2 * WaitMillis);
 
     private readonly Lock _lock = new();
     private Round _next = new();
@@ -101,7 +101,7 @@ internal sealed class ReplicatedWrites(IDatabase database, int replicas)
             batch.Execute();
 
             // A primary that stands still answers nothing, and another may have taken its place.
-            return (long)await wait.WaitAsync(AnswerLimit).ConfigureAwait(false);
+            return (long)await wait.WaitAsync(AnswerTimeout).ConfigureAwait(false);
         }
         catch (Exception failed) when (failed is TimeoutException or OperationCanceledException
             || RespFault.Of(failed) is not null)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using StackExchange.Redis;
 using Testbed.Client;
 using Testbed.Operations;
@@ -10,53 +11,67 @@ namespace Testbed.Clients.Resp;
 /// replica, and follow it when another node takes its place. Writes are sent again only after an error that
 /// proves them undone, see <see cref="RespFault"/>.
 /// </summary>
-internal sealed class RespClient : ForeignClient
+internal sealed class RespClient : ExternalClient
 {
-    /// <summary>Setting: how many replicas must have a write before it counts as done.</summary>
-    public const string WaitSetting = "wait";
-
-    /// <summary>Setting: host:port of each sentinel, separated by commas or spaces.</summary>
-    public const string SentinelsSetting = "sentinels";
-
-    /// <summary>Setting: what the sentinels call the primary and its replicas.</summary>
-    public const string ServiceSetting = "service";
-
-    /// <summary>
-    /// Threads that the pool starts without delay. While the library moves to another primary it blocks some
-    /// of them for up to a second each (its SwitchPrimary); with only as many as there are processors,
-    /// nobody's time would be kept meanwhile.
-    /// </summary>
-    private const int FewestThreads = 16;
+    private const string WaitSetting = "wait";
+    private const string SentinelsSetting = "sentinels";
+    private const string ServiceSetting = "service";
+    private const string SentinelPasswordSetting = "sentinel_password";
 
     /// <summary>
     /// The longest pause before an operation is tried again. Without a primary thousands of them fail, and
     /// what the library throws costs more than an answer.
     /// </summary>
-    private static readonly TimeSpan MostPause = TimeSpan.FromMilliseconds(80);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(80);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly ConfigurationOptions _configuration;
+    /// <summary>How often the Sentinels are asked: a failover looks up to this much longer.</summary>
+    private static readonly TimeSpan SentinelPause = TimeSpan.FromMilliseconds(50);
+
+    private readonly ClientSecurity _security;
     private readonly int _replicas;
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<ConnectionMultiplexer> _connections = [];
-    private readonly Task _connecting;
-    private readonly TaskCompletionSource _connected =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _background;
 
-    private volatile RespStore? _store;
+    // Both are replaced by the background task alone, at each change of the primary.
+    private volatile TaskCompletionSource<RespStore> _store = NewStore();
+    private volatile ConnectionMultiplexer[] _connections = [];
+    private volatile string _whyNoStore = "no connection";
     private int _looking;
     private long _repeats;
 
-    public RespClient(ForeignClientOptions options)
-        : base(options.MaxInFlight)
+    public RespClient(ExternalClientOptions options)
+        : base(options)
     {
         _replicas = Replicas(options.Settings.GetValueOrDefault(WaitSetting));
-        _configuration = Configuration(options);
-        ThreadPool.GetMinThreads(out var threads, out var others);
-        _ = ThreadPool.SetMinThreads(Math.Max(threads, FewestThreads), others);
-        _connecting = ConnectAsync();
+        _security = new ClientSecurity(options);
+        var service = options.Settings.GetValueOrDefault(ServiceSetting);
+        var listed = options.Settings.GetValueOrDefault(SentinelsSetting);
+        if ((service is null) != (listed is null))
+        {
+            throw new ExternalClientException("Sentinels need two client settings: their addresses in "
+                + $"'{SentinelsSetting}' and their name for the primary in '{ServiceSetting}'");
+        }
+
+        // The list is empty where the nodes are attached, and nobody knows the ports of their sidecars.
+        var sentinels = (listed ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
+        var first = Configuration(EndPoints(sentinels.Length > 0 ? sentinels : options.Nodes));
+        if (sentinels.Length > 0)
+        {
+            (first.User, first.Password) =
+                (null, options.Settings.GetValueOrDefault(SentinelPasswordSetting));
+            first.CommandMap = CommandMap.Sentinel;
+        }
+
+        _background = Task.WhenAll(
+            WatchTlsAsync(_security, [.. options.Nodes, .. sentinels], _stop.Token),
+            sentinels.Length > 0 ? FollowSentinelsAsync(first, service!) : ConnectToNodesAsync(first));
     }
+
+    /// <summary>The names of its settings; docs/CLIENTS.md explains them.</summary>
+    public static IReadOnlyList<string> Settings { get; } =
+        [WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting, .. ClientSecurity.Settings];
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
@@ -69,13 +84,8 @@ internal sealed class RespClient : ForeignClient
 
     protected override async ValueTask ReleaseAsync()
     {
-        await _connecting.ConfigureAwait(false);
-        foreach (var connection in _connections)
-        {
-            await connection.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
-            await connection.DisposeAsync().ConfigureAwait(false);
-        }
-
+        await _background.ConfigureAwait(false);
+        await DisconnectAsync(_connections).ConfigureAwait(false);
         _stop.Dispose();
     }
 
@@ -83,7 +93,7 @@ internal sealed class RespClient : ForeignClient
     {
         var deadline = Environment.TickCount64 + Math.Max(1, operation.TimeoutMicros / 1000);
         var request = RespRequest.Of(operation);
-        ForeignAnswer answer;
+        ClientAnswer answer;
         try
         {
             answer = await AnswerAsync(request, deadline).ConfigureAwait(false);
@@ -91,7 +101,7 @@ internal sealed class RespClient : ForeignClient
         catch (Exception other) when (other is not OutOfMemoryException)
         {
             // Whatever the library throws, each operation has to end.
-            answer = new ForeignAnswer(
+            answer = new ClientAnswer(
                 request.IsRead ? Outcome.Failed : Outcome.Unknown,
                 "the client library failed with " + other.GetType().Name);
         }
@@ -99,22 +109,19 @@ internal sealed class RespClient : ForeignClient
         End(operation, answer);
     }
 
-    private async Task<ForeignAnswer> AnswerAsync(RespRequest request, long deadline)
+    private async Task<ClientAnswer> AnswerAsync(RespRequest request, long deadline)
     {
-        for (var pause = Pause; ; pause = pause < MostPause ? pause * 2 : pause)
+        for (var pause = Pause; ; pause = pause < MaxPause ? pause * 2 : pause)
         {
             var left = TimeSpan.FromMilliseconds(Math.Max(0, deadline - Environment.TickCount64));
-            var fault = new RespFault("no connection", NothingDone: true, IsPassing: false);
+            RespFault fault;
             var isSent = false;
             try
             {
-                if (_store is null)
-                {
-                    await _connected.Task.WaitAsync(left, _stop.Token).ConfigureAwait(false);
-                }
-
+                var store = await _store.Task.WaitAsync(left, _stop.Token).ConfigureAwait(false);
+                left = TimeSpan.FromMilliseconds(Math.Max(0, deadline - Environment.TickCount64));
                 isSent = true;
-                return await request.SendAsync(_store!).WaitAsync(left, _stop.Token).ConfigureAwait(false);
+                return await request.SendAsync(store).WaitAsync(left, _stop.Token).ConfigureAwait(false);
             }
             catch (Exception known) when (RespFault.Of(known) is { } found)
             {
@@ -131,7 +138,7 @@ internal sealed class RespClient : ForeignClient
             }
             catch (TimeoutException)
             {
-                // Nobody has ever been reached.
+                fault = new RespFault(_whyNoStore, NothingDone: true, IsPassing: false);
             }
             catch (OperationCanceledException)
             {
@@ -144,7 +151,10 @@ internal sealed class RespClient : ForeignClient
             if (!isUndone || !fault.IsPassing
                 || Environment.TickCount64 + pause.TotalMilliseconds >= deadline)
             {
-                return new ForeignAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, fault.Reason);
+                return new ClientAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, fault.Reason)
+                {
+                    IsDenied = fault.IsDenied,
+                };
             }
 
             Interlocked.Increment(ref _repeats);
@@ -152,37 +162,101 @@ internal sealed class RespClient : ForeignClient
         }
     }
 
-    private async Task ConnectAsync()
+    private async Task ConnectToNodesAsync(ConfigurationOptions nodes)
     {
-        while (!_stop.IsCancellationRequested)
+        while (!_stop.IsCancellationRequested && !await TryServeFromAsync(nodes).ConfigureAwait(false))
         {
-            try
-            {
-                while (_connections.Count < (_replicas > 0 ? 2 : 1))
-                {
-                    _connections.Add(
-                        await ConnectionMultiplexer.ConnectAsync(_configuration).ConfigureAwait(false));
-                }
-
-                _store = new RespStore(
-                    _connections[0].GetDatabase(), _connections[^1].GetDatabase(), _replicas);
-                _connected.TrySetResult();
-                return;
-            }
-            catch (Exception missing) when (missing is not OutOfMemoryException)
-            {
-                // Sentinels that do not know the primary yet, mostly.
-                await Task.Delay(Pause, CancellationToken.None).ConfigureAwait(false);
-            }
+            await Task.Delay(Pause, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
-    /// <summary>
-    /// Asks all nodes who leads. The library does so by itself only once a minute, unless sentinels tell it.
-    /// </summary>
+    /// <summary>Stays connected to the one node that the Sentinels name, and to no other.</summary>
+    private async Task FollowSentinelsAsync(ConfigurationOptions configuration, string service)
+    {
+        ConnectionMultiplexer? connection = null;
+        Sentinels? sentinels = null;
+        EndPoint? serving = null;
+        while (!_stop.IsCancellationRequested)
+        {
+            connection ??= await TryConnectAsync(configuration, SentinelPasswordSetting)
+                .ConfigureAwait(false);
+            sentinels ??= connection is null ? null : new Sentinels(connection, service);
+            var named = sentinels is null ? null : await sentinels.PrimaryAsync().ConfigureAwait(false);
+            _whyNoStore = sentinels is null ? "no connection to a Sentinel"
+                : named is null ? "no Sentinel knows the service" : "no connection";
+            if (named is not null && !named.Equals(serving))
+            {
+                serving = await TryServeFromAsync(Configuration([named])).ConfigureAwait(false)
+                    ? named : null;
+            }
+
+            await Task.Delay(SentinelPause, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        await DisconnectAsync([connection]).ConfigureAwait(false);
+    }
+
+    /// <summary>Leaves the present servers for these. Operations wait until that has succeeded.</summary>
+    private async Task<bool> TryServeFromAsync(ConfigurationOptions servers)
+    {
+        if (_store.Task.IsCompleted)
+        {
+            _store = NewStore();
+        }
+
+        (var former, _connections) = (_connections, []);
+        var made = await Task.WhenAll(Enumerable.Range(0, _replicas > 0 ? 2 : 1)
+            .Select(_ => TryConnectAsync(servers, "user and password"))).ConfigureAwait(false);
+        var isCluster = made[0]?.GetServers().Any(server => server.ServerType == ServerType.Cluster) == true;
+        if (isCluster && _replicas > 0)
+        {
+            ReportFault($"the client setting '{WaitSetting}' does not work with Redis Cluster: a WAIT reaches "
+                + "one shard, and says nothing of the writes to the others; leave it out");
+        }
+        else if (Array.TrueForAll(made, connection => connection is not null))
+        {
+            _connections = made!;
+            _store.SetResult(new RespStore(made[0]!.GetDatabase(), made[^1]!.GetDatabase(), _replicas));
+            made = [];
+        }
+
+        await DisconnectAsync([.. former, .. made]).ConfigureAwait(false);
+        return _store.Task.IsCompleted;
+    }
+
+    private async Task<ConnectionMultiplexer?> TryConnectAsync(ConfigurationOptions servers, string settings)
+    {
+        try
+        {
+            return await ConnectionMultiplexer.ConnectAsync(servers.Clone()).ConfigureAwait(false);
+        }
+        catch (RedisConnectionException e) when (
+            e is { FailureType: ConnectionFailureType.AuthenticationFailure, InnerException: RedisException })
+        {
+            ReportFault(string.IsNullOrEmpty(servers.Password)
+                ? $"the server asks for a password (NOAUTH); give {settings} in client.settings"
+                : $"the server rejected the password (WRONGPASS); check {settings} in client.settings");
+            return null;
+        }
+        catch (Exception unreachable) when (unreachable is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    private static async Task DisconnectAsync(IEnumerable<ConnectionMultiplexer?> connections)
+    {
+        foreach (var connection in connections.OfType<ConnectionMultiplexer>())
+        {
+            await connection.CloseAsync(allowCommandsToComplete: false).ConfigureAwait(false);
+            await connection.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Asks the connected nodes for their roles; the library does so only once a minute.</summary>
     private void LookForPrimary()
     {
-        if (_store is not null && Interlocked.CompareExchange(ref _looking, 1, 0) == 0)
+        if (Interlocked.CompareExchange(ref _looking, 1, 0) == 0)
         {
             _ = LookAsync();
         }
@@ -206,47 +280,43 @@ internal sealed class RespClient : ForeignClient
         }
     }
 
-    private static ConfigurationOptions Configuration(ForeignClientOptions options)
+    private ConfigurationOptions Configuration(EndPointCollection servers) => new()
     {
-        var service = options.Settings.GetValueOrDefault(ServiceSetting);
-        var sentinels = (options.Settings.GetValueOrDefault(SentinelsSetting) ?? "")
-            .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
-        if ((service is null) != (sentinels.Length == 0))
-        {
-            throw new ForeignClientException("sentinels need both settings: their addresses in "
-                + $"'{SentinelsSetting}' and the name of the primary in '{ServiceSetting}'");
-        }
+        EndPoints = servers,
+        User = _security.User,
+        Password = _security.Password,
+        Ssl = _security.UsesTls,
+        SslClientAuthenticationOptions = _security.Tls,
 
-        var configuration = new ConfigurationOptions
-        {
-            AbortOnConnectFail = false,
-            ServiceName = service,
-            ConnectTimeout = (int)ConnectLimit.TotalMilliseconds,
-            ReconnectRetryPolicy = new LinearRetry((int)ConnectLimit.TotalMilliseconds),
+        // Only then does the library say why it could not connect. Once connected, it reconnects by itself.
+        AbortOnConnectFail = true,
+        ConnectRetry = 1,
+        ConnectTimeout = (int)ConnectTimeout.TotalMilliseconds,
+        ReconnectRetryPolicy = new LinearRetry((int)ConnectTimeout.TotalMilliseconds),
 
-            // What cannot be sent now fails at once, and is known not to have been sent.
-            BacklogPolicy = BacklogPolicy.FailFast,
+        // What cannot be sent now fails at once, and is known not to have been sent.
+        BacklogPolicy = BacklogPolicy.FailFast,
 
-            // Operations have times of their own.
-            AsyncTimeout = 30_000,
-            SyncTimeout = 30_000,
-            IncludeDetailInExceptions = false,
+        // Operations have timeouts of their own.
+        AsyncTimeout = 30_000,
+        SyncTimeout = 30_000,
+        IncludeDetailInExceptions = false,
 
-            // Keys of the store, and channels of its users, are not ours to use.
-            TieBreaker = "",
-        };
-        foreach (var node in sentinels.Length > 0 ? sentinels : [.. options.Nodes])
-        {
-            configuration.EndPoints.Add(node);
-        }
+        // A tie-breaker would be a key in the store under test.
+        TieBreaker = "",
+    };
 
-        return configuration.EndPoints.Count > 0 ? configuration
-            : throw new ForeignClientException("a client of Redis needs the address of at least one node");
-    }
+    private static EndPointCollection EndPoints(IReadOnlyList<string> addresses) => addresses.Count == 0
+        ? throw new ExternalClientException("a Redis client needs the address of at least one node")
+        : [.. addresses.Distinct().Select(address => EndPointCollection.TryParse(address)
+            ?? throw new ExternalClientException($"'{address}' is no address; write host:port"))];
+
+    private static TaskCompletionSource<RespStore> NewStore() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private static int Replicas(string? setting) =>
         setting is null ? 0
         : int.TryParse(setting, NumberStyles.None, CultureInfo.InvariantCulture, out var replicas) ? replicas
-        : throw new ForeignClientException(
+        : throw new ExternalClientException(
             $"'{WaitSetting}' is a number of replicas, such as 1, and not '{setting}'");
 }

@@ -32,6 +32,9 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
         ["NOPERM"] = false,
     };
 
+    /// <summary>The server does not let this user do it.</summary>
+    public bool IsDenied { get; private init; }
+
     /// <summary>
     /// Reads an exception of the library; null for one that is none of its own. It says of each command
     /// whether it had been written to the connection.
@@ -40,6 +43,10 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     {
         RedisServerException refused => Of(refused.Message),
         RedisCommandException => new RespFault("no connection to a primary", true, true),
+
+        // The library names this failure, too, when the connection goes between writing and flushing.
+        RedisConnectionException { CommandStatus: CommandStatus.Sent } =>
+            new RespFault("the connection broke", false, true),
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToResolvePhysicalConnection } =>
             new RespFault("no connection", true, true),
         RedisConnectionException lost => Of(lost.CommandStatus, "the connection broke"),
@@ -56,7 +63,8 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     private static RespFault Of(string reply)
     {
         var word = reply.Split(' ', 2)[0];
-        return Refusals.TryGetValue(word, out var passes) ? new RespFault(word, true, passes)
+        return Refusals.TryGetValue(word, out var passes)
+            ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM" }
             : new RespFault("error of the server: " + word, false, false);
     }
 }

@@ -18,12 +18,12 @@ internal sealed class RespRequest(RequestKind kind, byte[] key, byte[] value, by
         operation is { Kind: RequestKind.CompareAndSet, ExpectsValue: true }
             ? operation.Expected.ToArray() : null);
 
-    public Task<ForeignAnswer> SendAsync(RespStore store) => kind switch
+    public Task<ClientAnswer> SendAsync(RespStore store) => kind switch
     {
         RequestKind.Get => store.GetAsync(key),
         RequestKind.Put => store.PutAsync(key, value),
         RequestKind.Delete => store.DeleteAsync(key),
         RequestKind.CompareAndSet => store.CompareAndSetAsync(key, expected, value),
-        _ => Task.FromResult(new ForeignAnswer(Outcome.Failed, "Redis has no order of keys to scan")),
+        _ => Task.FromResult(new ClientAnswer(Outcome.Failed, "Redis has no order of keys to scan")),
     };
 }

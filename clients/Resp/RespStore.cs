@@ -25,37 +25,37 @@ internal sealed class RespStore(IDatabase reads, IDatabase writes, int replicas)
 
     private readonly ReplicatedWrites? _replicated = replicas > 0 ? new(writes, replicas) : null;
 
-    public async Task<ForeignAnswer> GetAsync(byte[] key)
+    public async Task<ClientAnswer> GetAsync(byte[] key)
     {
         var value = await reads.StringGetAsync(key, Primary).ConfigureAwait(false);
-        return value.IsNull ? new ForeignAnswer(Outcome.NotFound)
-            : new ForeignAnswer(Outcome.Ok) { Value = (ReadOnlyMemory<byte>)value };
+        return value.IsNull ? new ClientAnswer(Outcome.NotFound)
+            : new ClientAnswer(Outcome.Ok) { Value = (ReadOnlyMemory<byte>)value };
     }
 
-    public Task<ForeignAnswer> PutAsync(byte[] key, byte[] value) =>
+    public Task<ClientAnswer> PutAsync(byte[] key, byte[] value) =>
         WriteAsync(to => to.StringSetAsync(key, value, (TimeSpan?)null, When.Always, Primary));
 
-    public Task<ForeignAnswer> DeleteAsync(byte[] key) => WriteAsync(async to =>
+    public Task<ClientAnswer> DeleteAsync(byte[] key) => WriteAsync(async to =>
     {
         await to.KeyDeleteAsync(key, Primary).ConfigureAwait(false);
         return true;
     });
 
     /// <summary>Writes if the key holds the expected value, or with null if it is absent.</summary>
-    public Task<ForeignAnswer> CompareAndSetAsync(byte[] key, byte[]? expected, byte[] value) =>
+    public Task<ClientAnswer> CompareAndSetAsync(byte[] key, byte[]? expected, byte[] value) =>
         WriteAsync(expected is null
             ? to => to.StringSetAsync(key, value, (TimeSpan?)null, When.NotExists, Primary)
             : async to => (bool)await to.ScriptEvaluateAsync(Swap, [key], [expected, value], Primary)
                 .ConfigureAwait(false));
 
     /// <summary>A write that says whether it was done; if not, its condition did not hold.</summary>
-    private async Task<ForeignAnswer> WriteAsync(Func<IDatabaseAsync, Task<bool>> write)
+    private async Task<ClientAnswer> WriteAsync(Func<IDatabaseAsync, Task<bool>> write)
     {
         var (isDone, isReplicated) = _replicated is null
             ? (await write(writes).ConfigureAwait(false), true)
             : await _replicated.WriteAsync(write).ConfigureAwait(false);
-        return !isDone ? new ForeignAnswer(Outcome.PreconditionFailed)
-            : isReplicated ? new ForeignAnswer(Outcome.Ok)
-            : new ForeignAnswer(Outcome.Unknown, "too few replicas have it");
+        return !isDone ? new ClientAnswer(Outcome.PreconditionFailed)
+            : isReplicated ? new ClientAnswer(Outcome.Ok)
+            : new ClientAnswer(Outcome.Unknown, "too few replicas have it");
     }
 }

@@ -16,6 +16,7 @@ import sys
 BUCKET = "testbed"
 INBOX = f"_INBOX.testbed{os.getpid()}"
 LEADER = "--leader" in sys.argv
+NO_MESSAGE_FOUND = 10037
 
 
 class Nats:
@@ -81,7 +82,10 @@ async def read(nats, subject):
             headers = base64.b64decode(found.get("hdrs", "")).decode() or "NATS/1.0"
             data = base64.b64decode(found.get("data", ""))
             if "error" in reply:
-                headers = f"NATS/1.0 {reply['error']['code']} {reply['error'].get('description')}"
+                # "Stream not found" is a 404, too, and says nothing about the key.
+                if reply["error"].get("err_code") != NO_MESSAGE_FOUND:
+                    return error(11, reply["error"].get("description"))
+                return {"type": "read_ok", "value": None}
     else:
         headers, data = await nats.ask(f"$JS.API.DIRECT.GET.KV_{BUCKET}.{subject}")
     # "NATS/1.0", and behind it a number if there is no value: only 404 says that the key has none.

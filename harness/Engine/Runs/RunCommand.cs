@@ -47,15 +47,12 @@ internal static class RunCommand
             CodecKernel = run.CodecKernel,
         };
         folder.Write(manifest);
-        if (options.System.SourceText is { } description)
-        {
-            await File.WriteAllTextAsync(folder.In("system.json"), description, cancel).ConfigureAwait(false);
-        }
-
+        options.System.SaveSource(folder.In("system.json"));
         view.Note(FormattableString.Invariant($"run {folder.RunId}, seed {options.Seed}"));
 
         var session = new RunSession(options, workload, plan, folder, manifest, started, view);
         var summary = await session.RunAsync(cancel).ConfigureAwait(false);
+        options.System.RedactLogs(folder.In("logs"));
         return Report(options, manifest, summary, folder, view);
     }
 

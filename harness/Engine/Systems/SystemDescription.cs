@@ -19,8 +19,18 @@ internal abstract class SystemDescription
     /// <summary>The file that describes it; null: it comes with this program.</summary>
     public virtual string? SourceFile => null;
 
-    /// <summary>Its description as a text; null: it is part of this program.</summary>
+    /// <summary>
+    /// Its description as a run stores it, without secrets; null: it is part of this program.
+    /// </summary>
     public virtual string? SourceText => null;
+
+    /// <summary><see cref="Redact"/> has something to take out.</summary>
+    public virtual bool HasSecrets => false;
+
+    /// <summary>
+    /// Its client is code of this process: load generators in other processes cannot have it.
+    /// </summary>
+    public virtual bool HasInProcessClient => false;
 
     /// <summary>What it is, in a few words for the help.</summary>
     public abstract string Kind { get; }
@@ -103,6 +113,40 @@ internal abstract class SystemDescription
 
     /// <summary>Image of its nodes for containers; null: it is made from the program.</summary>
     public virtual string? Image => null;
+
+    /// <summary>A text without the secrets of its description, for all that is shown or stored.</summary>
+    public virtual string Redact(string text) => text;
+
+    /// <summary>Stores <see cref="SourceText"/>, readable by no more people than the original.</summary>
+    public void SaveSource(string path)
+    {
+        if (SourceText is not { } text)
+        {
+            return;
+        }
+
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows() && File.Exists(SourceFile))
+        {
+            options.UnixCreateMode = File.GetUnixFileMode(SourceFile);
+        }
+
+        using var copy = new StreamWriter(path, options);
+        copy.Write(text);
+    }
+
+    /// <summary>Takes the secrets out of the logs in a directory, once nobody writes them any more.</summary>
+    public void RedactLogs(string directory)
+    {
+        foreach (var log in HasSecrets && Directory.Exists(directory) ? Directory.GetFiles(directory) : [])
+        {
+            if (File.ReadLines(log).Any(line => Redact(line) != line))
+            {
+                File.WriteAllLines(log + ".new", File.ReadLines(log).Select(Redact));
+                File.Move(log + ".new", log, overwrite: true);
+            }
+        }
+    }
 
     /// <summary>What its program says about its version, in one line; null where it is not asked.</summary>
     public virtual Task<string?> VersionAsync(CancellationToken cancel) => Task.FromResult<string?>(null);

@@ -33,8 +33,8 @@ internal static class RedisServer
         try
         {
             // Our client waits until it listens.
-            var client = ForeignClients.Connect(
-                new ForeignClientOptions { Kind = "resp", Nodes = [address], Seed = 1 });
+            var client = ClientKind.Resp.Connect(
+                new ExternalClientOptions { Nodes = [address], Seed = 1 });
             await using var owned = client.ConfigureAwait(false);
             await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel)
                 .ConfigureAwait(false);

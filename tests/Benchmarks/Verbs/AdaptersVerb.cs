@@ -68,9 +68,10 @@ internal static class AdaptersVerb
             });
         try
         {
-            var client = ForeignClients.Connect(new ForeignClientOptions
+            var client =
+                ClientKind.BuiltIn.Single(known => known.Name == kind).Connect(new ExternalClientOptions
             {
-                Kind = kind, Nodes = [address], Seed = 1,
+                Nodes = [address], Seed = 1,
                 Program = command[0], Arguments = [.. command.Skip(1)],
             });
             await using var owned = client.ConfigureAwait(false);

@@ -22,9 +22,9 @@ public sealed class GarnetTests
             DataFolder = "{data}", Seed = 1, Metrics = "off",
         };
         using var server = new RealStore(Program, [.. KnownSystems.Find("garnet")!.Arguments(start)]);
-        await using var client = ForeignClients.Connect(
-            new ForeignClientOptions { Kind = "resp", Nodes = addresses, Seed = 1 });
-        await ClientContract.HoldsAsync(client, ForeignClients.CanScan("resp"));
+        await using var client = ClientKind.Resp.Connect(
+            new ExternalClientOptions { Nodes = addresses, Seed = 1 });
+        await ClientContract.HoldsAsync(client, ClientKind.Resp.CanScan);
     }
 
     [Fact]

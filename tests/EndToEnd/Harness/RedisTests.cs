@@ -1,10 +1,14 @@
 using Testbed.Tests.EndToEnd.Clients;
+using Testbed.Tests.EndToEnd.Nodes;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>A store that promises nothing: what goes wrong is what the run was made to find.</summary>
 public sealed class RedisTests
 {
+    private static readonly string[] Short =
+        ["--records", "50", "--rate", "100", "--warmup", "0s", "--duration", "1s", "--max-lag", "10s", "--no-report"];
+
     [Fact]
     public async Task Writes_that_a_primary_acknowledged_while_it_was_cut_off_are_found_lost_and_counted()
     {
@@ -12,13 +16,12 @@ public sealed class RedisTests
         RealStore.Require("redis-server", "redis-server");
         using var results = new ResultsFolder();
 
-        // Clients still reach the primary and stay with it. The others choose a new one within two seconds,
-        // but the former one gives up what it took since only some ten seconds after it is back.
+        // Clients still reach the primary, and stay with it until the Sentinels have chosen another.
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--system", "redis", "--nodes", "3", "--workload", "a", "--records", "300", "--rate", "300",
-            "--warmup", "200ms", "--duration", "15s", "--max-lag", "10s", "--no-report",
-            "--fault", "partition:leader@1s for 3s", "--results", results.Root,
+            "--warmup", "200ms", "--duration", "8s", "--max-lag", "10s", "--no-report",
+            "--fault", "partition:leader@1s for 4s", "--results", results.Root,
         ]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
@@ -29,5 +32,33 @@ public sealed class RedisTests
         Assert.False(string.IsNullOrWhiteSpace(summary.Check.Counterexample), "no lost write is shown");
         Assert.Contains("held back", Assert.Single(results.Run.ReadFaults()).Evidence, StringComparison.Ordinal);
         Assert.Empty(results.Orphans());
+    }
+
+    [Fact]
+    public async Task The_description_works_in_a_path_with_spaces_and_quotes()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        using var results = new ResultsFolder();
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            ["run", "--system", "redis", "--nodes", "2", .. Short, "--results", Path.Combine(results.Root, "my \"own' runs")]);
+        Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
+    }
+
+    [Fact]
+    public async Task A_server_without_sentinels_can_be_attached_and_its_password_stays_out_of_the_run()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        using var results = new ResultsFolder();
+        using var files = new TemporaryFolder();
+        var (address, description) = (StartedNode.FreeAddresses(1)[0], Path.Combine(files.Path, "mine.json"));
+        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", address.Split(':')[1],
+            "--save", "", "--requirepass", "hunter2");
+        await File.WriteAllTextAsync(description, """{ "like": "redis", "client": { "settings": { "password": "hunter2" } } }""",
+            TestContext.Current.CancellationToken);
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            ["run", "--system", description, "--cluster", "attach", "--nodes", address, .. Short, "--results", results.Root]);
+        Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
+        Assert.DoesNotContain(Directory.GetFiles(results.Root, "*", SearchOption.AllDirectories),
+            file => File.ReadAllText(file).Contains("hunter2", StringComparison.Ordinal));
     }
 }

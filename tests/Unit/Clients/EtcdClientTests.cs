@@ -135,9 +135,9 @@ public sealed class EtcdClientTests
     public async Task One_operation_more_than_allowed_ends_at_once_as_failed()
     {
         await using var server = await EtcdStandIn.StartAsync(_ => Silence, Cancel);
-        await using var client = ForeignClients.Connect(new ForeignClientOptions
+        await using var client = ClientKind.Etcd.Connect(new ExternalClientOptions
         {
-            Kind = "etcd", Nodes = [server.Address], MaxInFlight = 1, Seed = 1,
+            Nodes = [server.Address], MaxInFlight = 1, Seed = 1,
         });
         var first = client.PutAsync(Key, Key, Patience);
         var second = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
@@ -149,7 +149,7 @@ public sealed class EtcdClientTests
         call => call == 1 ? failure : new StandInAnswer();
 
     private static IKvClient Connect(params string[] nodes) =>
-        ForeignClients.Connect(new ForeignClientOptions { Kind = "etcd", Nodes = nodes, Seed = 1 });
+        ClientKind.Etcd.Connect(new ExternalClientOptions { Nodes = nodes, Seed = 1 });
 
     /// <summary>An address at which nobody listens.</summary>
     private static string ClosedAddress()

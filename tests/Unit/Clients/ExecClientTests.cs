@@ -46,7 +46,7 @@ public sealed class ExecClientTests
         Assert.Equal(get, (await client.GetAsync(Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
         var swapped = await client.CompareAndSetAsync(Key, Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal(swap, swapped.Outcome);
-        Assert.Null(ForeignClients.FaultOf(client));
+        Assert.Null(ExternalClient.FaultOf(client));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ExecClientTests
         var late = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Failed, "the client program ended"), (late.Outcome, late.Reason));
         Assert.Equal("the client program sh -c ended with exit code 3: KeyError: no such key",
-            ForeignClients.FaultOf(client));
+            ExternalClient.FaultOf(client));
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class ExecClientTests
         Assert.Equal(
             Outcome.Ok, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
         Assert.Equal("the client program sh -c wrote 'hello' to its standard output, which is no answer; "
-            + "it must log to standard error", ForeignClients.FaultOf(client));
+            + "it must log to standard error", ExternalClient.FaultOf(client));
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class ExecClientTests
         await using var client = Connect(Ready + "read l; " + flood);
         var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Unknown, "the client program ended"), (put.Outcome, put.Reason));
-        Assert.Contains("which is no answer", ForeignClients.FaultOf(client), StringComparison.Ordinal);
+        Assert.Contains("which is no answer", ExternalClient.FaultOf(client), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class ExecClientTests
         var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Failed, "the client program ended"), (put.Outcome, put.Reason));
         Assert.Equal("the client program sh -c did not answer the first message, init, within 0.1 s",
-            client.Fault);
+            ExternalClient.FaultOf(client));
     }
 
     [Fact]
@@ -180,20 +180,29 @@ public sealed class ExecClientTests
     [InlineData(null, "needs a program")]
     public void A_missing_program_is_named_in_one_line(string? program, string expected)
     {
-        var refusal = Assert.Throws<ForeignClientException>(
-            () => ForeignClients.Connect(Options("") with { Program = program }));
+        var refusal = Assert.Throws<ExternalClientException>(
+            () => ClientKind.Exec.Connect(Options("") with { Program = program }));
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', refusal.Message);
     }
 
     [Fact]
-    public void Kinds_and_settings_that_do_not_exist_are_named_with_those_that_do()
+    public async Task An_error_in_answer_to_init_ends_the_client_with_its_text()
     {
-        Assert.Equal("there is no client of kind 'etc'; there are " + string.Join(", ", ForeignClients.Kinds),
-            Assert.Throws<ForeignClientException>(() => ForeignClients.CanScan("etc")).Message);
-        Assert.Equal("a client of kind exec has no setting 'logs'; it has log",
-            Assert.Throws<ForeignClientException>(() => ForeignClients.Connect(
-                Options("") with { Settings = new Dictionary<string, string> { ["logs"] = "x" } })).Message);
+        await using var client = Connect(
+            """read l; echo '{"body":{"type":"error","code":13,"text":"bad login","in_reply_to":1}}'""" + Wait);
+        Assert.Equal(
+            Outcome.Failed, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
+        Assert.EndsWith("init with error 13: bad login", ExternalClient.FaultOf(client), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_absent_key_is_no_failed_condition_where_it_was_expected_to_be_absent()
+    {
+        await using var client = Connect(
+            Ready + """read l; echo '{"body":{"type":"error","code":20,"in_reply_to":2}}'""" + Wait);
+        var swapped = await client.PutIfAbsentAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        Assert.Equal(Outcome.Failed, swapped.Outcome);
     }
 
     [Fact]
@@ -247,8 +256,8 @@ public sealed class ExecClientTests
         return document.RootElement.GetProperty("v").GetRawText();
     }
 
-    private static IKvClient Connect(string script) => ForeignClients.Connect(Options(script));
+    private static IKvClient Connect(string script) => ClientKind.Exec.Connect(Options(script));
 
-    private static ForeignClientOptions Options(string script) =>
-        new() { Kind = "exec", Nodes = [], Seed = 1, Program = "sh", Arguments = ["-c", script] };
+    private static ExternalClientOptions Options(string script) =>
+        new() { Nodes = [], Seed = 1, Program = "sh", Arguments = ["-c", script] };
 }

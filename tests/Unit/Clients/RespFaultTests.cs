@@ -1,3 +1,4 @@
+using System.Net;
 using StackExchange.Redis;
 using Testbed.Clients.Resp;
 
@@ -36,6 +37,24 @@ public sealed class RespFaultTests
         var lost = new RedisConnectionException(ConnectionFailureType.SocketFailure, "", null, status);
         Assert.Equal(nothingDone, RespFault.Of(lost)!.Value.NothingDone);
         Assert.Equal(nothingDone, RespFault.Of(new RedisTimeoutException("", status))!.Value.NothingDone);
+    }
+
+    [Theory]
+    [InlineData(CommandStatus.Sent, false)]
+    [InlineData(CommandStatus.WaitingToBeSent, true)]
+    public void That_there_is_no_connection_proves_nothing_of_a_command_that_was_written(
+        CommandStatus status, bool nothingDone) => Assert.Equal(nothingDone, RespFault.Of(
+            new RedisConnectionException(ConnectionFailureType.UnableToResolvePhysicalConnection, "", null, status))!
+            .Value.NothingDone);
+
+    [Fact]
+    public void The_sentinel_with_the_latest_failover_is_followed_however_many_disagree()
+    {
+        var (former, next) =
+            (new Sentinels.Opinion(0, new IPEndPoint(1, 1)), new Sentinels.Opinion(1, new IPEndPoint(1, 2)));
+        Assert.Null(Sentinels.Newest(null, [null]));
+        Assert.Equal(next, Sentinels.Newest(former, [former, null, next, former]));
+        Assert.Equal(next, Sentinels.Newest(next, [former, former with { Epoch = 1 }]));
     }
 
     [Fact]

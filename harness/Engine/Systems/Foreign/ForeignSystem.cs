@@ -7,23 +7,23 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Systems.Foreign;
 
-/// <summary>A store of others under the same load, faults and checks as ours: a file describes it.</summary>
+/// <summary>An external store: a file describes it.</summary>
 /// <param name="file">The description.</param>
 /// <param name="program">Program of its nodes in place of the one described; null: that one.</param>
 internal sealed class ForeignSystem(SystemFile file, string? program = null) : SystemDescription, INodeNeeds
 {
-    private static readonly TimeSpan FormingLimit = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    private readonly string _program = program ?? file.Program;
-    private readonly string? _found = Find(program ?? file.Program, file);
+    private readonly string _program = program ?? Placeholders.Expand(file.Program, FileValues(file));
+    private readonly string? _found =
+        Find(program ?? Placeholders.Expand(file.Program, FileValues(file)), file);
 
     /// <summary>The description.</summary>
     public SystemFile File => file;
 
-    /// <summary>Where relative paths begin that stand in the description.</summary>
-    private string Here => HereOf(file);
+    private string Here => file.Here;
 
     /// <inheritdoc/>
     public override string Name => file.Name;
@@ -33,6 +33,12 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
 
     /// <inheritdoc/>
     public override string? SourceText => file.Text;
+
+    /// <inheritdoc/>
+    public override bool HasSecrets => file.Secrets.Exist;
+
+    /// <inheritdoc/>
+    public override bool HasInProcessClient => file.Client.Kind.IsInProcess;
 
     /// <inheritdoc/>
     public override string Kind => file.About;
@@ -45,24 +51,23 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
     };
 
     /// <inheritdoc/>
-    public override IReadOnlyList<Durability> DurabilityLevels =>
-        [.. file.Levels.Select(level => DurabilityWords.Parse(level.Level)!.Value)];
+    public override IReadOnlyList<Durability> DurabilityLevels => [.. file.Levels.Select(l => l.Level)];
 
     /// <inheritdoc/>
     public override int MostNodes => file.MostNodes;
 
     /// <inheritdoc/>
     public override bool CanBeContained =>
-        file.Files.Count + file.Beside.Count == 0 && file.Shell is null && file.MostNodes > 0;
+        file.Files.Count + file.Sidecars.Count == 0 && file.Shell is null && file.MostNodes > 0;
 
     /// <inheritdoc/>
-    public override bool NeedsNodes => file.Client.Command.Count == 0;
+    public override bool NeedsNodes => file.Client.Kind.NeedsNodes;
 
     /// <inheritdoc/>
-    public override bool CanScan => ForeignClients.CanScan(file.Client.Kind);
+    public override bool CanScan => file.Client.Kind.CanScan;
 
     /// <inheritdoc/>
-    public override bool CanBeCutOff => OperatingSystem.IsLinux() && file.Texts.Any(Blanks.SaysReach);
+    public override bool CanBeCutOff => OperatingSystem.IsLinux() && file.Texts.Any(Placeholders.SaysReach);
 
     /// <inheritdoc/>
     public override string? Program => _found ?? _program;
@@ -78,8 +83,8 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
             var client = file.Client.Command.FirstOrDefault();
             string?[] programs =
             [
-                .. file.Beside.Values.Select(words => words.FirstOrDefault()), file.Ready.Program,
-                file.Leader?.Program, .. file.Once.Select(step => step.Question.Program),
+                .. file.Sidecars.Values.Select(words => words.FirstOrDefault()), file.Ready.Program,
+                file.Leader?.Program, .. file.Setup.Select(step => step.Probe.Program),
                 client is null ? null : Find(client, file) ?? client,
             ];
             var missing = programs.OfType<string>().Prepend(_found ?? _program)
@@ -88,7 +93,7 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
                 .FirstOrDefault(needed => ProgramSearch.Find(needed, Here) is null);
             if (missing is null)
             {
-                return null;
+                return UnreadableCertificate();
             }
 
             if (NotAllowed(missing) is { } path)
@@ -105,21 +110,29 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
         }
     }
 
+    /// <summary>The same store with a class for its client.</summary>
+    /// <param name="connect">Makes a client from the addresses of the nodes.</param>
+    public ForeignSystem WithClient(Func<IReadOnlyList<string>, IStoreClient> connect) =>
+        new(file with { Client = new ClientPart(ClassClient.KindOf(connect)) }, program);
+
+    /// <inheritdoc/>
+    public override string Redact(string text) => file.Secrets.Redact(text);
+
     /// <inheritdoc/>
     public override async Task<string?> VersionAsync(CancellationToken cancel)
     {
-        if (file.Version.Count == 0 || _found is not { } found)
+        if (file.Version.Count == 0 || _found is null)
         {
             return null;
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(AskLimit);
-        using var http = ForeignProbe.NewHttp();
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(ProbeTimeout);
+        using var transport = new ProbeTransport(null);
         try
         {
-            var answer = await NodeQuestion.Of([found, .. file.Version])
-                .AskAsync(http, new Dictionary<string, string>(), limit.Token).ConfigureAwait(false);
+            var answer = await Probe.Of(["{program}", .. file.Version])
+                .AskAsync(transport, Values([], 0), timeout.Token).ConfigureAwait(false);
             return answer.Text?.Trim().Split('\n')[0].TrimEnd();
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -132,49 +145,50 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
     public override INodeNeeds Needs => this;
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> MorePorts => Blanks.Ports(file.Texts);
+    public IReadOnlyList<string> MorePorts => Placeholders.Ports(file.Texts);
 
     /// <inheritdoc/>
-    public override IEnumerable<string> Arguments(NodeStart node) => Filled(
-        [.. file.Arguments, .. file.Levels.First(level => level.Level == node.Durability).Arguments], node);
+    public override IEnumerable<string> Arguments(NodeStart node) => Expanded(
+        [.. file.Arguments, .. file.Levels.First(level => level.Level.Word() == node.Durability).Arguments],
+        node);
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string?> Environment(NodeStart node)
     {
-        var values = Filling(node.Places, node.Node, node.DataFolder, node.Seed);
+        var values = Values(node.Places, node.Node, node.DataFolder, node.Seed);
         return file.Environment.ToDictionary(
-            v => v.Key, v => v.Value is null ? null : Blanks.Fill(v.Value, values), StringComparer.Ordinal);
+            v => v.Key, v => v.Value is null ? null : Placeholders.Expand(v.Value, values));
     }
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string> Files(NodeStart node)
     {
-        var values = Filling(node.Places, node.Node, node.DataFolder, node.Seed);
-        return file.Files.ToDictionary(f => f.Key, f => Blanks.Fill(f.Value, values), StringComparer.Ordinal);
+        var values = Values(node.Places, node.Node, node.DataFolder, node.Seed);
+        return file.Files.ToDictionary(
+            f => f.Key, f => Placeholders.Expand(f.Value, values), StringComparer.Ordinal);
     }
 
     /// <inheritdoc/>
-    public string? Shell(NodeStart node) => file.Shell is { } line ? Filled([line], node)[0] : null;
+    public string? Shell(NodeStart node) => file.Shell is { } line ? Expanded([line], node)[0] : null;
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Beside(NodeStart node) =>
-        file.Beside.ToDictionary(
-            b => b.Key, b => ProgramSearch.Command(Filled(b.Value, node), Here), StringComparer.Ordinal);
+        file.Sidecars.ToDictionary(
+            b => b.Key, b => ProgramSearch.Command(Expanded(b.Value, node), Here), StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public async Task<string?> FormAsync(IReadOnlyList<NodePlace> places, CancellationToken cancel)
     {
-        using var http = ForeignProbe.NewHttp();
-        foreach (var (number, step) in file.Once.Index())
+        using var transport = new ProbeTransport(Security());
+        foreach (var (number, step) in file.Setup.Index())
         {
-            for (var node = 0; node < places.Count; node++)
+            foreach (var node in Enumerable.Range(0, places.Count).ToArray()[step.Nodes])
             {
-                if (step.Concerns(node)
-                    && await AskUntilAsync(step.Question, http, Filling(places, node), cancel)
-                        .ConfigureAwait(false) is { } last)
+                if (await AskUntilAsync(step.Probe, transport, Values(places, node), cancel)
+                    .ConfigureAwait(false) is { } last)
                 {
                     return string.Create(CultureInfo.InvariantCulture,
-                        $"n{node} did not do step {number + 1} of 'once' within {FormingLimit.TotalSeconds} s: {last}");
+                        $"setup step {number + 1} did not succeed on n{node} within {SetupTimeout.TotalSeconds} s: {last}");
                 }
             }
         }
@@ -182,15 +196,25 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
         return null;
     }
 
-    /// <summary>Never asked: nodes of others are asked by where they listen.</summary>
+    /// <summary>Never asked: external nodes are probed by where they listen.</summary>
     public override INodeProbe CreateProbe(string? certificates = null) => CreateProbe([], certificates);
 
     /// <inheritdoc/>
-    public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) =>
-        new ForeignProbe(file.Ready, file.Leader, places.Index().ToDictionary(
-            place => place.Item.Address,
-            place => (IReadOnlyDictionary<string, string>)Filling(places, place.Index),
-            StringComparer.Ordinal));
+    public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null)
+    {
+        var nodes =
+            places.Index().ToDictionary(place => place.Item.Address, place => Values(places, place.Index));
+
+        // Attached nodes have no further ports. A run can do without a leader, but not without readiness.
+        var values = Values(places, 0);
+        foreach (var text in places.Count > 0 ? file.Ready.Texts : [])
+        {
+            _ = Placeholders.Expand(text, values);
+        }
+
+        var hasLeader = file.Leader?.Texts.SelectMany(Placeholders.Names).All(values.ContainsKey) == true;
+        return new ExternalProbe(file.Ready, hasLeader ? file.Leader : null, nodes, Security());
+    }
 
     /// <inheritdoc/>
     public override IKvClient Connect(KvClientOptions options, SystemSettings settings) =>
@@ -201,40 +225,66 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
         KvClientOptions options, SystemSettings settings,
         IReadOnlyDictionary<string, IReadOnlyList<string>> further)
     {
-        var values = Filling(NodePlace.Of(options.Nodes), 0);
-        foreach (var (port, addresses) in further)
+        var values = Values(NodePlace.Of(options.Nodes), 0);
+        foreach (var port in MorePorts)
         {
-            values[Blanks.All + port] = string.Join(',', addresses);
+            values[Placeholders.All + port] = string.Join(',', further.GetValueOrDefault(port, []));
         }
 
+        string[] command = [.. file.Client.Command.Select(word => Placeholders.Expand(word, values))];
+        return AsUsage(() => file.Client.Kind.Connect(new ExternalClientOptions
+        {
+            Nodes = options.Nodes, MaxInFlight = options.MaxInFlight, Seed = options.Seed,
+            Program = command is [var name, ..] ? Find(name, file) ?? name : null,
+            Arguments = [.. command.Skip(1)],
+            Settings =
+                file.Client.Settings.ToDictionary(s => s.Key, s => Placeholders.Expand(s.Value, values)),
+            Directory = Here, Redact = Redact,
+        }));
+    }
+
+    /// <summary>
+    /// The TLS of the client, which probes use, too; null where its kind has no settings for it.
+    /// </summary>
+    private ClientSecurity? Security() =>
+        ClientSecurity.Settings.Except(file.Client.Kind.Settings).Any() ? null
+        : AsUsage(() => new ClientSecurity(new ExternalClientOptions
+        {
+            Nodes = [], Seed = 0, Directory = Here,
+            Settings = file.Client.Settings.Where(s => s.Key.StartsWith("tls", StringComparison.Ordinal))
+                .ToDictionary(s => s.Key, s => Placeholders.Expand(s.Value, FileValues(file))),
+        }));
+
+    private string? UnreadableCertificate()
+    {
         try
         {
-            return ForeignClients.Connect(new ForeignClientOptions
-            {
-                Kind = file.Client.Kind,
-                Nodes = options.Nodes,
-                MaxInFlight = options.MaxInFlight,
-                Seed = options.Seed,
-                Program = file.Client.Command.FirstOrDefault() is { } name
-                    ? Find(Blanks.Fill(name, values), file) ?? name : null,
-                Arguments = [.. file.Client.Command.Skip(1).Select(word => Blanks.Fill(word, values))],
-                Settings = file.Client.Settings.ToDictionary(s => s.Key, s => Blanks.Fill(s.Value, values)),
-            });
+            _ = Security();
+            return null;
         }
-        catch (ForeignClientException e)
+        catch (UsageException e)
         {
-            throw new UsageException(e.Message);
+            return e.Message;
         }
     }
 
-    private static string HereOf(SystemFile file) =>
-        Path.GetDirectoryName(file.Path) ?? System.Environment.CurrentDirectory;
+    private T AsUsage<T>(Func<T> make)
+    {
+        try
+        {
+            return make();
+        }
+        catch (ExternalClientException e)
+        {
+            throw new UsageException(Redact(e.Message));
+        }
+    }
 
     /// <summary>
     /// A program's whole path; a name that is nowhere on the PATH may be that of one beside the description.
     /// </summary>
-    private static string? Find(string program, SystemFile file) => ProgramSearch.Find(program, HereOf(file))
-        ?? (file.Path is null ? null : ProgramSearch.Find("{here}/" + program, HereOf(file)));
+    private static string? Find(string program, SystemFile file) => ProgramSearch.Find(program, file.Here)
+        ?? (file.Path is null ? null : ProgramSearch.Find("{here}/" + program, file.Here));
 
     /// <summary>The path of a program that is there but lacks the right to execute.</summary>
     private string? NotAllowed(string program)
@@ -244,25 +294,25 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
         return isMeant && !OperatingSystem.IsWindows() && System.IO.File.Exists(path) ? path : null;
     }
 
-    private static async Task<string?> AskUntilAsync(
-        NodeQuestion question, HttpClient http, IReadOnlyDictionary<string, string> node,
+    private async Task<string?> AskUntilAsync(
+        Probe probe, ProbeTransport transport, IReadOnlyDictionary<string, string> node,
         CancellationToken cancel)
     {
         var begun = TimeProvider.System.GetTimestamp();
         var last = "it did not answer";
-        while (TimeProvider.System.GetElapsedTime(begun) < FormingLimit)
+        while (TimeProvider.System.GetElapsedTime(begun) < SetupTimeout)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(AskLimit);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+            timeout.CancelAfter(ProbeTimeout);
             try
             {
-                var answer = await question.AskAsync(http, node, limit.Token).ConfigureAwait(false);
+                var answer = await probe.AskAsync(transport, node, timeout.Token).ConfigureAwait(false);
                 if (answer.IsYes)
                 {
                     return null;
                 }
 
-                last = answer.Text?.ReplaceLineEndings(" ").Trim() is { Length: > 0 } text
+                last = Redact(answer.Text ?? "").ReplaceLineEndings(" ").Trim() is { Length: > 0 } text
                     ? "it said " + (text.Length > 200 ? text[..200] + "..." : text) : last;
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -276,44 +326,53 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
         return last;
     }
 
-    private IReadOnlyList<string> Filled(IReadOnlyList<string> words, NodeStart node)
+    private IReadOnlyList<string> Expanded(IReadOnlyList<string> words, NodeStart node)
     {
-        var values = Filling(node.Places, node.Node, node.DataFolder, node.Seed);
-        return [.. words.Select(word => Blanks.Fill(word, values))];
+        var values = Values(node.Places, node.Node, node.DataFolder, node.Seed);
+        return [.. words.Select(word => Placeholders.Expand(word, values))];
     }
 
-    /// <summary>What fills the blanks of a node.</summary>
-    private Dictionary<string, string> Filling(
+    /// <summary>The placeholders that are the same wherever they stand.</summary>
+    private static Dictionary<string, string> FileValues(SystemFile file) =>
+        new(file.Variables) { ["here"] = file.Here };
+
+    /// <summary>The values of a node's placeholders.</summary>
+    private Dictionary<string, string> Values(
         IReadOnlyList<NodePlace> places, int node, string data = "", ulong seed = 0)
     {
-        var values = new Dictionary<string, string>(StringComparer.Ordinal);
+        var values = FileValues(file);
         if (places.Count > 0)
         {
             values = Own(places, node);
             foreach (var (name, value) in Own(places, 0))
             {
-                values[Blanks.First + name] = value;
+                values[Placeholders.First + name] = value;
             }
 
             values["cluster"] = "testbed-" + NodePlace.PortOf(places[0].Address);
         }
 
         values["data"] = data;
-        values["here"] = Here;
         values["program"] = _found ?? _program;
         values["seed"] = seed.ToString(CultureInfo.InvariantCulture);
         values["count"] = places.Count.ToString(CultureInfo.InvariantCulture);
         values["majority"] = ((places.Count / 2) + 1).ToString(CultureInfo.InvariantCulture);
         values["nodes"] = string.Join(',', places.Select(place => place.Address));
-        values["peers"] = string.Join(
-            ',', places.Select((_, peer) => Blanks.Fill(file.Peer, Own(places, peer))));
+
+        // A peer may be written with a further port, which clients and attached nodes do not have.
+        if (places.Count == 0 || Placeholders.Names(file.Peer).All(Own(places, 0).ContainsKey))
+        {
+            values["peers"] = string.Join(
+                ',', places.Select((_, peer) => Placeholders.Expand(file.Peer, Own(places, peer))));
+        }
+
         return values;
     }
 
-    private static Dictionary<string, string> Own(IReadOnlyList<NodePlace> places, int node)
+    private Dictionary<string, string> Own(IReadOnlyList<NodePlace> places, int node)
     {
         var place = places[node];
-        var values = new Dictionary<string, string>(StringComparer.Ordinal)
+        var values = new Dictionary<string, string>(FileValues(file))
         {
             ["id"] = node.ToString(CultureInfo.InvariantCulture),
             ["name"] = string.Create(CultureInfo.InvariantCulture, $"n{node}"),

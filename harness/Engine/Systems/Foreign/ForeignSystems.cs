@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Systems.Foreign;
 
 /// <summary>
-/// The stores of others that this program brings a description of: each is a JSON file beside this one.
+/// Makes external stores. The built-in descriptions are the JSON files of this directory.
 /// </summary>
 internal static class ForeignSystems
 {
@@ -24,7 +24,25 @@ internal static class ForeignSystems
     public static ForeignSystem? Find(string name) => Known.GetValueOrDefault(name)?.Value;
 
     /// <summary>The one that a file describes; throws <see cref="UsageException"/> with one line.</summary>
-    public static ForeignSystem Load(string path) => new(SystemFile.Load(path, TextOf));
+    /// <param name="path">The file.</param>
+    /// <param name="connect">Makes a client from the addresses of the nodes; null: the file names one.</param>
+    /// <param name="here">Where its relative paths begin, if it is a copy; null: where it lies.</param>
+    public static ForeignSystem Load(
+        string path, Func<IReadOnlyList<string>, IStoreClient>? connect = null, string? here = null)
+    {
+        var file = SystemFile.Load(path, TextOf, connect is null ? null : ClassClient.KindOf(connect));
+        return new(file with { Here = here ?? file.Here });
+    }
+
+    /// <summary>
+    /// A store without nodes to start: its client is all there is, or reaches it by itself.
+    /// </summary>
+    public static ForeignSystem OfClient(
+        string name, bool isLinearizable, Func<IReadOnlyList<string>, IStoreClient> connect)
+    {
+        var text = $$"""{ "promises": "{{(isLinearizable ? "linearizable" : "nothing")}}" }""";
+        return new(SystemFile.Read(name + ".json", text, TextOf, ClassClient.KindOf(connect)));
+    }
 
     /// <summary>The file of a name; null when there is none.</summary>
     public static string? TextOf(string name) => Read(Prefix + name);

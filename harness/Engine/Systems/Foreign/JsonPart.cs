@@ -11,7 +11,7 @@ namespace Testbed.Harness.Systems.Foreign;
 /// </summary>
 internal sealed class JsonPart
 {
-    private static readonly JsonReaderOptions Reading = new()
+    public static readonly JsonReaderOptions Reading = new()
     {
         AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip,
     };
@@ -39,6 +39,10 @@ internal sealed class JsonPart
 
     /// <summary>Names and values, in the order of the file.</summary>
     public IReadOnlyList<(string Name, JsonPart Value)> Members => _members;
+
+    /// <summary>It and all values in it.</summary>
+    public IEnumerable<JsonPart> All =>
+        Items.Concat(_members.Select(member => member.Value)).SelectMany(part => part.All).Prepend(this);
 
     /// <summary>The value of a name; null when it is not there.</summary>
     public JsonPart? this[string name] =>
@@ -74,9 +78,9 @@ internal sealed class JsonPart
 
     /// <summary>What is wrong with it, in one line that begins with file and line.</summary>
     public UsageException Wrong(string why) =>
-        new($"{Place}: {(Path.Length == 0 ? "the whole" : Path)} {why}");
+        new($"{Place}: {(Path.Length == 0 ? "the file" : Path)} {why}");
 
-    /// <summary>Refuses names that mean nothing here.</summary>
+    /// <summary>Refuses other keys than these.</summary>
     public JsonPart Allowing(params string[] names)
     {
         if (Kind != JsonValueKind.Object)
@@ -89,11 +93,23 @@ internal sealed class JsonPart
             if (!names.Any(known => Plain(known) == Plain(name)))
             {
                 var hint = Suggestions.Hint(name, names);
-                throw value.Wrong("means nothing here" + (hint.Length > 0 ? hint : "; known are " + string.Join(", ", names)));
+                throw value.Wrong("is an unknown key" + (hint.Length > 0 ? hint
+                    : names.Length == 0 ? "; there are none here" : "; use one of " + string.Join(", ", names)));
             }
         }
 
         return this;
+    }
+
+    /// <summary>Gives a key that is there under a former name its present one.</summary>
+    public void Rename(string former, string name)
+    {
+        if (_members.FindIndex(member => Plain(member.Name) == former) is >= 0 and var at)
+        {
+            var value = _members[at].Value;
+            _members.RemoveAt(at);
+            Add(name, value);
+        }
     }
 
     /// <summary>A text, or a number as text.</summary>
@@ -104,7 +120,7 @@ internal sealed class JsonPart
     public string AsLines() => Kind == JsonValueKind.Array
         ? string.Concat(Items.Select(item => item.AsText() + "\n")) : AsText();
 
-    /// <summary>Words of a command line: a list, or one text with blanks between them.</summary>
+    /// <summary>Words of a command line: a list, or one text with spaces between them.</summary>
     public IReadOnlyList<string> AsWords() => Kind == JsonValueKind.Array
         ? [.. Items.Select(item => item.AsText())] : [.. CommandLineParser.SplitCommandLine(AsText())];
 

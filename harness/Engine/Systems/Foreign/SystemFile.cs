@@ -1,28 +1,38 @@
 using System.Globalization;
 using System.Text.Json;
 using Testbed.Clients;
+using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Systems.Foreign;
 
 /// <summary>
-/// A store of others, as a JSON file describes it (docs/SYSTEMS.md). Those that come with this program are
+/// An external store, as a JSON file describes it (docs/SYSTEMS.md). Those that come with this program are
 /// such files, too.
 /// </summary>
 internal sealed record SystemFile
 {
-    private const int MostBytes = 64 * 1024;
-    private const int MostNodesOfAll = 32;
-    private static readonly string[] KnownLevels = ["memory", "os", "fsync"];
+    private const int MaxBytes = 64 * 1024;
+    private const int MaxNodesOfAll = 32;
+    private static readonly string[] KnownLevels = [.. Enum.GetValues<Durability>().Select(l => l.Word())];
 
-    /// <summary>How commands, files and folders name it.</summary>
+    /// <summary>How commands, files and directories name it.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The whole text.</summary>
+    /// <summary>The whole text, without its secrets.</summary>
     public required string Text { get; init; }
+
+    /// <summary>The environment variables that it uses, by the names of their placeholders.</summary>
+    public required IReadOnlyDictionary<string, string> Variables { get; init; }
+
+    /// <summary>What a run must not tell.</summary>
+    public required Secrets Secrets { get; init; }
 
     /// <summary>Where the file lies; null: it comes with this program.</summary>
     public string? Path { get; init; }
+
+    /// <summary>Where its relative paths begin, and what {here} stands for.</summary>
+    public string Here { get; init; } = System.Environment.CurrentDirectory;
 
     /// <summary>How people write its name.</summary>
     public required string Title { get; init; }
@@ -45,70 +55,72 @@ internal sealed record SystemFile
     /// <summary>The program of a node; empty where none starts.</summary>
     public required string Program { get; init; }
 
-    /// <summary>Its arguments, with blanks.</summary>
+    /// <summary>Its arguments, with placeholders.</summary>
     public required IReadOnlyList<string> Arguments { get; init; }
 
-    /// <summary>See <see cref="INodeNeeds.Shell"/>, with blanks.</summary>
+    /// <summary>See <see cref="INodeNeeds.Shell"/>, with placeholders.</summary>
     public string? Shell { get; init; }
 
     /// <summary>Arguments with which the program says its version; empty: it is not asked.</summary>
     public IReadOnlyList<string> Version { get; init; } = [];
 
-    /// <summary>How one node stands in the blank {peers}.</summary>
+    /// <summary>How one node stands in {peers}.</summary>
     public string Peer { get; init; } = "{reach}";
 
     /// <summary>Variables of a node's environment, see <see cref="INodeNeeds.Environment"/>.</summary>
     public required IReadOnlyDictionary<string, string?> Environment { get; init; }
 
-    /// <summary>Files in a node's data folder when it first starts, by name.</summary>
+    /// <summary>Files in a node's data directory when it first starts, by name.</summary>
     public required IReadOnlyDictionary<string, string> Files { get; init; }
 
-    /// <summary>Programs beside each node, by name.</summary>
-    public required IReadOnlyDictionary<string, IReadOnlyList<string>> Beside { get; init; }
+    /// <summary>Sidecars of each node, by name.</summary>
+    public required IReadOnlyDictionary<string, IReadOnlyList<string>> Sidecars { get; init; }
 
     /// <summary>Whether a node serves and has all that it missed.</summary>
-    public required NodeQuestion Ready { get; init; }
+    public required Probe Ready { get; init; }
 
     /// <summary>What is done once after the start.</summary>
-    public required IReadOnlyList<FormingStep> Once { get; init; }
+    public required IReadOnlyList<SetupStep> Setup { get; init; }
 
-    /// <summary>More arguments for each level of durability, the usual level first.</summary>
-    public required IReadOnlyList<(string Level, IReadOnlyList<string> Arguments)> Levels { get; init; }
+    /// <summary>More arguments for each level of durability, in the order of the file.</summary>
+    public required IReadOnlyList<(Durability Level, IReadOnlyList<string> Arguments)> Levels { get; init; }
 
     /// <summary>What clients speak.</summary>
     public required ClientPart Client { get; init; }
 
     /// <summary>Whether a node leads; null: nobody does, or nobody can tell.</summary>
-    public NodeQuestion? Leader { get; init; }
+    public Probe? Leader { get; init; }
 
     /// <summary>Image of its nodes for containers; null: none is known.</summary>
     public string? Image { get; init; }
 
-    /// <summary>All texts with blanks that say how nodes start.</summary>
+    /// <summary>All texts with placeholders that say how nodes start.</summary>
     public IEnumerable<string> Texts =>
     [
         .. Arguments, Shell ?? "", .. Environment.Values.OfType<string>(), .. Files.Values,
-        .. Beside.Values.SelectMany(words => words), .. Levels.SelectMany(level => level.Arguments), Peer,
+        .. Sidecars.Values.SelectMany(words => words), .. Levels.SelectMany(level => level.Arguments), Peer,
     ];
 
     /// <summary>Reads a file; throws <see cref="UsageException"/> with one line.</summary>
     /// <param name="path">The file.</param>
     /// <param name="shipped">Text of a description that comes with this program; null: there is none.</param>
-    public static SystemFile Load(string path, Func<string, string?> shipped)
+    /// <param name="client">Takes the place of the file's client; null: nothing does.</param>
+    public static SystemFile Load(string path, Func<string, string?> shipped, ClientKind? client = null)
     {
         var name = System.IO.Path.GetFileName(path);
         try
         {
             using var file = File.OpenRead(path);
-            var bytes = new byte[MostBytes + 1];
+            var bytes = new byte[MaxBytes + 1];
             var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             return length == 0 && !file.CanSeek
                 ? throw new UsageException($"{name} is a pipe, which can be read only once; save it as a file")
-                : length > MostBytes
+                : length > MaxBytes
                 ? throw new UsageException($"{name}: this describes no system: it has more than 64 KiB")
-                : Read(name, WorkloadFile.Decode(bytes.AsSpan(0, length)), shipped) with
+                : Read(name, WorkloadFile.Decode(bytes.AsSpan(0, length)), shipped, client) with
                 {
                     Path = System.IO.Path.GetFullPath(path),
+                    Here = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path))!,
                 };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -118,9 +130,12 @@ internal sealed record SystemFile
     }
 
     /// <summary>Reads a text that has this name in messages; throws <see cref="UsageException"/>.</summary>
-    public static SystemFile Read(string file, string text, Func<string, string?> shipped)
+    public static SystemFile Read(
+        string file, string text, Func<string, string?> shipped, ClientKind? client = null)
     {
         var whole = JsonPart.Parse(file, text);
+        whole["start"]?.Rename("beside", "sidecars");
+        whole["start"]?.Rename("once", "setup");
         if (whole["like"] is { } like)
         {
             var name = like.AsText();
@@ -130,14 +145,26 @@ internal sealed record SystemFile
 
         whole.Allowing("name", "title", "about", "install", "promises", "notes", "nodes", "start", "levels",
             "client", "leader", "image", "like");
-        CheckBlanks(whole);
+        foreach (var part in whole.All)
+        {
+            if (Placeholders.Mistake(part.Text) is { } mistake)
+            {
+                throw part.Wrong(mistake);
+            }
+        }
+
+        var variables = Placeholders.Variables(whole.All.Select(part => part.Text));
+        var secrets = new Secrets(whole, variables);
         var start = whole["start"]?.Allowing(
-            "program", "arguments", "shell", "version", "peers", "environment", "files", "beside", "ready", "once");
+            "program", "arguments", "shell", "version", "peers", "environment", "files", "sidecars", "ready",
+            "setup");
         var title = whole["title"]?.AsText() ?? System.IO.Path.GetFileNameWithoutExtension(file);
         return new SystemFile
         {
             Name = NameOf(whole["name"]?.AsText() ?? System.IO.Path.GetFileNameWithoutExtension(file)),
-            Text = text,
+            Text = secrets.RedactJson(text),
+            Variables = variables,
+            Secrets = secrets,
             Title = title,
             About = whole["about"]?.AsText() ?? "",
             Install = whole["install"]?.AsText(),
@@ -154,33 +181,19 @@ internal sealed record SystemFile
                 StringComparer.Ordinal),
             Files = Named(start?["files"]).ToDictionary(
                 f => System.IO.Path.IsPathRooted(f.Name) || f.Name.Contains("..", StringComparison.Ordinal)
-                    ? throw f.Value.Wrong("must lie in the node's data folder: a name without .. and / before it") : f.Name,
+                    ? throw f.Value.Wrong("must lie in the node's data directory: a name without .. and / before it") : f.Name,
                 f => f.Value.AsLines(), StringComparer.Ordinal),
-            Beside = Named(start?["beside"]).ToDictionary(
+            Sidecars = Named(start?["sidecars"]).ToDictionary(
                 b => b.Name, b => b.Value.AsWords() is { Count: > 0 } words ? words : throw b.Value.Wrong("needs a program"),
                 StringComparer.Ordinal),
-            Ready = start?["ready"] is { } ready ? NodeQuestion.Read(ready) : NodeQuestion.IsListening,
-            Once = [.. (start?["once"]?.AsList() ?? []).Select(FormingStep.Read)],
+            Ready = start?["ready"] is { } ready ? Probe.Read(ready) : Probe.IsListening,
+            Setup = [.. (start?["setup"]?.AsList() ?? []).Select(SetupStep.Read)],
             Levels = ReadLevels(whole["levels"]),
-            Client = ClientPart.Read(whole["client"] ?? throw whole.Wrong(
-                $"needs client, which is one of {string.Join(", ", ForeignClients.Kinds)}")),
-            Leader = whole["leader"] is { } leader ? NodeQuestion.Read(leader) : null,
+            Client = client is not null ? new ClientPart(client) : ClientPart.Read(
+                whole["client"] ?? throw whole.Wrong($"needs client, which is one of {ClientPart.Kinds}")),
+            Leader = whole["leader"] is { } leader ? Probe.Read(leader) : null,
             Image = whole["image"]?.AsText(),
         };
-    }
-
-    private static void CheckBlanks(JsonPart part)
-    {
-        if (part.Kind == JsonValueKind.String && Blanks.Unknown(part.Text).FirstOrDefault() is { } unknown)
-        {
-            throw part.Wrong(unknown + "; text with braces stands in two: {{text}}");
-        }
-
-        part.Items.ForEach(CheckBlanks);
-        foreach (var (_, value) in part.Members)
-        {
-            CheckBlanks(value);
-        }
     }
 
     private static bool ReadPromise(JsonPart whole)
@@ -197,16 +210,17 @@ internal sealed record SystemFile
     }
 
     private static int ReadNodes(JsonPart? nodes) =>
-        nodes is null ? MostNodesOfAll
+        nodes is null ? MaxNodesOfAll
         : int.TryParse(nodes.AsText(), CultureInfo.InvariantCulture, out var most)
-            && most is >= 1 and <= MostNodesOfAll ? most
-        : throw nodes.Wrong($"is '{nodes.Text}', not a whole number from 1 to {MostNodesOfAll}");
+            && most is >= 1 and <= MaxNodesOfAll ? most
+        : throw nodes.Wrong($"is '{nodes.Text}', not a whole number from 1 to {MaxNodesOfAll}");
 
-    private static IReadOnlyList<(string Level, IReadOnlyList<string> Arguments)> ReadLevels(JsonPart? levels)
+    private static IReadOnlyList<(Durability Level, IReadOnlyList<string> Arguments)> ReadLevels(
+        JsonPart? levels)
     {
         if (levels is null)
         {
-            return [("memory", [])];
+            return [(Durability.Memory, [])];
         }
 
         levels.Allowing(KnownLevels);
@@ -215,14 +229,18 @@ internal sealed record SystemFile
             throw levels.Wrong("names none of " + string.Join(", ", KnownLevels));
         }
 
-        return [.. levels.Members.Select(level => (JsonPart.Plain(level.Name), level.Value.AsWords()))];
+        return
+        [
+            .. levels.Members.Select(
+                level => (DurabilityWords.Parse(JsonPart.Plain(level.Name))!.Value, level.Value.AsWords())),
+        ];
     }
 
     private static IReadOnlyList<(string Name, JsonPart Value)> Named(JsonPart? part) =>
         part is null ? []
         : part.Kind == JsonValueKind.Object ? part.Members : throw part.Wrong("must be an object of names and texts");
 
-    /// <summary>A name that can stand in folders and commands.</summary>
+    /// <summary>A name that can stand in directories and commands.</summary>
     private static string NameOf(string text)
     {
         var name = string.Concat(text.ToLowerInvariant()
@@ -231,51 +249,55 @@ internal sealed record SystemFile
     }
 }
 
-/// <summary>What clients of a store speak.</summary>
-/// <param name="Kind">One of <see cref="ForeignClients.Kinds"/>.</param>
-/// <param name="Command">Program and arguments where the kind is a program; else empty.</param>
-/// <param name="Settings">Its settings, with blanks.</param>
-internal sealed record ClientPart(
-    string Kind, IReadOnlyList<string> Command, IReadOnlyDictionary<string, string> Settings)
+/// <summary>The client of a store.</summary>
+internal sealed record ClientPart(ClientKind Kind)
 {
+    /// <summary>The kinds that a file can name, for messages.</summary>
+    public static string Kinds { get; } = string.Join(", ", ClientKind.BuiltIn.Select(kind => kind.Name));
+
+    /// <summary>Program and arguments where the kind is a program; else empty.</summary>
+    public IReadOnlyList<string> Command { get; private init; } = [];
+
+    /// <summary>With placeholders.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; private init; } =
+        new Dictionary<string, string>();
+
     /// <summary>Reads it: a kind alone, or an object.</summary>
     public static ClientPart Read(JsonPart part)
     {
-        var isWord = part.Kind == JsonValueKind.String;
-        var kind = isWord ? part : part.Allowing("kind", "program", "arguments", "settings")["kind"]
-            ?? throw part.Wrong("needs a kind, one of " + string.Join(", ", ForeignClients.Kinds));
-        var name = kind.AsText().ToLowerInvariant();
-        if (!ForeignClients.Kinds.Contains(name))
+        var named = part.Kind == JsonValueKind.String ? part
+            : part.Allowing("kind", "program", "arguments", "settings")["kind"]
+                ?? throw part.Wrong("needs a kind, one of " + Kinds);
+        var name = named.AsText().ToLowerInvariant();
+        var kind = ClientKind.BuiltIn.FirstOrDefault(known => known.Name == name) ?? throw named.Wrong(
+            $"is '{name}', not one of {Kinds}" + Suggestions.Hint(name, ClientKind.BuiltIn.Select(k => k.Name)));
+        var settings = part["settings"]?.Allowing([.. kind.Settings]);
+        return new ClientPart(kind)
         {
-            throw kind.Wrong($"is '{name}', not one of {string.Join(", ", ForeignClients.Kinds)}"
-                + Suggestions.Hint(name, ForeignClients.Kinds));
-        }
-
-        var settings = isWord ? null : part["settings"];
-        settings?.Allowing([.. ForeignClients.SettingsOf(name)]);
-        IReadOnlyList<string> command = isWord || part["program"] is not { } program
-            ? [] : [program.AsText(), .. part["arguments"]?.AsWords() ?? []];
-        return name == "exec" && command.Count == 0
-            ? throw part.Wrong("needs a program that speaks for the store; see docs/CLIENTS.md")
-            : new ClientPart(name, command, (settings?.Members ?? []).ToDictionary(
-                s => s.Name, s => s.Value.AsText(), StringComparer.Ordinal));
+            Command = part["program"] is { } program ? [program.AsText(), .. part["arguments"]?.AsWords() ?? []]
+                : kind.NeedsProgram ? throw part.Wrong("needs a program that talks to the store; see docs/CLIENTS.md")
+                : [],
+            Settings = kind.Settings.Where(setting => settings?[setting] is not null)
+                .ToDictionary(setting => setting, setting => settings![setting]!.AsText()),
+        };
     }
 }
 
-/// <summary>Something that is asked of nodes once, after all have started.</summary>
-/// <param name="Question">What to ask, until the answer is yes.</param>
-/// <param name="Nodes">The first node, the others or all of them.</param>
-internal sealed record FormingStep(NodeQuestion Question, string Nodes)
+/// <summary>A probe that is sent once after all nodes have started, and again until it succeeds.</summary>
+/// <param name="Probe">What to send.</param>
+/// <param name="Nodes">Which nodes get it.</param>
+internal sealed record SetupStep(Probe Probe, Range Nodes)
 {
     /// <summary>Reads one.</summary>
-    public static FormingStep Read(JsonPart part)
+    public static SetupStep Read(JsonPart part)
     {
-        var question = NodeQuestion.Read(part, "nodes");
-        var nodes = part["nodes"]?.AsText().ToLowerInvariant() ?? "first";
-        return nodes is "first" or "others" or "all" ? new FormingStep(question, nodes)
-            : throw part["nodes"]!.Wrong($"is '{nodes}', not first, others or all");
+        var probe = Probe.Read(part, "nodes");
+        return new SetupStep(probe, part["nodes"]?.AsText().ToLowerInvariant() switch
+        {
+            null or "first" => ..1,
+            "others" => 1..,
+            "all" => ..,
+            var other => throw part["nodes"]!.Wrong($"is '{other}', not first, others or all"),
+        });
     }
-
-    /// <summary>True when this node is asked.</summary>
-    public bool Concerns(int node) => Nodes switch { "first" => node == 0, "others" => node > 0, _ => true };
 }

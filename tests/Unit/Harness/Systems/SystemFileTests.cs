@@ -9,7 +9,7 @@ using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Systems;
 
-/// <summary>Stores of others are what their files say, however somebody saved those.</summary>
+/// <summary>External stores are what their files say, however somebody saved those.</summary>
 public sealed class SystemFileTests
 {
     private const string Least = """
@@ -70,14 +70,18 @@ public sealed class SystemFileTests
     }
 
     [Theory]
-    [InlineData("\"program\"", "\"progam\"", "mine:3: start.progam means nothing here; did you mean program?")]
+    [InlineData("\"program\"", "\"progam\"", "mine:3: start.progam is an unknown key; did you mean program?")]
     [InlineData("\"nothing\"", "\"linearisable\"",
         "mine:2: promises is 'linearisable', not linearizable or nothing; did you mean linearizable?")]
     [InlineData("{port}", "{prot}",
-        "mine:3: start.arguments has a blank {prot} that nobody fills; did you mean port?; text with braces stands in two: {{text}}")]
+        "mine:3: start.arguments has an unknown placeholder {prot}; did you mean port?")]
+    [InlineData("{port}", "{env:NOT_SET_ANYWHERE}", "mine:3: start.arguments needs the environment variable NOT_SET_ANYWHERE")]
+    [InlineData("\"etcd\"", "\"etc\"", "mine:4: client is 'etc', not one of etcd, resp, exec; did you mean etcd?")]
+    [InlineData("\"etcd\"", """{ "kind": "etcd", "settings": { "serializable": true } }""",
+        "mine:4: client.settings.serializable is an unknown key; use one of user, password, tls, ")]
     [InlineData("\"client\": \"etcd\"", "\"levels\": {}", "mine:4: levels names none of memory, os, fsync")]
     [InlineData("\"nothing\",", "\"nothing\"", "mine:3: this is no JSON: '\"' is invalid after a value. Expected either ',', '}', or ']'")]
-    [InlineData("\"client\": \"etcd\"", "\"about\": \"x\"", "mine:1: the whole needs client, which is one of ")]
+    [InlineData("\"client\": \"etcd\"", "\"about\": \"x\"", "mine:1: the file needs client, which is one of ")]
     public void What_is_wrong_is_one_line_with_its_place(string right, string wrong, string line)
     {
         var text = Least.Replace(right, wrong, StringComparison.Ordinal);
@@ -109,6 +113,28 @@ public sealed class SystemFileTests
             Assert.DoesNotContain(
                 system.Arguments(Start(0, level)), word => word.Contains('{', StringComparison.Ordinal));
         }
+    }
+
+    [Theory]
+    [InlineData("beside", "once")]
+    [InlineData("sidecars", "setup")]
+    public void Released_keys_mean_what_the_present_ones_do(string sidecars, string setup)
+    {
+        var file = Read($$"""
+            { "like": "redis", "start": { "{{sidecars}}": { "agent": "x" }, "{{setup}}": [{ "command": "y" }] } }
+            """);
+        Assert.Equal(["sentinel", "agent"], file.Sidecars.Keys);
+        Assert.Equal("y", Assert.Single(file.Setup).Probe.Program);
+    }
+
+    [Fact]
+    public void A_port_that_attached_nodes_do_not_have_is_refused_before_anything_is_dialled()
+    {
+        var system = new ForeignSystem(Read("""
+            { "like": "etcd", "start": { "ready": { "http": "http://{host}:{peer_port}/" } } }
+            """));
+        var e = Assert.Throws<UsageException>(() => system.CreateProbe(NodePlace.Of(["127.0.0.1:1"])));
+        Assert.Contains("{peer_port}", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -240,7 +266,7 @@ public sealed class SystemFileTests
         Ports = new Dictionary<string, int> { ["peer"] = int.Parse(reach[^4..], CultureInfo.InvariantCulture) + 100, ["sentinel"] = 7300 },
     };
 
-    private static NodeStart Start(int node, string level) => new()
+    internal static NodeStart Start(int node, string level) => new()
     {
         Node = node, Addresses = [.. Places.Select(place => place.Address)], Places = Places,
         Layout = new ClusterLayout(Places.Length, 1, SystemSettings.None), Durability = level,

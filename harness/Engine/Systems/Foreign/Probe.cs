@@ -1,28 +1,44 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Text;
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 
 namespace Testbed.Harness.Systems.Foreign;
 
 /// <summary>What a node said.</summary>
 /// <param name="Text">Its answer; null when there was none.</param>
 /// <param name="Match">What was looked for in it; null when it is not there.</param>
-internal readonly record struct NodeAnswer(string? Text, Match? Match)
+internal readonly record struct ProbeResult(string? Text, Match? Match)
 {
     /// <summary>It answered, and with what was looked for.</summary>
     public bool IsYes => Match is not null;
 }
 
-/// <summary>
-/// Something that a node can be asked, as a description words it: a page over HTTP, a line over TCP, or a
-/// command. Without any of them the question is whether it takes connections.
-/// </summary>
-internal sealed class NodeQuestion
+/// <summary>How probes reach nodes: with the TLS of the store's client, if it has any.</summary>
+internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
 {
-    private const int MostBytes = 256 * 1024;
-    private static readonly TimeSpan MatchLimit = TimeSpan.FromSeconds(1);
+    public ClientSecurity? Security => security is { UsesTls: true } ? security : null;
+
+    public HttpClient Http { get; } = new(new SocketsHttpHandler
+    {
+        UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1), SslOptions = security?.Tls(),
+    });
+
+    public void Dispose() => Http.Dispose();
+}
+
+/// <summary>
+/// A probe of a description: an HTTP request, a text over TCP, or a command. Without any of them it asks
+/// whether the node takes connections.
+/// </summary>
+internal sealed class Probe
+{
+    private const int MaxBytes = 256 * 1024;
+    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
     private string? _http;
     private string? _post;
@@ -31,37 +47,37 @@ internal sealed class NodeQuestion
     private Regex _matches = new("", RegexOptions.CultureInvariant);
 
     /// <summary>Whether the node takes connections.</summary>
-    public static NodeQuestion IsListening { get; } = new();
+    public static Probe IsListening { get; } = new();
 
     /// <summary>What a command says.</summary>
-    public static NodeQuestion Of(IReadOnlyList<string> command) => new() { _command = command };
+    public static Probe Of(IReadOnlyList<string> command) => new() { _command = command };
 
     /// <summary>The program that asks; null where none is needed.</summary>
     public string? Program => _command.Count > 0 ? _command[0] : null;
 
-    /// <summary>The names that <see cref="Read"/> knows.</summary>
-    public static string[] Names { get; } = ["http", "post", "send", "command", "matches"];
+    /// <summary>Its texts with placeholders.</summary>
+    public IEnumerable<string> Texts => [_http ?? "", _post ?? "", _send ?? "", .. _command];
 
-    /// <summary>Reads one from a description, which may allow further names beside these.</summary>
-    public static NodeQuestion Read(JsonPart part, params string[] further)
+    /// <summary>Reads one from a description, which may allow further keys.</summary>
+    public static Probe Read(JsonPart part, params string[] further)
     {
-        part.Allowing([.. Names, .. further]);
-        var question = new NodeQuestion
+        part.Allowing(["http", "post", "send", "command", "matches", .. further]);
+        var probe = new Probe
         {
             _http = part["http"]?.AsText(), _post = part["post"]?.AsText(), _send = part["send"]?.AsText(),
             _command = part["command"]?.AsWords() ?? [],
         };
-        if (new[] { question._http, question._send, question.Program }.Count(way => way is not null) > 1)
+        if (new[] { probe._http, probe._send, probe.Program }.Count(way => way is not null) > 1)
         {
-            throw part.Wrong("asks in several ways; leave one of http, send and command");
+            throw part.Wrong("is several probes; keep only one of http, send and command");
         }
 
         if (part["matches"] is { } pattern)
         {
             try
             {
-                question._matches = new Regex(
-                    pattern.AsText(), RegexOptions.Multiline | RegexOptions.CultureInvariant, MatchLimit);
+                probe._matches = new Regex(
+                    pattern.AsText(), RegexOptions.Multiline | RegexOptions.CultureInvariant, MatchTimeout);
             }
             catch (ArgumentException e)
             {
@@ -69,26 +85,26 @@ internal sealed class NodeQuestion
             }
         }
 
-        return question;
+        return probe;
     }
 
     /// <summary>
     /// Asks a node. Never throws for what the node can cause; <see cref="OperationCanceledException"/> when it
     /// takes too long.
     /// </summary>
-    public async Task<NodeAnswer> AskAsync(
-        HttpClient http, IReadOnlyDictionary<string, string> node, CancellationToken cancel)
+    public async Task<ProbeResult> AskAsync(
+        ProbeTransport transport, IReadOnlyDictionary<string, string> node, CancellationToken cancel)
     {
         try
         {
-            var text = _http is not null ? await PageAsync(http, node, cancel).ConfigureAwait(false)
+            var text = _http is not null ? await PageAsync(transport, node, cancel).ConfigureAwait(false)
                 : _command.Count > 0 ? await RunAsync(node, cancel).ConfigureAwait(false)
-                : await LineAsync(node, cancel).ConfigureAwait(false);
-            return new NodeAnswer(
+                : await LineAsync(transport.Security, node, cancel).ConfigureAwait(false);
+            return new ProbeResult(
                 text, text is not null && _matches.Match(text) is { Success: true } match ? match : null);
         }
         catch (Exception e) when (e is HttpRequestException or SocketException or IOException
-            or RegexMatchTimeoutException or System.ComponentModel.Win32Exception)
+            or AuthenticationException or RegexMatchTimeoutException or System.ComponentModel.Win32Exception)
         {
             cancel.ThrowIfCancellationRequested();
             return default;
@@ -97,18 +113,19 @@ internal sealed class NodeQuestion
 
     /// <summary>The page; null when the node says that something is wrong.</summary>
     private async Task<string?> PageAsync(
-        HttpClient http, IReadOnlyDictionary<string, string> node, CancellationToken cancel)
+        ProbeTransport transport, IReadOnlyDictionary<string, string> node, CancellationToken cancel)
     {
-        var address = Blanks.Fill(_http!, node);
+        var address = Placeholders.Expand(_http!, node);
+        var scheme = transport.Security is null ? "http" : "https";
         using var request = new HttpRequestMessage(
             _post is null ? HttpMethod.Get : HttpMethod.Post,
-            address.StartsWith('/') ? $"http://{node["host"]}:{node["port"]}{address}" : address);
+            address.StartsWith('/') ? $"{scheme}://{node["host"]}:{node["port"]}{address}" : address);
         if (_post is not null)
         {
-            request.Content = new StringContent(Blanks.Fill(_post, node), Encoding.UTF8, "application/json");
+            request.Content = new StringContent(Placeholders.Expand(_post, node), Encoding.UTF8, "application/json");
         }
 
-        using var response = await http.SendAsync(request, cancel).ConfigureAwait(false);
+        using var response = await transport.Http.SendAsync(request, cancel).ConfigureAwait(false);
         var text = await response.Content.ReadAsStringAsync(cancel).ConfigureAwait(false);
         return response.IsSuccessStatusCode ? text : null;
     }
@@ -116,7 +133,7 @@ internal sealed class NodeQuestion
     private async Task<string?> RunAsync(IReadOnlyDictionary<string, string> node, CancellationToken cancel)
     {
         var command = ProgramSearch.Command(
-            [.. _command.Select(word => Blanks.Fill(word, node))],
+            [.. _command.Select(word => Placeholders.Expand(word, node))],
             node.GetValueOrDefault("here", Environment.CurrentDirectory));
         var info = new ProcessStartInfo(command[0])
         {
@@ -150,22 +167,32 @@ internal sealed class NodeQuestion
     /// <summary>
     /// What comes back for a line, until what is looked for is there or the node has closed the connection.
     /// </summary>
-    private async Task<string?> LineAsync(IReadOnlyDictionary<string, string> node, CancellationToken cancel)
+    private async Task<string?> LineAsync(
+        ClientSecurity? security, IReadOnlyDictionary<string, string> node, CancellationToken cancel)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         var port = int.Parse(node["port"], CultureInfo.InvariantCulture);
-        await socket.ConnectAsync(node["host"].Trim('[', ']'), port, cancel).ConfigureAwait(false);
+        var host = node["host"].Trim('[', ']');
+        await socket.ConnectAsync(host, port, cancel).ConfigureAwait(false);
         if (_send is null)
         {
             return "";
         }
 
-        await socket.SendAsync(Encoding.UTF8.GetBytes(Blanks.Fill(_send, node)), cancel)
+        using var plain = new NetworkStream(socket);
+        using var tls = security is null ? null : new SslStream(plain);
+        if (tls is not null)
+        {
+            await tls.AuthenticateAsClientAsync(security!.Tls(host), cancel).ConfigureAwait(false);
+        }
+
+        var stream = (Stream?)tls ?? plain;
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(Placeholders.Expand(_send, node)), cancel)
             .ConfigureAwait(false);
-        var answer = new byte[MostBytes];
+        var answer = new byte[MaxBytes];
         var filled = 0;
         while (filled < answer.Length
-            && await socket.ReceiveAsync(answer.AsMemory(filled), cancel).ConfigureAwait(false)
+            && await stream.ReadAsync(answer.AsMemory(filled), cancel).ConfigureAwait(false)
                 is > 0 and var more)
         {
             filled += more;

@@ -11,7 +11,7 @@ using Testbed.Tests.EndToEnd.Nodes;
 namespace Testbed.Tests.EndToEnd.Clients;
 
 /// <summary>Operations mean the same in every store, and the examples are stores, too.</summary>
-public sealed class ForeignStoreTests
+public sealed class ExternalStoreTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly byte[] Key = "k"u8.ToArray();
@@ -27,8 +27,8 @@ public sealed class ForeignStoreTests
             "--listen-client-urls", $"http://{addresses[0]}", "--advertise-client-urls", $"http://{addresses[0]}",
             "--listen-peer-urls", $"http://{addresses[1]}", "--initial-advertise-peer-urls",
             $"http://{addresses[1]}", "--initial-cluster", $"default=http://{addresses[1]}");
-        await using var client = Connect("etcd", [addresses[0]]);
-        await ClientContract.HoldsAsync(client, ForeignClients.CanScan("etcd"));
+        await using var client = Connect(ClientKind.Etcd, [addresses[0]]);
+        await ClientContract.HoldsAsync(client, ClientKind.Etcd.CanScan);
     }
 
     [Fact]
@@ -40,20 +40,20 @@ public sealed class ForeignStoreTests
         var replica = StartRedis(nodes[1], nodes[0]);
         try
         {
-            await using var waiting = Connect("resp", nodes, ("wait", "1"));
+            await using var waiting = Connect(ClientKind.Resp, nodes, ("wait", "1"));
             await PutOnceReplicatedAsync(waiting);
             await SendAsync(nodes[0], "FLUSHALL");
-            await ClientContract.HoldsAsync(waiting, ForeignClients.CanScan("resp"));
-            await using var plain = Connect("resp", nodes);
+            await ClientContract.HoldsAsync(waiting, ClientKind.Resp.CanScan);
+            await using var plain = Connect(ClientKind.Resp, nodes);
             await SendAsync(nodes[0], "FLUSHALL");
-            await ClientContract.HoldsAsync(plain, ForeignClients.CanScan("resp"));
+            await ClientContract.HoldsAsync(plain, ClientKind.Resp.CanScan);
         }
         finally
         {
             replica.Dispose();
         }
 
-        await using var lonely = Connect("resp", nodes, ("wait", "1"));
+        await using var lonely = Connect(ClientKind.Resp, nodes, ("wait", "1"));
         var put = await lonely.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Unknown, "too few replicas have it"), (put.Outcome, put.Reason));
     }
@@ -65,8 +65,8 @@ public sealed class ForeignStoreTests
         var nodes = StartedNode.FreeAddresses(2);
         using var primary = StartRedis(nodes[0]);
         using var replica = StartRedis(nodes[1], nodes[0]);
-        await using var client = Connect("resp", nodes);
-        await using (var waiting = Connect("resp", nodes, ("wait", "1")))
+        await using var client = Connect(ClientKind.Resp, nodes);
+        await using (var waiting = Connect(ClientKind.Resp, nodes, ("wait", "1")))
         {
             await PutOnceReplicatedAsync(waiting);
         }
@@ -82,6 +82,66 @@ public sealed class ForeignStoreTests
     }
 
     [Fact]
+    public async Task A_client_of_redis_leaves_a_deposed_primary_that_still_takes_writes()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        var nodes = StartedNode.FreeAddresses(3);
+        using var primary = StartRedis(nodes[0]);
+        using var replica = StartRedis(nodes[1], nodes[0]);
+        await using (var waiting = Connect(ClientKind.Resp, nodes[..2], ("wait", "1")))
+        {
+            await PutOnceReplicatedAsync(waiting);
+        }
+
+        using var files = new TemporaryFolder();
+        var configuration = Path.Combine(files.Path, "sentinel.conf");
+        await File.WriteAllTextAsync(configuration,
+            $"bind 127.0.0.1\nport {nodes[2].Split(':')[1]}\nsentinel monitor main {nodes[0].Replace(':', ' ')} 1\n", Cancel);
+        using var sentinel = new RealStore("redis-server", configuration, "--sentinel");
+        await using var client = Connect(ClientKind.Resp, nodes[..2], ("sentinels", nodes[2]), ("service", "main"));
+        Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, Patience)).Outcome);
+
+        // The former primary is told only after eight seconds. Until then, each has a value of its own.
+        var clock = Stopwatch.StartNew();
+        while (await AskAsync(nodes[2], "SENTINEL FAILOVER main") != "+OK\r\n")
+        {
+            Assert.True(clock.Elapsed < Patience, "the Sentinel found no replica");
+        }
+
+        while (await AskAsync(nodes[1], "SET k new") != "+OK\r\n")
+        {
+            Assert.True(clock.Elapsed < Patience, "the replica was not promoted");
+        }
+
+        while (!(await client.GetAsync(Key, Patience)).Value.Span.SequenceEqual("new"u8))
+        {
+            Assert.True(clock.Elapsed < Patience, "the client did not follow");
+        }
+
+        await SendAsync(nodes[0], "SET k deposed");
+        Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, "next"u8.ToArray(), Patience)).Outcome);
+        Assert.Equal("$4\r\nnext\r\n", await AskAsync(nodes[1], "GET k"));
+    }
+
+    [Fact]
+    public async Task Waiting_for_replicas_is_refused_for_redis_cluster()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        var nodes = StartedNode.FreeAddresses(2);
+        using var server = new RealStore("redis-server", "--port", nodes[0].Split(':')[1], "--bind", "127.0.0.1",
+            "--cluster-enabled", "yes", "--cluster-port", nodes[1].Split(':')[1]);
+        await using var client = Connect(ClientKind.Resp, nodes[..1], ("wait", "1"));
+        for (var clock = Stopwatch.StartNew();
+            ExternalClient.FaultOf(client) is null && clock.Elapsed < Patience;)
+        {
+            Assert.Equal(
+                Outcome.Failed, (await client.PutAsync(Key, Key, TimeSpan.FromSeconds(0.1))).Outcome);
+        }
+
+        Assert.Contains("Redis Cluster", ExternalClient.FaultOf(client), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Operations_mean_in_nats_what_they_mean_in_our_stores_through_the_example_program()
     {
         RealStore.Require("nats-server", "nats-server");
@@ -89,13 +149,13 @@ public sealed class ForeignStoreTests
         var address = StartedNode.FreeAddresses(1)[0];
         using var server = new RealStore("nats-server", "--addr", "127.0.0.1", "--port", address.Split(':')[1],
             "--jetstream", "--store_dir", "{data}");
-        await using var client = ForeignClients.Connect(new ForeignClientOptions
+        await using var client = ClientKind.Exec.Connect(new ExternalClientOptions
         {
-            Kind = "exec", Nodes = [address], Seed = 1, Program = "python3",
+            Nodes = [address], Seed = 1, Program = "python3",
             Arguments = [Repository.Of("docs", "examples", "nats_kv.py")],
         });
         await ClientContract.HoldsAsync(client, canScan: false, canCompareAndSet: false);
-        Assert.Null(ForeignClients.FaultOf(client));
+        Assert.Null(ExternalClient.FaultOf(client));
     }
 
     [Theory]
@@ -107,8 +167,8 @@ public sealed class ForeignStoreTests
         Installed.Program(interpreter);
         await using (var client = ConnectTo(interpreter, example))
         {
-            await ClientContract.HoldsAsync(client, ForeignClients.CanScan("exec"));
-            Assert.Null(ForeignClients.FaultOf(client));
+            await ClientContract.HoldsAsync(client, ClientKind.Exec.CanScan);
+            Assert.Null(ExternalClient.FaultOf(client));
         }
 
         await using var stale = ConnectTo(interpreter, example, "--stale");
@@ -124,10 +184,10 @@ public sealed class ForeignStoreTests
     }
 
     private static IKvClient Connect(
-        string kind, string[] nodes, params (string Name, string Value)[] settings) =>
-        ForeignClients.Connect(new ForeignClientOptions
+        ClientKind kind, string[] nodes, params (string Name, string Value)[] settings) =>
+        kind.Connect(new ExternalClientOptions
         {
-            Kind = kind, Nodes = nodes, Seed = 1,
+            Nodes = nodes, Seed = 1,
             Settings = settings.ToDictionary(setting => setting.Name, setting => setting.Value),
         });
 
@@ -139,20 +199,23 @@ public sealed class ForeignStoreTests
     }
 
     /// <summary>A command as one types it, which the server answers with one line.</summary>
-    private static async Task SendAsync(string address, string command)
+    private static async Task SendAsync(string address, string command) =>
+        Assert.Equal("+OK\r\n", await AskAsync(address, command));
+
+    private static async Task<string> AskAsync(string address, string command)
     {
         using var connection = new TcpClient();
         await connection.ConnectAsync(IPEndPoint.Parse(address), Cancel);
         await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(command + "\r\n"), Cancel);
         var answer = new byte[100];
         var length = await connection.GetStream().ReadAsync(answer, Cancel);
-        Assert.Equal("+OK\r\n", Encoding.ASCII.GetString(answer, 0, length));
+        return Encoding.ASCII.GetString(answer, 0, length);
     }
 
     private static IKvClient ConnectTo(string interpreter, string example, params string[] switches) =>
-        ForeignClients.Connect(new ForeignClientOptions
+        ClientKind.Exec.Connect(new ExternalClientOptions
         {
-            Kind = "exec", Nodes = [], Seed = 1, Program = interpreter,
+            Nodes = [], Seed = 1, Program = interpreter,
             Arguments = [Repository.Of("docs", "examples", example), .. switches],
         });
 

@@ -1,0 +1,51 @@
+using Testbed.Client;
+using Testbed.Clients.Etcd;
+using Testbed.Clients.Exec;
+using Testbed.Clients.Resp;
+
+namespace Testbed.Clients;
+
+/// <summary>A way to talk to an external store. Any code can make one and give it to a description.</summary>
+/// <param name="Name">What descriptions call it.</param>
+/// <param name="Connect">
+/// Returns at once and connects in the background; operations wait for that within their timeout. Throws
+/// <see cref="ExternalClientException"/> when the options make no sense.
+/// </param>
+public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClient> Connect)
+{
+    /// <summary>etcd's version 3 API.</summary>
+    public static ClientKind Etcd { get; } = new("etcd", options => new EtcdClient(options))
+    {
+        CanScan = true, NeedsNodes = true, Settings = ClientSecurity.Settings,
+    };
+
+    /// <summary>The protocol of Redis.</summary>
+    public static ClientKind Resp { get; } = new("resp", options => new RespClient(options))
+    {
+        NeedsNodes = true, Settings = RespClient.Settings,
+    };
+
+    /// <summary>A program that takes requests as lines of JSON, see docs/CLIENTS.md.</summary>
+    public static ClientKind Exec { get; } = new("exec", options => new ExecClient(options))
+    {
+        NeedsProgram = true, Settings = [ExecClient.LogSetting],
+    };
+
+    /// <summary>Those that a description can name.</summary>
+    public static IReadOnlyList<ClientKind> BuiltIn { get; } = [Etcd, Resp, Exec];
+
+    /// <summary>Its clients answer scans.</summary>
+    public bool CanScan { get; init; }
+
+    /// <summary>Its clients dial the nodes. Others may be the whole store themselves.</summary>
+    public bool NeedsNodes { get; init; }
+
+    /// <summary>Its clients need <see cref="ExternalClientOptions.Program"/>.</summary>
+    public bool NeedsProgram { get; init; }
+
+    /// <summary>It is code of this process: load generators in other processes cannot have it.</summary>
+    public bool IsInProcess { get; init; }
+
+    /// <summary>Names of the settings that its clients read.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+}

@@ -1,0 +1,148 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Testbed.Clients;
+
+/// <summary>User, password and TLS of a client, as its settings give them.</summary>
+public sealed class ClientSecurity
+{
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AlertTimeout = TimeSpan.FromMilliseconds(200);
+
+    private readonly X509Certificate2Collection? _authorities;
+    private readonly SslStreamCertificateContext? _identity;
+
+    /// <summary>Reads the certificates; throws <see cref="ExternalClientException"/>.</summary>
+    public ClientSecurity(ExternalClientOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        string? Setting(string name) =>
+            options.Settings.GetValueOrDefault(name) is [_, ..] text ? text : null;
+        string? FileOf(string name) =>
+            Setting(name) is { } path ? Path.Combine(options.Directory, path) : null;
+
+        (User, Password) = (Setting("user"), Setting("password"));
+        var (authority, certificate, key) = (FileOf("tls_ca"), FileOf("tls_cert"), FileOf("tls_key"));
+        UsesTls = Setting("tls") is not { } tls ? (authority ?? certificate ?? key) is not null
+            : bool.TryParse(tls, out var isOn) ? isOn
+            : throw new ExternalClientException($"the client setting tls is true or false, not '{tls}'");
+        if (!UsesTls)
+        {
+            return;
+        }
+
+        _authorities = authority is null ? null : Load("tls_ca", () => Certificates(authority));
+        _identity = (certificate ?? key) is { } file ? Load("tls_cert and tls_key", () => Identity(file, key)) : null;
+    }
+
+    /// <summary>The names of the settings.</summary>
+    public static IReadOnlyList<string> Settings { get; } =
+        ["user", "password", "tls", "tls_ca", "tls_cert", "tls_key"];
+
+    /// <summary>Null: none is given.</summary>
+    public string? User { get; }
+
+    /// <summary>Null: none is given.</summary>
+    public string? Password { get; }
+
+    /// <summary>Connections are encrypted, and the server's certificate is verified.</summary>
+    public bool UsesTls { get; }
+
+    /// <summary>The options of one TLS connection.</summary>
+    public SslClientAuthenticationOptions Tls(string? host = null)
+    {
+        var tls =
+            new SslClientAuthenticationOptions { TargetHost = host, ClientCertificateContext = _identity };
+        if (_authorities is not null)
+        {
+            tls.CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck,
+            };
+            tls.CertificateChainPolicy.CustomTrustStore.AddRange(_authorities);
+        }
+
+        return tls;
+    }
+
+    /// <summary>
+    /// Why a server and these settings cannot agree on TLS; null when nothing proves that. It takes a
+    /// handshake of its own, since client libraries report each of these causes as a broken connection.
+    /// </summary>
+    public async Task<string?> TlsMismatchAsync(string address, CancellationToken cancel)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(CheckTimeout);
+        var (hasCertificate, isAgreed) = (false, false);
+        try
+        {
+            var server = new Uri("tcp://" + address);
+            using var socket = new TcpClient();
+            await socket.ConnectAsync(server.IdnHost, server.Port, timeout.Token).ConfigureAwait(false);
+            using var stream = new SslStream(socket.GetStream());
+            var tls = Tls(server.IdnHost);
+            if (!UsesTls)
+            {
+                tls.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                {
+                    hasCertificate = certificate is not null;
+                    return false;
+                };
+            }
+
+            await stream.AuthenticateAsClientAsync(tls, timeout.Token).ConfigureAwait(false);
+
+            // In TLS 1.3 a server rejects the client's certificate only after the handshake.
+            isAgreed = true;
+            timeout.CancelAfter(AlertTimeout);
+            _ = await stream.ReadAsync(new byte[1], timeout.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e) when (e is AuthenticationException or IOException or SocketException
+            or OperationCanceledException or UriFormatException or ArgumentException)
+        {
+            var cause = e.GetBaseException().Message.TrimEnd('.');
+            return e switch
+            {
+                _ when hasCertificate => $"{address} expects TLS; set tls or tls_ca in client.settings",
+                AuthenticationException when UsesTls =>
+                    $"the TLS handshake with {address} failed: {cause}; check the tls settings in client.settings",
+                IOException { InnerException: not (null or SocketException) } when isAgreed =>
+                    $"{address} rejected the TLS client: {cause}; check tls_cert and tls_key in client.settings",
+                _ => null,
+            };
+        }
+    }
+
+    private static X509Certificate2Collection Certificates(string path)
+    {
+        var all = new X509Certificate2Collection();
+        all.ImportFromPemFile(path);
+        return all.Count > 0 ? all : throw new CryptographicException($"{path} holds no PEM certificate");
+    }
+
+    private static SslStreamCertificateContext Identity(string certificate, string? key)
+    {
+        // Windows cannot use a key that only exists in memory, as one from PEM does.
+        using var pair = X509Certificate2.CreateFromPemFile(certificate, key);
+        return SslStreamCertificateContext.Create(
+            X509CertificateLoader.LoadPkcs12(pair.Export(X509ContentType.Pkcs12), null),
+            Certificates(certificate), offline: true);
+    }
+
+    private static T Load<T>(string settings, Func<T> load)
+    {
+        try
+        {
+            return load();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
+            or ArgumentException)
+        {
+            throw new ExternalClientException($"{settings} of the client cannot be read: {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+namespace Testbed.Clients;
+
+/// <summary>How to reach an external store. Placeholders are already expanded.</summary>
+public sealed record ExternalClientOptions
+{
+    /// <summary>host:port that clients use, in node order.</summary>
+    public required IReadOnlyList<string> Nodes { get; init; }
+
+    /// <summary>Most operations outstanding.</summary>
+    public int MaxInFlight { get; init; } = 4096;
+
+    /// <summary>Chooses which node is asked first.</summary>
+    public required ulong Seed { get; init; }
+
+    /// <summary>The client program, by path or found on PATH; null where the kind has none.</summary>
+    public string? Program { get; init; }
+
+    /// <summary>The program's arguments.</summary>
+    public IReadOnlyList<string> Arguments { get; init; } = [];
+
+    /// <summary>By the names in <see cref="ClientKind.Settings"/>.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Where relative paths of certificates begin.</summary>
+    public string Directory { get; init; } = ".";
+
+    /// <summary>Takes secrets out of what a store or a program says, before it is reported.</summary>
+    public Func<string, string> Redact { get; init; } = text => text;
+}
+
+/// <summary>No client can be made of the options; the message is one line that says what to do.</summary>
+public sealed class ExternalClientException(string message) : Exception(message);

@@ -1,0 +1,124 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Testbed.Client;
+using Testbed.Clients;
+using Testbed.Operations;
+
+namespace Testbed.Harness.Systems.Foreign;
+
+/// <summary>Runs operations through a user's <see cref="IStoreClient"/>, whatever that throws or blocks.</summary>
+internal sealed class ClassClient : ExternalClient
+{
+    // Reasons are counted; a client that makes up a new one for each error must not fill the memory.
+    private const int MaxReasons = 100;
+    private const int MaxReasonLength = 200;
+
+    private readonly IStoreClient? _store;
+    private readonly Func<string, string> _redact;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentDictionary<string, string> _reasons = new(StringComparer.Ordinal);
+
+    private ClassClient(ExternalClientOptions options, Func<IReadOnlyList<string>, IStoreClient> connect)
+        : base(options)
+    {
+        _redact = options.Redact;
+        try
+        {
+            _store = connect(options.Nodes) ?? throw new InvalidOperationException("it is null");
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            ReportFault("the client could not be created: " + ReasonOf(e));
+        }
+    }
+
+    /// <summary>The kind of the clients that a function makes from the addresses of the nodes.</summary>
+    public static ClientKind KindOf(Func<IReadOnlyList<string>, IStoreClient> connect) =>
+        new("class", options => new ClassClient(options, connect)) { IsInProcess = true };
+
+    public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();
+
+    protected override void Begin(KvOperation operation) => _ = CarryOutAsync(operation);
+
+    protected override async ValueTask CloseAsync() =>
+        await _stop.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    protected override ValueTask ReleaseAsync() => new(Task.Run(async () =>
+    {
+        if (_store is IAsyncDisposable disposable)
+        {
+            await disposable.DisposeAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            (_store as IDisposable)?.Dispose();
+        }
+    }));
+
+    private async Task CarryOutAsync(KvOperation operation)
+    {
+        // Copies: the client may keep them, or still work on them when the operation is used again.
+        var (kind, key) = (operation.Kind, Encoding.UTF8.GetString(operation.Key.Span));
+        var value = kind is RequestKind.Put or RequestKind.CompareAndSet ? operation.Value.ToArray() : [];
+        var expected = operation.ExpectsValue ? operation.Expected.ToArray() : null;
+        var timeout = TimeSpan.FromMicroseconds(operation.TimeoutMicros);
+        using var call = new CancellationTokenSource();
+        var cancel = call.Token;
+        ClientAnswer answer;
+        try
+        {
+            // On the pool: a client that blocks must not hold up the schedule of the load.
+            answer = await Task.Run(() => CallAsync(kind, key, value, expected, cancel), cancel)
+                .WaitAsync(timeout, _stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationFailedException failed)
+        {
+            answer = new ClientAnswer(Outcome.Failed, ReasonOf(failed));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            answer = new ClientAnswer(
+                kind == RequestKind.Get ? Outcome.Failed : Outcome.Unknown,
+                IsClosed ? "client closed" : e is TimeoutException ? "no answer before the deadline" : ReasonOf(e));
+        }
+
+        End(operation, answer);
+        if (answer.Reason is not null)
+        {
+            await call.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<ClientAnswer> CallAsync(
+        RequestKind kind, string key, byte[] value, byte[]? expected, CancellationToken cancel)
+    {
+        var store = _store ?? throw new OperationFailedException("there is no client");
+        switch (kind)
+        {
+            case RequestKind.Get:
+                return await store.ReadAsync(key, cancel).ConfigureAwait(false) is { } read
+                    ? new ClientAnswer(Outcome.Ok) { Value = read.ToArray() }
+                    : new ClientAnswer(Outcome.NotFound);
+            case RequestKind.Put:
+                await store.WriteAsync(key, value, cancel).ConfigureAwait(false);
+                return new ClientAnswer(Outcome.Ok);
+            case RequestKind.Delete:
+                await store.DeleteAsync(key, cancel).ConfigureAwait(false);
+                return new ClientAnswer(Outcome.Ok);
+            case RequestKind.CompareAndSet:
+                var isSet = await store.CompareAndSetAsync(key, expected, value, cancel)
+                    .ConfigureAwait(false);
+                return new ClientAnswer(isSet ? Outcome.Ok : Outcome.PreconditionFailed);
+            default:
+                return new ClientAnswer(Outcome.Failed, "a client class answers no scans");
+        }
+    }
+
+    private string ReasonOf(Exception e)
+    {
+        var text = _redact(e is OperationFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}");
+        text = string.Concat(text.Take(MaxReasonLength).Select(c => char.IsControl(c) ? ' ' : c));
+        return _reasons.TryGetValue(text, out var known) ? known
+            : _reasons.Count < MaxReasons ? _reasons.GetOrAdd(text, text) : "one of many errors";
+    }
+}

@@ -1,0 +1,64 @@
+using Testbed.Clients;
+
+namespace Testbed.Harness.Systems.Foreign;
+
+/// <summary>Probes external nodes as their description says, and answers as a built-in node would.</summary>
+/// <param name="ready">Whether a node serves and has caught up.</param>
+/// <param name="leader">Whether it leads; null: nobody does, or nobody can tell.</param>
+/// <param name="nodes">The values of each node's placeholders, by its address.</param>
+/// <param name="security">The client's TLS; null where the harness does not know it.</param>
+internal sealed class ExternalProbe(
+    Probe ready, Probe? leader, IReadOnlyDictionary<string, Dictionary<string, string>> nodes,
+    ClientSecurity? security) : INodeProbe, IDisposable
+{
+    private readonly ProbeTransport _transport = new(security);
+    private volatile bool _hasAnswered;
+
+    /// <inheritdoc/>
+    public async Task<bool> IsServingAsync(string address, CancellationToken cancel)
+    {
+        if (!nodes.TryGetValue(address, out var node))
+        {
+            return false;
+        }
+
+        var result = await ready.AskAsync(_transport, node, cancel).ConfigureAwait(false);
+        _hasAnswered |= !string.IsNullOrEmpty(result.Text);
+
+        // Waiting mends no TLS mismatch. The client meets the same one, and names it.
+        return result.IsYes || (!_hasAnswered && security is not null
+            && await security.TlsMismatchAsync(address, cancel).ConfigureAwait(false) is not null);
+    }
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
+        string address, CancellationToken cancel)
+    {
+        if (!nodes.TryGetValue(address, out var node))
+        {
+            return null;
+        }
+
+        var result = await (leader ?? Probe.IsListening).AskAsync(_transport, node, cancel)
+            .ConfigureAwait(false);
+        if (result.Text is null)
+        {
+            return null;
+        }
+
+        var status = new Dictionary<string, string>(StringComparer.Ordinal);
+        if (leader is not null)
+        {
+            status["role"] = result.IsYes ? "leader" : "follower";
+            if (result.Match?.Groups["term"] is { Success: true } term)
+            {
+                status["term"] = term.Value;
+            }
+        }
+
+        return status;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _transport.Dispose();
+}

@@ -1,0 +1,77 @@
+using System.Text.RegularExpressions;
+
+namespace Testbed.Harness.Systems.Foreign;
+
+/// <summary>
+/// Placeholders such as <c>{port}</c> and <c>{env:PASSWORD}</c>, which are expanded for each node. Text that
+/// shall keep its braces has them twice: <c>{{port}}</c>.
+/// </summary>
+internal static partial class Placeholders
+{
+    /// <summary>Before a name: the first node's value.</summary>
+    public const string First = "first_";
+
+    /// <summary>Before the name of a further port: the addresses of all nodes there.</summary>
+    public const string All = "all_";
+
+    /// <summary>Before the name of an environment variable.</summary>
+    public const string Variable = "env:";
+
+    private const string PortEnding = "_port";
+    private const string Reach = "reach";
+    private const string Name = "(?:[a-z][a-z0-9_]*|env:[A-Za-z_][A-Za-z0-9_]*)";
+
+    private static readonly string[] Known =
+    [
+        "id", "name", "host", "listen", "port", "data", Reach, "reach_host", "reach_port", "peers", "nodes",
+        "count", "majority", "cluster", "seed", "here", "program",
+    ];
+
+    /// <summary>
+    /// Throws <see cref="UsageException"/> for a placeholder without a value, which would otherwise be taken
+    /// for a host name or a path.
+    /// </summary>
+    public static string Expand(string text, IReadOnlyDictionary<string, string> values) =>
+        Pattern().Replace(text, found => found.Groups["text"] is { Success: true } plain ? $"{{{plain.Value}}}"
+            : values.GetValueOrDefault(found.Groups["name"].Value) ?? throw new UsageException(
+                $"the placeholder {found.Value} has no value where the description uses it; further ports, for "
+                + "example, are known only of nodes that the harness starts. Write the value itself"));
+
+    /// <summary>What is wrong with the placeholders of a text; null: nothing.</summary>
+    public static string? Mistake(string text) => Names(text).Select(name =>
+        name.StartsWith(Variable, StringComparison.Ordinal)
+            ? ValueOf(name) is null ? $"needs the environment variable {name[Variable.Length..]}; set it" : null
+        : Known.Contains(name) || name.EndsWith(PortEnding, StringComparison.Ordinal)
+            || name.StartsWith(All, StringComparison.Ordinal) ? null
+        : $"has an unknown placeholder {{{name}}}" + (Suggestions.Hint(name, Known) is [_, ..] hint ? hint
+            : $"; for the text itself write {{{{{name}}}}}")).FirstOrDefault(mistake => mistake is not null);
+
+    /// <summary>The environment variables that texts use, by the names of their placeholders.</summary>
+    public static Dictionary<string, string> Variables(IEnumerable<string> texts) => texts.SelectMany(Names)
+        .Where(name => name.StartsWith(Variable, StringComparison.Ordinal)).Distinct()
+        .ToDictionary(name => name, name => ValueOf(name) ?? "");
+
+    /// <summary>The names of further ports in some texts: <c>peer</c> where one says {peer_port}.</summary>
+    public static IReadOnlyList<string> Ports(IEnumerable<string> texts) =>
+    [
+        .. texts.SelectMany(Names).Where(name => name.EndsWith(PortEnding, StringComparison.Ordinal)
+                && !name.StartsWith(Variable, StringComparison.Ordinal))
+            .Select(name => name[..^PortEnding.Length]).Where(name => name != Reach).Distinct(),
+    ];
+
+    /// <summary>True when a text says how another node is reached.</summary>
+    public static bool SaysReach(string text) =>
+        Names(text).Any(name => name.StartsWith(Reach, StringComparison.Ordinal));
+
+    /// <summary>The placeholders of a text, without <see cref="First"/>.</summary>
+    public static IEnumerable<string> Names(string text) => Pattern().Matches(text)
+        .Select(found => found.Groups["name"]).Where(name => name.Success)
+        .Select(name => name.Value.StartsWith(First, StringComparison.Ordinal)
+            ? name.Value[First.Length..] : name.Value);
+
+    private static string? ValueOf(string name) =>
+        Environment.GetEnvironmentVariable(name[Variable.Length..]);
+
+    [GeneratedRegex(@"\{\{(?<text>" + Name + @")\}\}|\{(?<name>" + Name + @")\}")]
+    private static partial Regex Pattern();
+}

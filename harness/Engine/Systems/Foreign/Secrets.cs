@@ -1,0 +1,125 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Testbed.Harness.Systems.Foreign;
+
+/// <summary>
+/// What a description knows and its run must not tell: the values of its environment variables, and what
+/// stands in it under a name such as "password". Each is replaced by a placeholder, so that the copy of the
+/// description still works for whoever sets that variable.
+/// </summary>
+internal sealed partial class Secrets
+{
+    private const string Name =
+        "(?:(?<!by)pass|password|passwd|passphrase|[-_]pwd|secret|token|masterauth|(?:api|access|secret)[-_]?key)";
+
+    /// <summary>
+    /// Keys whose values are not expanded, or must stay what they are for the file to be read.
+    /// </summary>
+    private static readonly string[] Verbatim =
+    [
+        "like", "name", "title", "about", "notes", "install", "promises", "nodes", "image", "client", "kind",
+        "program", "matches",
+    ];
+
+    private readonly Dictionary<string, string> _placeholders = new(StringComparer.Ordinal);
+    private readonly Regex? _literals;
+    private readonly Regex? _all;
+
+    public Secrets(JsonPart description, IReadOnlyDictionary<string, string> variables)
+    {
+        string[] literals =
+        [
+            .. In("", description).Where(text => text is [not ('$' or '-'), ..] && !Placeholders.Names(text).Any())
+                .Distinct(),
+        ];
+        var named = literals.Select((value, i) => (FormattableString.Invariant($"env:TESTBED_SECRET_{i + 1}"), value))
+            .Concat(variables.Select(variable => (variable.Key, variable.Value)));
+        foreach (var (name, value) in named.Where(secret => secret.Item2.Length > 0))
+        {
+            // Also as it stands in a command line that was quoted for a shell.
+            _placeholders.TryAdd(value, $"{{{name}}}");
+            _placeholders.TryAdd(value.Replace("'", @"'\''", StringComparison.Ordinal), $"{{{name}}}");
+        }
+
+        (_literals, _all) = (AnyOf(literals), AnyOf(_placeholders.Keys));
+    }
+
+    /// <summary>There is something to hide.</summary>
+    public bool Exist => _all is not null;
+
+    /// <summary>A message or a line of a log without them.</summary>
+    public string Redact(string text) => Replace(_all, text);
+
+    /// <summary>The text of the description without them, and otherwise as it was written.</summary>
+    public string RedactJson(string json)
+    {
+        var bytes = Encoding.UTF8.GetBytes(json);
+        var reader = new Utf8JsonReader(
+            bytes, JsonPart.Reading with { CommentHandling = JsonCommentHandling.Allow });
+        var (copy, copied, key) = (new StringBuilder(), 0, "");
+        while (_literals is not null && reader.Read())
+        {
+            var (from, to) = ((int)reader.TokenStartIndex, (int)reader.BytesConsumed);
+            var written = Encoding.UTF8.GetString(bytes, from, to - from);
+            if (reader.TokenType == JsonTokenType.PropertyName)
+            {
+                key = JsonPart.Plain(reader.GetString()!);
+            }
+            else if (reader.TokenType == JsonTokenType.Comment)
+            {
+                written = Replace(_literals, written);
+            }
+            else if (
+                reader.TokenType is JsonTokenType.String or JsonTokenType.Number && !Verbatim.Contains(key))
+            {
+                var text = reader.TokenType == JsonTokenType.String ? reader.GetString()! : written;
+                written = !_literals.IsMatch(text) ? written
+                    : $"\"{JsonEncodedText.Encode(Replace(_literals, text), JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+            }
+
+            copy.Append(Encoding.UTF8.GetString(bytes, copied, from - copied)).Append(written);
+            copied = to;
+        }
+
+        return copy.Append(Encoding.UTF8.GetString(bytes.AsSpan(copied))).ToString();
+    }
+
+    private string Replace(Regex? secrets, string text) =>
+        secrets?.Replace(text, found => _placeholders.GetValueOrDefault(found.Value, found.Value)) ?? text;
+
+    private static IEnumerable<string> In(string key, JsonPart part) => part.Kind switch
+    {
+        JsonValueKind.Object => part.Members.SelectMany(member => In(member.Name, member.Value)),
+        JsonValueKind.Array => part.Items.SelectMany((item, i) =>
+            In(i > 0 && part.Items[i - 1].Text is ['-', ..] option ? option : "", item)),
+        not (JsonValueKind.String or JsonValueKind.Number) => [],
+        _ when EndsWithName().IsMatch(key) => [part.Text],
+        _ when Verbatim.Contains(JsonPart.Plain(key)) => [],
+        _ => Within().Matches(part.Text).Select(found => found.Groups["value"].Value),
+    };
+
+    /// <summary>
+    /// Short secrets count as whole words only, and nothing counts inside a placeholder: a password may be
+    /// "data".
+    /// </summary>
+    private static Regex? AnyOf(IReadOnlyCollection<string> secrets) => secrets.Count == 0 ? null : new Regex(
+        string.Join('|', secrets.OrderByDescending(secret => secret.Length)
+            .Select(secret => secret.Length < 8 ? $@"(?<![^\W_]){Regex.Escape(secret)}(?![^\W_])" : Regex.Escape(secret))
+            .Prepend(@"\{(?:env:)?\w+\}")),
+        RegexOptions.CultureInvariant);
+
+    [GeneratedRegex(Name + "$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex EndsWithName();
+
+    // A whole argument --password=...; password=... or requirepass ... within a text; user:password@ of a
+    // URL.
+    [GeneratedRegex(
+        @"^-\S*" + Name + @"=(?<value>(?:(?! -).)+)$|" + Name
+        + @"(?: *[=:] *| +)(?:""(?<value>[^""]+)""|'(?<value>[^']+)'|(?<value>[^\s;&]+))"
+        + @"|://[^/\s:@]*:(?<value>[^\s/]+)@",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Within();
+}

@@ -1,0 +1,144 @@
+using System.Diagnostics;
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Testbed.Client;
+using Testbed.Clients;
+using Testbed.Operations;
+using Testbed.Tests.EndToEnd.Nodes;
+
+namespace Testbed.Tests.EndToEnd.Clients;
+
+/// <summary>Real servers with users and mTLS: the right settings work, and each wrong one is named.</summary>
+public sealed class SecuredStoreTests : IDisposable
+{
+    private const string Tls = "tls_ca=server.crt tls_cert=server.crt tls_key=server.key";
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly byte[] Key = "k"u8.ToArray();
+
+    private readonly TemporaryFolder _files = new();
+    private readonly string[] _addresses = StartedNode.FreeAddresses(2);
+
+    public SecuredStoreTests()
+    {
+        WriteCertificate("server");
+        WriteCertificate("other");
+    }
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public async Task Redis_takes_user_password_and_certificate()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", "0", "--save", "",
+            "--tls-port", _addresses[0].Split(':')[1], "--tls-cert-file", In("server.crt"),
+            "--tls-key-file", In("server.key"), "--tls-ca-cert-file", In("server.crt"), "--requirepass", "all",
+            "--user", "ann", "on", ">hers", "~*", "&*", "+@all", "--user", "bob", "on", ">his", "~*", "+@all", "-set");
+        await using (var client = Connect(ClientKind.Resp, $"{Tls} user=ann password=hers"))
+        {
+            await ClientContract.HoldsAsync(client, canScan: false);
+        }
+
+        await AllAreNamedAsync(ClientKind.Resp,
+            (Tls, "NOAUTH"), ($"{Tls} password=hers", "WRONGPASS"), ($"{Tls} user=bob password=his", "NOPERM"));
+    }
+
+    [Fact]
+    public async Task Etcd_takes_user_password_and_certificate_and_tokens_that_expire_cost_no_write()
+    {
+        RealStore.Require("etcd", "etcd-server");
+        var (url, peer) = ($"https://{_addresses[0]}", $"http://{_addresses[1]}");
+        using var server = new RealStore("etcd", "--data-dir", "{data}/etcd", "--listen-client-urls", url,
+            "--advertise-client-urls", url, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+            "--initial-cluster", $"default={peer}", "--cert-file", In("server.crt"), "--key-file", In("server.key"),
+            "--trusted-ca-file", In("server.crt"), "--client-cert-auth", "--bcrypt-cost", "4",
+            "--heartbeat-interval", "20", "--election-timeout", "100");
+        await using (var early = Connect(ClientKind.Etcd, $"{Tls} user=root password=all"))
+        {
+            // Users are still off.
+            Assert.Equal(Outcome.NotFound, (await early.GetAsync(Key, Timeout)).Outcome);
+        }
+
+        await PostAsync(url + "/v3/auth/user/add", """{"name":"root","password":"all"}""");
+        await PostAsync(url + "/v3/auth/user/grant", """{"user":"root","role":"root"}""");
+        await PostAsync(url + "/v3/auth/enable", "{}");
+        await using var client = Connect(ClientKind.Etcd, $"{Tls} user=root password=all");
+        await ClientContract.HoldsAsync(client, canScan: true);
+        await AllAreNamedAsync(ClientKind.Etcd,
+            (Tls, "permission denied"), ($"{Tls} user=root password=none", "authentication failed"));
+
+        // Setting a password ends all tokens of the user.
+        var root = await PostAsync(url + "/v3/auth/authenticate", """{"name":"root","password":"all"}""");
+        await PostAsync(url + "/v3/auth/user/changepw", """{"name":"root","password":"all"}""",
+            System.Text.Json.Nodes.JsonNode.Parse(root)!["token"]!.ToString());
+        Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, Timeout)).Outcome);
+        Assert.Null(ExternalClient.FaultOf(client));
+    }
+
+    private Task AllAreNamedAsync(ClientKind kind, params (string Settings, string Cause)[] mistakes) =>
+        Task.WhenAll(mistakes
+            .Append((Settings: "", Cause: "expects TLS"))
+            .Append((Settings: "tls_ca=other.crt", Cause: "TLS handshake"))
+            .Append((Settings: "tls_ca=server.crt", Cause: "rejected the TLS client"))
+            .Select(async mistake =>
+            {
+                await using var client = Connect(kind, mistake.Settings);
+                for (var clock = Stopwatch.StartNew();
+                    ExternalClient.FaultOf(client) is null && clock.Elapsed < Timeout;)
+                {
+                    Assert.NotEqual(
+                        Outcome.Ok, (await client.PutAsync(Key, Key, TimeSpan.FromSeconds(0.3))).Outcome);
+                }
+
+                Assert.Contains(mistake.Cause, ExternalClient.FaultOf(client), StringComparison.Ordinal);
+            }));
+
+    private IKvClient Connect(ClientKind kind, string settings) => kind.Connect(new ExternalClientOptions
+    {
+        Nodes = [_addresses[0]], Seed = 1, Directory = _files.Path,
+        Settings = settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('='))
+            .ToDictionary(pair => pair[0], pair => pair[1]),
+    });
+
+    private async Task<string> PostAsync(string url, string json, string? token = null)
+    {
+        var security = new ClientSecurity(new ExternalClientOptions
+        {
+            Nodes = [], Seed = 1, Directory = _files.Path,
+            Settings =
+                Tls.Split(' ').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]),
+        });
+        using var http =
+            new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = security.Tls() });
+        if (token is not null)
+        {
+            http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", token);
+        }
+
+        using var content = new StringContent(json);
+        using var response = await http.PostAsync(new Uri(url), content, Cancel);
+        var text = await response.Content.ReadAsStringAsync(Cancel);
+        Assert.True(response.IsSuccessStatusCode, text);
+        return text;
+    }
+
+    private string In(string name) => Path.Combine(_files.Path, name);
+
+    // Without a common name, which etcd would take for a user.
+    private void WriteCertificate(string name)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"O={name}", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var certificate =
+            request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllText(In(name + ".crt"), certificate.ExportCertificatePem());
+        File.WriteAllText(In(name + ".key"), key.ExportPkcs8PrivateKeyPem());
+    }
+}

@@ -1,0 +1,87 @@
+using Testbed.Harness;
+using Testbed.Harness.Systems.Foreign;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Systems;
+
+/// <summary>What a run stores and says of a description holds none of its secrets.</summary>
+public sealed class SecretsTests
+{
+    private const string Hidden = "{env:TESTBED_SECRET_1}";
+
+    [Theory]
+    [InlineData(""" "environment": { "DB_PASSWORD": "@@", "MODE": "fast" } """, "hunter2")]
+    [InlineData(""" "environment": { "API_KEY": "@@" } """, "two words, $1 (and) 'more'")]
+    [InlineData(""" "arguments": ["--password=@@", "--password-file", "/x"] """, "two words")]
+    [InlineData(""" "arguments": ["--requirepass", "@@", "--dir", "{data}/x"] """, "data")]
+    [InlineData(""" "arguments": "--masterauth @@ --port {port}" """, "hunter2")]
+    [InlineData(""" "arguments": ["postgres://me:@@@{host}/db"] """, "hunter2")]
+    [InlineData(""" "files": { "a.conf": ["requirepass @@", "token: '@@'"] } """, "hunter2")]
+    [InlineData(""" "shell": "PGPASSWORD=@@ exec \"$@\"", /* ü @@ */ "ready": { "send": "AUTH @@\r\n" } """, "hunter2")]
+    public void A_password_becomes_a_placeholder_and_all_else_stays_as_it_was_written(string part, string secret)
+    {
+        var text = $$"""{ "promises": "nothing", "client": "resp", "start": { "program": "x", {{part}}, } }""";
+        var system = Read(text.Replace("@@", secret, StringComparison.Ordinal));
+        Assert.Equal(text.Replace("@@", Hidden, StringComparison.Ordinal), system.SourceText);
+        Assert.Equal($"bad line '{Hidden}'", system.Redact($"bad line '{secret}'"));
+    }
+
+    [Theory]
+    [InlineData("\"redis\"")]
+    [InlineData("123456")]
+    [InlineData("\"a\\u0041\\\"\"")]
+    public void A_password_of_the_client_is_left_out_and_the_copy_names_the_variable_that_gives_it(string json)
+    {
+        const string text = """{ "like": "redis", "client": { "settings": { "Password": @@ } } }""";
+        var copy = Read(text.Replace("@@", json, StringComparison.Ordinal)).SourceText!;
+        Assert.Equal(text.Replace("@@", $"\"{Hidden}\"", StringComparison.Ordinal), copy);
+        Assert.Contains("TESTBED_SECRET_1", Assert.Throws<UsageException>(() => Read(copy)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(SystemFileTests.Shipped), MemberType = typeof(SystemFileTests))]
+    public void A_description_without_secrets_is_copied_as_it_is(string name)
+    {
+        Assert.False(ForeignSystems.Find(name)!.HasSecrets);
+        Assert.Equal(ForeignSystems.TextOf(name), ForeignSystems.Find(name)!.SourceText);
+    }
+
+    [Fact]
+    public void A_variable_reaches_the_node_and_neither_the_copy_nor_the_logs()
+    {
+        const string text = """
+            { "promises": "nothing", "client": "resp",
+              "start": { "program": "x", "arguments": "-a {env:SECRETS_TEST} {{env:SECRETS_TEST}}" } }
+            """;
+        Environment.SetEnvironmentVariable("SECRETS_TEST", "it's {port}");
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder.In("n0.log"), "started\nx -a 'it'\\''s {port}'\nit's {port} is wrong\n");
+        var system = Read(text);
+        system.RedactLogs(folder.FullPath);
+
+        Assert.Equal(["-a", "it's {port}", "{env:SECRETS_TEST}"], system.Arguments(SystemFileTests.Start(0, "memory")));
+        Assert.Equal(text, system.SourceText);
+        Assert.Equal(
+            ["started", "x -a '{env:SECRETS_TEST}'", "{env:SECRETS_TEST} is wrong"],
+            File.ReadAllLines(folder.In("n0.log")));
+    }
+
+    [Fact]
+    public void The_copy_is_as_private_as_the_original()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Assert.Skip("files of Windows have no mode");
+            return;
+        }
+
+        const UnixFileMode mine = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder.In("mine.json"), """{ "like": "etcd" }""");
+        File.SetUnixFileMode(folder.In("mine.json"), mine);
+        ForeignSystems.Load(folder.In("mine.json")).SaveSource(folder.In("copy.json"));
+        Assert.Equal(mine, File.GetUnixFileMode(folder.In("copy.json")));
+    }
+
+    private static ForeignSystem Read(string text) => new(SystemFile.Read("mine", text, ForeignSystems.TextOf));
+}
