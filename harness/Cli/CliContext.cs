@@ -1,10 +1,13 @@
+using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Gate;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.Comparing;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Searching;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Cli;
@@ -47,17 +50,11 @@ internal sealed record CliContext
     /// <summary>Variables whose names begin with <c>TESTBED_</c>.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Where options were said that did not stand on the command line.</summary>
-    public OptionPlaces Places { get; init; } = OptionPlaces.None;
-
-    /// <summary>The run that is made again; null for all verbs that make none again.</summary>
-    public EarlierRun? Earlier { get; init; }
-
     /// <summary>Sets a variable of this process's environment, or removes it.</summary>
     public Action<string, string?> SetVariable { get; init; } = (_, _) => { };
 
-    /// <summary>Draws a seed when none is given; small enough to be exact in every JSON reader.</summary>
-    public Func<ulong> DrawSeed { get; init; } = () => (ulong)Random.Shared.NextInt64(1L << 48);
+    /// <summary>The seed when none is given.</summary>
+    public Func<ulong> DrawSeed { get; init; } = RunContext.RandomSeed;
 
     /// <summary>Carries out a run.</summary>
     public Func<RunOptions, IRunView, CancellationToken, Task<int>> Run { get; init; } =
@@ -78,6 +75,38 @@ internal sealed record CliContext
     /// <summary>Carries out a search for the fewest faults.</summary>
     public Func<ShrinkOptions, IRunView, CancellationToken, Task<int>> Shrink { get; init; } =
         ShrinkCommand.ExecuteAsync;
+
+    /// <summary>What the runs of a command take from here.</summary>
+    public RunContext ForRuns(ParseResult parse) => new(Folder, ResultsRoot.Resolve(null, this), DrawSeed())
+    {
+        NodeProgram = NodeProgram,
+        OptionVariables = [.. OptionSources.Variables((Verb)parse.CommandResult.Command).Select(v => v.Name)],
+        Platforms = Platforms.Of,
+    };
+
+    /// <summary>Carries out a command that makes runs, or with <c>--dry-run</c> shows it.</summary>
+    /// <param name="run">Says how it is shown, and where results go.</param>
+    /// <param name="show">Shows it.</param>
+    /// <param name="make">Carries it out.</param>
+    /// <param name="note">To be said first; null: nothing.</param>
+    public async Task<int> MakeAsync(
+        RunOptions run, Func<Task<int>> show, Func<IRunView, Task<int>> make, string? note = null)
+    {
+        OutputOptions.Check(run.Spec);
+        if (run.Spec.Get(Flags.DryRun))
+        {
+            return await show().ConfigureAwait(false);
+        }
+
+        ResultsRoot.RequireWritable(run.ResultsRoot);
+        await using var view = CreateView(run.Quiet, run.Verbose);
+        if (note is not null)
+        {
+            view.Note(note);
+        }
+
+        return await make(view).ConfigureAwait(false);
+    }
 
     /// <summary>The view that fits the terminal.</summary>
     public IRunView CreateView(bool quiet, bool verbose = false)
@@ -105,7 +134,7 @@ internal sealed record CliContext
             NodeProgram = Variable(RunEnvironment.NodeProgramVariable),
             SetVariable = Environment.SetEnvironmentVariable,
             Variables = Environment.GetEnvironmentVariables().Keys.OfType<string>()
-                .Where(name => name.StartsWith(OptionSources.Prefix, StringComparison.Ordinal))
+                .Where(name => name.StartsWith(Flag.VariablePrefix, StringComparison.Ordinal))
                 .ToDictionary(name => name, name => Variable(name) ?? "", StringComparer.Ordinal),
         };
     }

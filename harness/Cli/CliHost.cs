@@ -3,7 +3,6 @@ using System.CommandLine.Invocation;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Testbed.Faults;
-using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Docker;
 using Testbed.Harness.Clusters.Kubernetes;
@@ -69,12 +68,6 @@ internal static class CliHost
                 return Usage(context, stray);
             }
 
-            if (parse.Errors.Count == 0 && OptionSources.Add(parse, args, context) is { } whole)
-            {
-                (args, context) = whole;
-                parse = CommandTree.Create(context).Parse(args, Parsing);
-            }
-
             if (parse.Errors.Count > 0 && parse.Action is null or ParseErrorAction)
             {
                 return Usage(context, UsageErrors.Lines(parse));
@@ -127,7 +120,7 @@ internal static class CliHost
     {
         foreach (var line in lines.SelectMany(text => text.Split('\n')))
         {
-            context.Error.WriteLine(context.Places.Locate(line));
+            context.Error.WriteLine(line);
         }
 
         return ExitCodes.Usage;

@@ -5,7 +5,9 @@ using Testbed.Harness.Cli.Verbs;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
+using Testbed.Results;
 
 namespace Testbed.Harness.Cli;
 
@@ -37,7 +39,7 @@ internal sealed class ClusterTarget
     /// <summary>Adds the options.</summary>
     public Verb AddTo(Verb verb)
     {
-        _strategy.Aliases.Add(SystemChoice.Alias);
+        _strategy.Aliases.Add(Flags.Strategy.Alias!);
         return verb.With("Cluster", _state, _nodes, _strategy, _elements, _certificates, _timeout);
     }
 
@@ -125,7 +127,7 @@ internal sealed class ClusterTarget
             Attachment.Match("--strategy", strategy, actual);
             MatchPlace(address, place, NodeStatus.Text(status, "node"));
             var system = KnownSystems.Of(actual);
-            Attachment.Match("--data-elements", system.Facts.IsCoded
+            Attachment.Match("--data-elements", system.Facts.Redundancy == Redundancy.ErasureCoding
                 ? elements?.ToString(CultureInfo.InvariantCulture) : null,
                 k.ToString(CultureInfo.InvariantCulture));
             var options = new KvClientOptions
@@ -164,7 +166,7 @@ internal sealed class ClusterTarget
             ',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         foreach (var address in addresses)
         {
-            if (!Values.IsAddress(address))
+            if (!Forms.IsAddress(address))
             {
                 throw new UsageException($"--nodes: '{address}' is not host:port");
             }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using Testbed.Harness.Cli.Chaos;
 using Testbed.Harness.Cli.Verbs;
 using Testbed.Harness.Cli.Verbs.Generators;
 using Testbed.Harness.Cli.Verbs.Searches;

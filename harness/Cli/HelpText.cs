@@ -23,15 +23,21 @@ internal static class HelpText
             .Select(a => (a.HelpName ?? a.Name, a.Description ?? "")));
         Section(text, width, "Verbs", command.Subcommands.Where(c => !c.Hidden)
             .Select(c => (c.Name, c.Description ?? "")));
-        var other = (command as Verb)?.OptionsAsOf;
-        foreach (var (title, options) in other is null ? Sections(command) : OwnSections(command, other))
+        var other = command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands)
+            .FirstOrDefault(each => each.Name == (command as Verb)?.OptionsAsOf);
+        var theirs = other?.Options.Where(o => !o.Hidden).Select(o => o.Name).ToList() ?? [];
+        foreach (var (title, options) in Sections(command))
         {
-            Section(text, width, title, options.Where(o => !o.Hidden).Select(o => (Names(o), Describe(o))));
+            Section(text, width, title, options.Where(o => !o.Hidden && !theirs.Contains(o.Name))
+                .Select(o => (Names(o), Describe(o))));
         }
 
         if (other is not null)
         {
-            text.Append(CultureInfo.InvariantCulture, $"\nOptions:\n  those of {CommandTree.ProgramName} {other}\n");
+            var lacked = string.Join(", ", theirs.Except(command.Options.Select(o => o.Name)));
+            text.Append("\nOptions:\n  ").AppendJoin("\n  ", Wrap(
+                $"those of {Path(other)}{(lacked.Length > 0 ? ", except " : "")}{lacked}", width - Gap))
+                    .Append('\n');
         }
 
         if (command is Verb { Examples.Count: > 0 } verb)
@@ -76,16 +82,6 @@ internal static class HelpText
         var common = sections.Where(s => s.Title == "Options").SelectMany(s => s.Options)
             .Concat(rest).ToList();
         return sections.Where(s => s.Title != "Options").Append(("Options", common));
-    }
-
-    /// <summary>Those of a verb that takes the options of another, and has some besides.</summary>
-    private static IEnumerable<(string Title, IReadOnlyList<Option> Options)> OwnSections(
-        Command command, string other)
-    {
-        var theirs = command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands)
-            .Where(verb => verb.Name == other).SelectMany(verb => verb.Options).Select(option => option.Name)
-            .ToHashSet(StringComparer.Ordinal);
-        return Sections(command).Where(s => !s.Options.Any(option => theirs.Contains(option.Name)));
     }
 
     private static string Names(Option option)

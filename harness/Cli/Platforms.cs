@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Docker;
 using Testbed.Harness.Clusters.Kubernetes;
@@ -8,10 +9,10 @@ namespace Testbed.Harness.Cli;
 internal static class Platforms
 {
     /// <summary>That of a value of <c>--cluster</c>; null where the engine needs none.</summary>
-    public static IPlatform? Of(string? cluster) => cluster switch
+    public static IPlatform? Of(ClusterKind kind) => kind switch
     {
-        "docker" => new DockerPlatform(),
-        "kubernetes" => new KubernetesPlatform(),
+        ClusterKind.Docker => new DockerPlatform(),
+        ClusterKind.Kubernetes => new KubernetesPlatform(),
         _ => null,
     };
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli;
 
@@ -7,6 +8,7 @@ namespace Testbed.Harness.Cli;
 internal sealed class Verb : Command
 {
     private readonly List<(string Title, IReadOnlyList<Option> Options)> _sections = [];
+    private readonly List<Flag> _flags = [];
 
     /// <summary>A verb; every one has at least one example.</summary>
     public Verb(string name, string description, params string[] examples)
@@ -24,8 +26,22 @@ internal sealed class Verb : Command
     /// <summary>The verb whose help says what the options mean; null: this one's own.</summary>
     public string? OptionsAsOf { get; init; }
 
-    /// <summary>For a verb that makes a run again: finds that run.</summary>
-    public Func<ParseResult, CliContext, EarlierRun>? Again { get; init; }
+    /// <summary>Those of its options that are read into a <see cref="RunSpec"/>.</summary>
+    public IReadOnlyList<Flag> Flags => _flags;
+
+    /// <summary>Adds options under their titles. The parser only collects their texts.</summary>
+    /// <param name="flags">The options.</param>
+    /// <param name="defaults">What the help gives as their defaults, in place of their own.</param>
+    public Verb With(IEnumerable<Flag> flags, RunSpec? defaults = null)
+    {
+        foreach (var section in flags.GroupBy(flag => flag.Section))
+        {
+            _flags.AddRange(section);
+            With(section.Key, [.. section.Select(flag => OptionOf(flag, defaults))]);
+        }
+
+        return this;
+    }
 
     /// <summary>Adds options under a title.</summary>
     public Verb With(string title, params Option[] options)
@@ -71,6 +87,24 @@ internal sealed class Verb : Command
         return this;
     }
 
+    /// <summary>Says what it does with the values of its <see cref="Flags"/>.</summary>
+    public Verb Does(CliContext context, Func<RunSpec, ParseResult, CancellationToken, Task<int>> action) =>
+        Does((parse, cancel) => LocatingAsync(
+            OptionSources.Read(parse, context), spec => action(spec, parse, cancel)));
+
+    /// <summary>Acts on a spec; a refusal of its options says where they stood.</summary>
+    public static async Task<int> LocatingAsync(RunSpec spec, Func<RunSpec, Task<int>> action)
+    {
+        try
+        {
+            return await action(spec).ConfigureAwait(false);
+        }
+        catch (UsageException e)
+        {
+            throw spec.Locate(e);
+        }
+    }
+
     /// <summary>Says what it does, when nothing is awaited.</summary>
     public Verb Does(Func<ParseResult, int> action) => Does((parse, _) => action(parse));
 
@@ -82,5 +116,19 @@ internal sealed class Verb : Command
     {
         SetAction((parse, cancel) => Task.Run(() => action(parse, cancel), cancel).WaitAsync(cancel));
         return this;
+    }
+
+    private static Option OptionOf(Flag flag, RunSpec? defaults)
+    {
+        string[] aliases = [.. flag.Names.Skip(1)];
+        Option option = flag.Form.IsSwitch ? new Option<bool>(flag.Name, aliases)
+            : flag.Form.IsRepeatable
+                ? new Option<string[]>(flag.Name, aliases) { Arity = ArgumentArity.OneOrMore }
+            : new Option<string>(flag.Name, aliases);
+        option.Description = flag.Describe(defaults);
+        option.HelpName = flag.Form.Placeholder;
+        option.Hidden = flag.IsHidden;
+        option.CompletionSources.Add([.. flag.Form.Words]);
+        return option;
     }
 }

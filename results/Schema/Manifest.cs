@@ -24,6 +24,12 @@ public sealed record Manifest
     public IReadOnlyList<string>? Arguments { get; init; }
 
     /// <summary>
+    /// What was asked for: the values of each option, by its name without dashes. Runs of 2abd54a and b8afb92
+    /// have none, and are made again from their arguments.
+    /// </summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>>? Spec { get; init; }
+
+    /// <summary>
     /// Where options were said that did not stand on the command line, by name, such as <c>--rate</c>: a
     /// variable, a file with its line, or an earlier run.
     /// </summary>

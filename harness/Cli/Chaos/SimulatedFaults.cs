@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Simulate;
 using Testbed.Harness.Systems;
 using Testbed.Reports;
@@ -24,14 +26,16 @@ internal sealed class SimulatedFaults
         "--fault", "FAULT",
         "A fault instead of those the seed draws, such as \"kill:leader@2s for 1s\"; may come many times.");
 
-    private readonly ChaosOption _chaos = new(
-        "Each seed draws faults as 'harness run --chaos' does, instead of its usual ones.");
+    private readonly Option<string> _chaos = Values.Word(
+        Flags.Chaos.Name, Flags.Chaos.Default,
+        "Each seed draws faults as 'harness run --chaos' does, instead of its usual ones.",
+        [.. Flags.Chaos.Form.Words]);
 
     private readonly Option<string?> _plan = Values.Text(
         PlanName, "RUN", "The faults of a run: its folder, its name or a --label of it, or latest.");
 
     /// <summary>All of them.</summary>
-    public Option[] All => [_faults, _chaos.Option, _plan];
+    public Option[] All => [_faults, _chaos, _plan];
 
     /// <summary>What was typed; throws <see cref="UsageException"/> or what the run's folder does.</summary>
     /// <param name="parse">The command line.</param>
@@ -41,16 +45,17 @@ internal sealed class SimulatedFaults
     public SimulatedPlan Read(
         ParseResult parse, CliContext context, IReadOnlyList<SimulatedStrategy> strategies, ulong seed)
     {
-        var (texts, level, run) = (parse.GetValue(_faults) ?? [], _chaos.Read(parse), parse.GetValue(_plan));
+        var (texts, run) = (parse.GetValue(_faults) ?? [], parse.GetValue(_plan));
+        var level = RandomFaults.LevelOf(parse.GetValue(_chaos));
         if ((texts.Length > 0 ? 1 : 0) + (level is null ? 0 : 1) + (run is null ? 0 : 1) > 1)
         {
-            throw new UsageException($"--fault, {ChaosOption.Name} and {PlanName} exclude each other");
+            throw new UsageException($"--fault, {_chaos.Name} and {PlanName} exclude each other");
         }
 
         if (level is not null)
         {
             return new SimulatedPlan(
-                $" {ChaosOption.Name} {level}", (strategy, each) => AsOfRun(level, strategy, each));
+                $" {_chaos.Name} {level}", (strategy, each) => AsOfRun(level, strategy, each));
         }
 
         if (run is null && texts.Length == 0)
@@ -68,7 +73,7 @@ internal sealed class SimulatedFaults
 
     /// <summary>The plan that a run with the usual options and this seed would have.</summary>
     private static FaultPlan AsOfRun(ChaosLevel level, SimulatedStrategy strategy, ulong seed) =>
-        ChaosOption.Draw(
+        RandomFaults.Add(
             level, new RunOptions { Strategy = KnownSystems.Of(strategy).Name, Seed = seed }, _ => { })
             .CompilePlan();
 

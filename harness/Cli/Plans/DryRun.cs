@@ -57,12 +57,9 @@ internal static class DryRun
         }
 
         var runs = new List<PreparedRun>();
-        foreach (var cell in options.Cells)
+        foreach (var run in options.Cells.SelectMany(cell => cell))
         {
-            for (var side = 0; side < options.Strategies.Count; side++)
-            {
-                runs.Add(await PreparedRun.OfAsync(options.RunOf(cell, side), cancel).ConfigureAwait(false));
-            }
+            runs.Add(await PreparedRun.OfAsync(run, cancel).ConfigureAwait(false));
         }
 
         foreach (var run in runs)

@@ -53,7 +53,7 @@ internal static class PlanText
             yield return ("note", note);
         }
 
-        if (o.Places.Line is { } places)
+        if (o.Spec.PlacesLine is { } places)
         {
             yield return ("options", places);
         }
@@ -72,12 +72,12 @@ internal static class PlanText
     public static string Time(double seconds) => seconds < 120
         ? Text($"about {seconds:F0} s") : Text($"about {seconds / 60:F0} minutes");
 
-    private static string Nodes(RunOptions o) => o.Cluster switch
+    private static string Nodes(RunOptions o) => o.Kind switch
     {
-        "attach" => "runs already at " + string.Join(",", o.AttachTo),
-        "docker" => o.NodeImage is { } image ? "containers of " + image
-            : "containers with " + (o.NodeProgram ?? "the node program beside the harness"),
-        "kubernetes" => "Pods of " + (o.NodeImage ?? o.System.Image ?? o.Kube.Image),
+        ClusterKind.Attach => "runs already at " + string.Join(",", o.AttachTo),
+        ClusterKind.Docker => (o.NodeImage ?? o.System.Image) is { } image ? "containers of " + image
+            : "containers with " + (o.System.Program ?? o.NodeProgram ?? "the node program beside the harness"),
+        ClusterKind.Kubernetes => "Pods of " + (o.NodeImage ?? o.System.Image ?? o.Kube.Image),
         _ => "processes of " + (o.System.Program ?? o.NodeProgram ?? "the node program beside the harness")
             + (o.BasePort == 0 ? "" : Text($" from port {o.BasePort} on")),
     };

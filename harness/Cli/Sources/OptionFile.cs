@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Sources;
 
@@ -16,7 +17,7 @@ internal static partial class OptionFile
     /// <param name="folder">Where relative paths begin.</param>
     public static IReadOnlyList<OptionLine> Read(string path, string folder)
     {
-        var text = TypedFile.Read("--options", path, folder);
+        var text = TypedFile.Read(OptionSources.File, path, folder);
         var lines = (JsonOptions.IsIn(text) ? JsonOptions.Lines(path, text) : Lines(path, text)).ToList();
         return lines.Count > 0 ? lines
             : throw new UsageException($"--options: {path} has no option; write one a line, such as rate=500");

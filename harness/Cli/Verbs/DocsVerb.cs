@@ -29,10 +29,13 @@ internal static class DocsVerb
 
             TESTBED_RATE=500 harness run --options nightly.options
 
-        A variable is named after its option (`--max-lag`: `TESTBED_MAX_LAG`); options that may come many times take a value from each of its lines. The file has one option a line, `rate=500` or `rate: 500`,
-        as workload files have, so that a mistake is named by its line; `#` begins a comment. The command line comes before variables, variables before the file; workload properties add up. Where
+        A variable is named after its option (`--max-lag`: `TESTBED_MAX_LAG`); options that may come many times take a value from each of its lines. The file has one option a line, `rate=500` or `rate: 500`
+        (`#` begins a comment), or is one JSON object. The command line comes before variables, variables before the file; a value also overrides those that contradict it, as `--records` does `property=recordcount=5`.
+        Thresholds (`--limit`, `--limits`, `--fail-on`), `--allow` and workload properties add up. Where
         a value came from is shown by `--dry-run` and kept in `manifest.json`. `TESTBED_CLUSTER_KIND` stands for `--cluster`, since `TESTBED_CLUSTER` names the cluster that a node belongs to. `TESTBED_RESULTS` also says where
-        other verbs look for runs. `rerun` and `shrink` take no variables: the run stays as it was.
+        other verbs look for runs. `rerun` and `shrink` take no variables: the run stays as it was, with the description and the thresholds that it had.
+
+        With an external store every option acts or is refused in one line. Help marks those that are for the built-in stores, Raft and ECC, alone.
 
         """;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
+using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Verbs;
 
@@ -14,7 +15,7 @@ internal static class KeptCluster
     public static void Match(ClusterState state, TypedCluster typed)
     {
         int[] counts = [state.Members.Count, state.Members.Count(m => !m.Removed), state.Founders];
-        var isCoded = state.System.Facts.IsCoded;
+        var isCoded = state.System.Facts.Redundancy == Redundancy.ErasureCoding;
         var isOtherCount = typed.Nodes is { } nodes && !counts.Contains(nodes);
         var wrong = typed.Strategy is { } strategy && strategy != state.Strategy ? $"--strategy {strategy}"
             : typed.DataElements is { } k && (isOtherCount || !isCoded || k != state.DataElements)

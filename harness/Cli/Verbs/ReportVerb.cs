@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -12,19 +14,20 @@ internal static class ReportVerb
     public static Verb Create(CliContext context)
     {
         var folder = new Argument<string>("run") { HelpName = "RUN", Description = "It is " + RunChoice.Forms + "." };
-        var output = new OutputOptions();
         return new Verb(
             "report",
             "Makes the page and the pictures of a run again, from its folder alone; with an option, only what "
                 + "that says.",
             "harness report latest", "harness report results/runs/latest",
             "harness report latest --markdown > summary.md")
-            .With(folder).With(output.All).Does((parse, _) =>
+            .With(folder).With(Flags.OfSummary).Does((parse, _) =>
             {
                 var run = RunFolder.Open(RunChoice.Resolve(parse.GetRequiredValue(folder), context));
-                if (output.AnyGiven(parse))
+                var spec = OptionSources.Read(parse, context);
+                if (spec.Values.Count > 0)
                 {
-                    Print(RunData.Load(run.FullPath), output.Read(parse, context, new RunOptions()), context);
+                    OutputOptions.Check(spec);
+                    Print(RunData.Load(run.FullPath), new RunOptions { Spec = spec }, context);
                     return ExitCodes.Ok;
                 }
 

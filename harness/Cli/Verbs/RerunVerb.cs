@@ -1,5 +1,9 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Verbs;
 
@@ -9,27 +13,39 @@ internal static class RerunVerb
     /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
-        var set = new RunOptionSet();
-        var run = new Argument<string>("run") { HelpName = "RUN", Description = "It is " + RunChoice.Forms + "." };
         var verb = new Verb(
             "rerun",
-            "Makes a run again as its manifest tells, with its seed and its faults; options given here replace its own.",
+            "Makes a run again as its manifest tells, with its seed, its faults, and its description and "
+                + "thresholds as they were; options given here replace its own.",
             "harness rerun latest", "harness rerun latest --rate 5000")
         {
             OptionsAsOf = "run",
-            Again = (parse, where) => EarlierRun.Open(parse.GetRequiredValue(run), parse, where),
         };
-        verb.With(run);
-        set.AddTo(verb, withStrategy: true);
-        return verb.Does((parse, cancel) =>
+        return Does(verb.With(Flags.All), context, (_, run, differences, cancel) => RunVerb.MakeAsync(
+            differences is null ? run : run with { Notes = [differences, .. run.Notes] }, context, null,
+            cancel));
+    }
+
+    /// <summary>
+    /// Lets a verb act on an earlier run: its directory, the run again, and what has changed.
+    /// </summary>
+    public static Verb Does(
+        Verb verb, CliContext context,
+        Func<RunFolder, RunOptions, string?, CancellationToken, Task<int>> action)
+    {
+        var name = new Argument<string>("run") { HelpName = "RUN", Description = $"It is {RunChoice.Forms}." };
+        return verb.With(name).With([OptionSources.File]).Does((parse, cancel) =>
         {
-            var options = set.Read(parse, context);
-            var earlier = context.Earlier
-                ?? throw new InvalidOperationException("the run was not looked for before the command was read");
-            earlier.RestoreEnvironment(options, context.SetVariable);
-            return RunVerb.MakeAsync(
-                earlier.Differences is { } line ? options with { Notes = [line, .. options.Notes] } : options,
-                set.Source.IsDry(parse), context, cancel);
+            var given = OptionSources.Read(parse, context, takesVariables: false);
+            var folder = RunFolder.Open(RunChoice.Resolve(parse.GetRequiredValue(name), context));
+            var earlier = new EarlierRun(
+                folder, given, context.Folder, manifest => OptionSources.OfArguments(manifest, parse));
+            return Verb.LocatingAsync(earlier.Spec, spec =>
+            {
+                var run = RunResolver.Resolve(spec, context.ForRuns(parse) with { NodeProgram = null });
+                earlier.RestoreEnvironment(run, context.SetVariable);
+                return action(folder, run, earlier.Differences, cancel);
+            });
         });
     }
 }

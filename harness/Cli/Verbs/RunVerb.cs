@@ -1,5 +1,8 @@
 using Testbed.Harness.Cli.Plans;
+using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Verbs;
 
@@ -9,7 +12,6 @@ internal static class RunVerb
     /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
-        var set = new RunOptionSet();
         var verb = new Verb(
             "run",
             "Starts a cluster, loads it, drives a workload, applies faults, checks the history, "
@@ -20,27 +22,13 @@ internal static class RunVerb
             "harness run --kill 2 --limit \"read.p99 < 20ms\" --limit \"write.p99 < 50ms in degraded\" --junit junit.xml",
             "harness run --strategy raft --fault \"pause:leader@10s for 5s\" --fault \"kill:n2@20s for 5s\"",
             "harness run --strategy raft --durability os --duration 10m --chaos rough --seed 7");
-        set.AddTo(verb, withStrategy: true);
-        return verb.Does((parse, cancel) =>
-            MakeAsync(set.Read(parse, context), set.Source.IsDry(parse), context, cancel));
+        return verb.With([.. Flags.All, OptionSources.File]).Does(context, (spec, parse, cancel) =>
+            MakeAsync(RunResolver.Resolve(spec, context.ForRuns(parse)), context, spec.PlacesLine, cancel));
     }
 
     /// <summary>Makes a run, or shows what it would be.</summary>
-    public static async Task<int> MakeAsync(
-        RunOptions options, bool isDry, CliContext context, CancellationToken cancel)
-    {
-        if (isDry)
-        {
-            return await DryRun.ShowAsync(options, context, cancel).ConfigureAwait(false);
-        }
-
-        ResultsRoot.RequireWritable(options.ResultsRoot);
-        await using var view = context.CreateView(options.Quiet, options.Verbose);
-        if (context.Earlier is null && context.Places.Line is { } places)
-        {
-            view.Note(places);
-        }
-
-        return await context.Run(options, view, cancel).ConfigureAwait(false);
-    }
+    public static Task<int> MakeAsync(
+        RunOptions run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
+        run, () => DryRun.ShowAsync(run, context, cancel),
+        view => context.Run(run with { Argv = context.Argv }, view, cancel), note);
 }

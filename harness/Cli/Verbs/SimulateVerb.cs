@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Harness.Cli.Chaos;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Simulate;
 using Testbed.Harness.Systems;
 using Testbed.Simulator;
@@ -24,7 +25,7 @@ internal static class SimulateVerb
     {
         var strategy = Values.Word(
             "--strategy", Both, "Whose cores to run.", [.. Simulated.Select(system => system.Name), Both]);
-        strategy.Aliases.Add(SystemChoice.Alias);
+        strategy.Aliases.Add(Flags.Strategy.Alias!);
         var seeds = Values.Text("--seeds", "A..B", "Seeds from A to B. [default: 1..1000]");
         var seed = Values.Seed("One seed.");
         var jobs = Values.Number("--jobs", "Simulations at the same time. [default: cores]", 1, MostJobs);

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Foreign;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Cli.Verbs;
 
@@ -19,12 +21,13 @@ internal static class SystemsVerb
         return verb.Does(async (_, cancel) =>
         {
             var table = new ScreenTable("system", "what it is", "promises", "durability", "installed");
-            foreach (var name in SystemChoice.Names)
+            foreach (var name in Forms.StoreNames)
             {
                 var system = KnownSystems.Of(name);
                 table.Add(
                     name, system.Kind, system.Facts.IsLinearizable ? "linearizable" : "nothing",
-                    string.Join(", ", system.Levels), await StandingAsync(system, cancel).ConfigureAwait(false));
+                    string.Join(", ", system.DurabilityLevels.Select(level => level.Word())),
+                    await StandingAsync(system, cancel).ConfigureAwait(false));
             }
 
             table.Write(context.Out, context.Width);
@@ -62,7 +65,7 @@ internal static class SystemsVerb
     }
 
     private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel) =>
-        system.IsOwn ? "with this program"
+        system.UsesBundledNode ? "with this program"
         : system.Missing is { } missing ? "no: " + missing
         : await system.VersionAsync(cancel).ConfigureAwait(false) is { Length: > 0 } version ? version : "yes";
 }

@@ -1,9 +1,12 @@
 using System.CommandLine;
+using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Clusters.Steps;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Reports;
 
@@ -12,7 +15,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>cluster up</c>: starts a cluster, or goes on with one whose processes all ended.</summary>
 internal sealed class UpVerb(CliContext context)
 {
-    private readonly RunOptionSet _set = new();
     private readonly Option<string?> _state = ClusterVerbs.StateOption();
     private readonly Option<string?> _data = Values.Text(
         "--data", "DIR",
@@ -30,8 +32,7 @@ internal sealed class UpVerb(CliContext context)
             + "processes all ended goes on with the data it kept (levels os and fsync).",
             "harness cluster up --strategy raft --nodes 3", "harness cluster up --code 5,3 --base-port 9000",
             "harness cluster up --durability os --data ./mine");
-        _set.AddCluster(verb, withStrategy: true);
-        _set.AddSeed(verb);
+        verb.With([Flags.BuiltInStrategy, .. Flags.In(Flags.OfCluster).Except([Flags.Strategy]), Flags.Seed]);
         return verb.With(_data, _state).Does(RunAsync);
     }
 
@@ -55,16 +56,17 @@ internal sealed class UpVerb(CliContext context)
         var former = isAnother ? other : known;
 
         // What was typed is for the cluster whose data are there, as far as there are any.
-        var options = _set.ReadCluster(
-            parse, context, usual: former is { State.HasKeptData: true } ? former.State.Strategy : null);
-        if (!options.System.IsOwn)
+        var spec = OptionSources.Read(parse, context);
+        if (former is { State.HasKeptData: true } && !spec.Has(Flags.Strategy))
         {
-            var named = ShellWord.Quote(options.System.SourceFile ?? options.Strategy);
-            throw new UsageException(
-                $"cluster up starts {string.Join(" and ", KnownSystems.Names)}; {options.System.Facts.Title} is started for "
-                + $"the time of a run: harness run --system {named}");
+            spec = spec.Derive(Flags.Strategy, former.State.System);
         }
 
+        var system = spec.Get(Flags.Strategy);
+        UsageException.ThrowIf(!system.UsesBundledNode,
+            $"cluster up starts {string.Join(" and ", KnownSystems.Names)}; {system.Facts.Title} is started for "
+            + $"the time of a run: harness run --system {ShellWord.Quote(system.SourceFile ?? system.Name)}");
+        var options = RunResolver.ResolveCluster(spec, context.ForRuns(parse));
         if (isAnother)
         {
             LeaveBehind(known);

@@ -1,4 +1,6 @@
+using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Cli.Verbs;
@@ -11,10 +13,6 @@ internal static class WorkloadVerb
     /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
-        var workload = Values.Text(
-            "--workload", "a..f|FILE", "YCSB workload a to f, or a property file. [default: b]");
-        var properties = Values.Pairs(
-            "--property", "-p", "Sets one property of the workload; may come many times.");
         var count = Values.Count("--count", "Operations to print. [default: 20]", 1, 100_000_000);
         var seed = Values.Seed("Seed of the stream. [default: 1]");
         var dump = new Verb(
@@ -22,14 +20,10 @@ internal static class WorkloadVerb
             "Prints the first operations of a workload and their hash; the same seed gives the "
                 + "same stream on any machine.",
             "harness workload dump --workload b --count 20 --seed 1");
-        dump.With(workload, properties, count, seed).Does((parse, cancel) =>
+        dump.With([Flags.Workload, Flags.Properties]).With(count, seed).Does((parse, cancel) =>
         {
-            var options = new RunOptions
-            {
-                Workload = parse.GetValue(workload) ?? "b",
-                Properties = Values.ReadPairs(parse.GetValue(properties)),
-            };
-            var (spec, warnings) = WorkloadChoice.Resolve(options, context.Folder);
+            var (spec, warnings) = WorkloadChoice.Resolve(
+                new RunOptions { Spec = OptionSources.Read(parse, context) }, context.Folder);
             foreach (var warning in warnings)
             {
                 context.Error.WriteLine("warning: " + warning);

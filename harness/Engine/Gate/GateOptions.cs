@@ -1,14 +1,15 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Gate;
 
 /// <summary>What a gate was asked for.</summary>
-public sealed record GateOptions
+internal sealed record GateOptions
 {
-    /// <summary>Arguments as typed.</summary>
-    public IReadOnlyList<string> Argv { get; init; } = [];
-
     /// <summary>Path of a node program, or <c>git:REF</c>.</summary>
     public required string Baseline { get; init; }
 
@@ -16,10 +17,10 @@ public sealed record GateOptions
     public string? Candidate { get; init; }
 
     /// <summary>Time for counters and runs, builds not included.</summary>
-    public long BudgetNanos { get; init; } = 600_000_000_000;
+    public long BudgetNanos { get; init; }
 
     /// <summary>Change of the runs' figures that matters, as a share.</summary>
-    public double Allowed { get; init; } = 0.1;
+    public double Allowed => AllowedCosts.GetValueOrDefault(GateFlags.Runs, 0.1);
 
     /// <summary>Rises of counters that are allowed, by their name.</summary>
     public IReadOnlyDictionary<string, double> AllowedCosts { get; init; } = new Dictionary<string, double>();
@@ -40,7 +41,7 @@ public sealed record GateOptions
     /// True where runs say something even of two builds that are the same: of limits, or of a candidate that
     /// a test harms.
     /// </summary>
-    internal bool AsksForRuns => !Run.Thresholds.IsEmpty || TestCandidate.Count > 0;
+    public bool AsksForRuns => !Run.Thresholds.IsEmpty || TestCandidate.Count > 0;
 
     /// <summary>
     /// What a gate's runs take when nothing else is said: short, because their number tells more than their
@@ -61,6 +62,77 @@ public sealed record GateOptions
         QuietNanos = 200_000_000,
     };
 
-    /// <summary>The same in words.</summary>
-    public const string UsualWords = "workload a, 1000 records, 1000 operations/s for 6s after 1s, one kill";
+    /// <summary>
+    /// Checks a spec that has <see cref="GateFlags"/>; throws <see cref="UsageException"/>.
+    /// </summary>
+    public static GateOptions Of(RunSpec spec, RunContext context)
+    {
+        var system = spec.Get(Flags.Strategy);
+        UsageException.ThrowIf(!system.UsesBundledNode,
+            $"gate is for {string.Join(" and ", KnownSystems.Names)}; compare two builds of {system.Name} with: "
+            + $"harness compare --systems {ShellWord.Quote(system.SourceFile ?? system.Name)} --node-programs A,B "
+            + "--fail-on RULE", Flags.Strategy);
+        var defaults = system.Facts.HasLeader ? UsualRun.Spec : UsualRun.Spec.Without(Flags.KillRole);
+        return new GateOptions
+        {
+            Baseline = spec.Get(GateFlags.Baseline)
+                ?? throw new UsageException("gate needs --baseline, such as git:origin/main"),
+            Candidate = spec.Get(GateFlags.Candidate),
+            BudgetNanos = spec.Get(GateFlags.Budget),
+            AllowedCosts = spec.Get(GateFlags.Allow).GroupBy(rise => rise.Name)
+                .ToDictionary(rises => rises.Key, rises => rises.Last().Percent / 100),
+            Force = spec.Get(GateFlags.Force),
+            Run = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context) with
+            {
+                QuietNanos = UsualRun.QuietNanos,
+            },
+            TestCandidate =
+            [
+                .. spec.Get(GateFlags.Slow) is > 0 and var percent ? [$"--test-slow={percent}"] : (string[])[],
+                .. spec.Get(GateFlags.Chatter) ? ["--test-chatter"] : (string[])[],
+            ],
+        };
+    }
+}
+
+/// <summary>The options that only <c>gate</c> has.</summary>
+internal static class GateFlags
+{
+    public const string Runs = "runs";
+
+    public static readonly Flag<string?> Baseline = new(
+        "--baseline", Forms.Text("PATH|git:REF")!,
+        "Node program to hold against, or a commit, which is built and kept.");
+
+    public static readonly Flag<string?> Candidate =
+        new("--candidate", Baseline.Typed, "Node program to judge.") { DefaultText = "the work tree, built" };
+
+    public static readonly Flag<bool> Force =
+        new("--force", Forms.Switch, "Compares builds that were not compiled alike.");
+
+    public static readonly Flag<long> Budget = new(
+        "--budget", Forms.Duration(), "Time for counters and runs; a clear answer takes one to three minutes.")
+    { Default = 600_000_000_000 };
+
+    public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
+        "--allow", Forms.Of("NAME=N%", Rise, rise => $"{rise.Name}={ShareText.PercentText(rise.Percent)}").Many(),
+        "Rise that is no regression, such as runs=10% for the metrics of runs (the default) or messages=5%; "
+        + $"counters are {string.Join(", ", CostComparison.Names)}; may come many times.")
+    { AddsUp = true, Default = [] };
+
+    public static readonly Flag<int> Slow = new("--test-slow", Forms.Number(0, 10_000), "") { IsHidden = true };
+
+    public static readonly Flag<bool> Chatter = new("--test-chatter", Forms.Switch, "") { IsHidden = true };
+
+    public static Flag[] All => [Baseline, Candidate, Force, Budget, Allow, Slow, Chatter];
+
+    private static (string Name, double Percent) Rise(string text)
+    {
+        var parts = text.Split('=', 2, StringSplitOptions.TrimEntries);
+        var (name, share) = (FailRule.NameOf(parts[0]), parts[^1]);
+        return name != Runs && !CostComparison.Names.Contains(name)
+            ? throw Forms.Wrong(name, $"is not {Runs}, {string.Join(", ", CostComparison.Names)}")
+            : ShareText.Percent(share) is { } percent and <= 10_000 ? (name, percent)
+            : throw Forms.Wrong(text, $"is not a share such as {name}=10%{ShareText.Doubt(share)}");
+    }
 }

@@ -110,7 +110,7 @@ internal sealed class GateRuns(
     {
         var side = Turns.SideOf(turn);
         string[] programs = [gate.Baseline.Program, gate.Candidate.Program];
-        var run = options.Run with
+        return options.Run with
         {
             NodeProgram = programs[side],
             Seed = Turns.SeedOf(options.Run.Seed, turn),
@@ -119,9 +119,6 @@ internal sealed class GateRuns(
             MaxLagNanos = _lag.Nanos,
             TestArguments = side == 0 ? [] : options.TestCandidate,
         };
-        var alone = ComparedRun.Arguments(
-            new CompareOptions { Argv = options.Argv, Cells = [run, run], NodePrograms = programs }, run);
-        return run with { Argv = alone, Arguments = alone };
     }
 
     /// <summary>One run that counts, or the last of those that do not.</summary>

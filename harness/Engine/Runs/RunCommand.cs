@@ -47,7 +47,7 @@ internal static class RunCommand
             CodecKernel = run.CodecKernel,
         };
         folder.Write(manifest);
-        options.System.SaveSource(folder.In("system.json"));
+        options.System.SaveSource(folder.In(RunManifest.DescriptionName));
         view.Note(FormattableString.Invariant($"run {folder.RunId}, seed {options.Seed}"));
 
         var session = new RunSession(options, workload, plan, folder, manifest, started, view);

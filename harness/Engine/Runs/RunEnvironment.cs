@@ -1,4 +1,6 @@
 using System.Collections;
+using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Runs;
 
@@ -36,12 +38,12 @@ internal static class RunEnvironment
 
     private static bool Matters(string name, RunOptions options) =>
         name == NodeProgramVariable
-            ? !options.Arguments.Any(a => a.StartsWith("--node-program", StringComparison.Ordinal))
+            ? !options.Spec.Said.Has(Flags.NodeProgram)
             : (name.StartsWith("TESTBED_", StringComparison.Ordinal)
-                    && !options.Places.Variables.Contains(name))
+                    && !options.OptionVariables.Contains(name))
                 || IsOfRuntime(name)
-                || (options.Cluster == "docker" && OfEngine.Contains(name))
-                || (options.Cluster == "kubernetes" && name == KubeVariable);
+                || (options.Kind == ClusterKind.Docker && OfEngine.Contains(name))
+                || (options.Kind == ClusterKind.Kubernetes && name == KubeVariable);
 
     /// <summary>
     /// Settings of the runtime, such as DOTNET_gcServer; names all in capitals are mostly those of the SDK

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -10,6 +11,9 @@ namespace Testbed.Harness.Runs;
 /// <summary>Collects what <c>manifest.json</c> says about the options, the source and the machine.</summary>
 internal static class RunManifest
 {
+    /// <summary>The file of a run that keeps the description of its store.</summary>
+    public const string DescriptionName = "system.json";
+
     /// <summary>The manifest of a run that is about to begin.</summary>
     public static Manifest Build(
         RunOptions options, string runId, DateTimeOffset started, WorkloadSpec workload,
@@ -23,14 +27,16 @@ internal static class RunManifest
                 "yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
             Argv = options.Argv,
             Arguments = options.Arguments.SequenceEqual(options.Argv) ? null : options.Arguments,
-            OptionSources = options.Places.ByOption,
+            Spec = Stored(options),
+            OptionSources = options.Spec.Places,
             Labels = options.Labels,
             Environment = RunEnvironment.Of(options),
             Options = OptionTexts(options, workload.KeyPrefix).Concat(OwnOptionTexts(options)).ToDictionary(),
             Strategy = options.Strategy,
             SystemFacts = options.System.Facts,
             Nodes = options.Nodes,
-            DataElements = options.System.Facts.IsCoded ? options.DataElements : 1,
+            DataElements = options.System.Facts.Redundancy == Redundancy.ErasureCoding
+                ? options.DataElements : 1,
             Tolerance = options.Tolerance,
             Durability = options.Durability,
             Cluster = options.Cluster,
@@ -38,9 +44,10 @@ internal static class RunManifest
             WorkloadProperties = workload.Properties.ToDictionary(p => p.Key, p => p.Value),
             Seed = options.Seed,
             OfferedRate = options.RatePerSecond,
-            NodeBuild = options.NodeBuild ?? (options.System.IsOwn ? NodeBuild.Kind(options.NodeProgram) : ""),
             StoreCommit = options.System.UsesBundledNode ? null
                 : SourceCommit.OfStore(options.System.SourceFile, Environment.CurrentDirectory),
+            NodeBuild = options.NodeBuild
+                ?? (options.System.UsesBundledNode ? NodeBuild.Kind(options.NodeProgram) : ""),
             Commit = commit,
             Dirty = dirty,
             Versions = new Dictionary<string, string>
@@ -55,11 +62,20 @@ internal static class RunManifest
         };
     }
 
+    /// <summary>The spec with its seed and with whole paths: the same run from anywhere.</summary>
+    private static Dictionary<string, IReadOnlyList<string>> Stored(RunOptions o) =>
+        o.Spec.With(Flags.Seed, o.Seed)
+            .With(Flags.Workload, o.Spec.Has(Flags.Workload) ? WholeWorkload(o) : null)
+            .OfRun.Values.ToDictionary(value => value.Flag.Name[2..], value => value.Texts);
+
+    private static string WholeWorkload(RunOptions o) =>
+        WorkloadFile.Shipped(o.Workload) is null ? Path.GetFullPath(o.Workload) : o.Workload;
+
     private static Dictionary<string, string> OptionTexts(RunOptions o, string keyPrefix) => new()
     {
         ["strategy"] = o.Strategy,
         ["system_file"] = o.System.SourceFile ?? "",
-        ["workload"] = WorkloadFile.Shipped(o.Workload) is null ? Path.GetFullPath(o.Workload) : o.Workload,
+        ["workload"] = WholeWorkload(o),
         ["nodes"] = Text(o.Nodes),
         ["data_elements"] = Text(o.DataElements),
         ["durability"] = o.Durability,

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
@@ -9,44 +10,36 @@ internal static class WorkloadChoice
     private const int MaxFileBytes = 16 << 20;
     private static readonly string[] LengthNames = ["fieldcount", "fieldlength", "valuesize", "minvaluesize"];
 
+    /// <summary>Options that are short for a property of the workload.</summary>
+    public static (Flag<long> Flag, string Property)[] Shorthands =>
+        [(Flags.Records, "recordcount"), (Flags.ValueSize, "valuesize")];
+
     /// <summary>
-    /// The resolved workload and its warnings. The size of a shipped workload is YCSB's tiny example; unless
-    /// something says otherwise it becomes <see cref="RunOptions.DefaultRecords"/> records of
-    /// <see cref="RunOptions.DefaultValueBytes"/>. Throws <see cref="UsageException"/> with a line for each
-    /// thing that is wrong.
+    /// The resolved workload and its warnings. The size of a shipped workload is YCSB's tiny example, so the
+    /// defaults of <c>--records</c> and <c>--value-size</c> replace it. Throws <see cref="UsageException"/>
+    /// with a line for each thing that is wrong.
     /// </summary>
     public static (WorkloadSpec Spec, IReadOnlyList<string> Warnings) Resolve(
         RunOptions options, string folder)
     {
-        var shipped = WorkloadFile.Shipped(options.Workload);
-        var overrides = options.Properties.Select(p => $"{p.Key}={p.Value}").ToList();
-        var records = options.Records
-            ?? (shipped is not null && !options.Properties.ContainsKey("recordcount")
-                ? RunOptions.DefaultRecords : null);
-        var bytes = options.ValueBytes
-            ?? (shipped is not null && !LengthNames.Any(options.Properties.ContainsKey)
-                ? RunOptions.DefaultValueBytes : null);
-        Set("recordcount", records, "--records");
-        Set("valuesize", bytes, "--value-size");
+        var (shipped, properties) = (WorkloadFile.Shipped(options.Workload), options.Properties);
+        var overrides = properties.Select(p => $"{p.Key}={p.Value}").ToList();
+        foreach (var (flag, name) in Shorthands)
+        {
+            var isSized = shipped is null
+                || (flag == Flags.Records ? [name] : LengthNames).Any(properties.ContainsKey);
+            if (options.Spec.Has(flag) || !isSized)
+            {
+                var text = options.Spec.Get(flag).ToString(CultureInfo.InvariantCulture);
+                UsageException.ThrowIf(properties.TryGetValue(name, out var other) && other != text,
+                    $"{flag.Name} {text} and -p {name}={other} contradict each other", flag, Flags.Properties);
+                overrides.Add($"{name}={text}");
+            }
+        }
+
         var result = WorkloadSpec.Parse(
             shipped ?? Read(options.Workload, folder), overrides, path => ReadText(path, folder));
         return (result.Spec ?? throw new UsageException(string.Join('\n', result.Errors)), result.Warnings);
-
-        void Set(string name, long? value, string option)
-        {
-            if (value is not { } number)
-            {
-                return;
-            }
-
-            var text = number.ToString(CultureInfo.InvariantCulture);
-            if (options.Properties.TryGetValue(name, out var other) && other != text)
-            {
-                throw new UsageException($"{option} {text} and -p {name}={other} contradict each other");
-            }
-
-            overrides.Add($"{name}={text}");
-        }
     }
 
     /// <summary>

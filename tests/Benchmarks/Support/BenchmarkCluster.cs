@@ -64,7 +64,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             Seed = 1,
             Faults = linkProxy ? [Testbed.Faults.FaultKinds.Partition] : [],
             NodeAccess = access,
-            Platform = Harness.Cli.Platforms.Of(kind),
+            Platform = Harness.Cli.Platforms.Of(Faults.ClusterKinds.Parse(kind)),
             NodeProgram = NamedProgram,
             Owner = "benchmark",
         };

@@ -2,6 +2,7 @@ using System.Net;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Cli.Verbs.Generators;
@@ -37,7 +38,7 @@ internal static class GeneratorVerb
     private static IKvClient Connect(GeneratorJob job, CliContext context)
     {
         job.RequireKey(context.Variables.GetValueOrDefault(IGeneratorPlaces.KeyVariable));
-        return SystemChoice.Find("--system", job.SystemName, context.Folder).Connect(
+        return ((SystemDescription)Flags.Strategy.Read(job.SystemName, context.Folder)).Connect(
             job.Client,
             KnownSystems.Options.Aggregate(
                 SystemSettings.None,

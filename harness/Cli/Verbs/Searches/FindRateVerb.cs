@@ -1,4 +1,7 @@
 using Testbed.Harness.Cli.Plans;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs.Searching;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Verbs.Searches;
 
@@ -8,7 +11,6 @@ internal static class FindRateVerb
     /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
-        var set = new RunOptionSet();
         var verb = new Verb(
             "find-rate",
             "Finds the highest rate that keeps every --limit, with nodes down too where --kill says so, and draws "
@@ -19,18 +21,14 @@ internal static class FindRateVerb
         {
             OptionsAsOf = "run",
         };
-        set.AddTo(verb, withStrategy: true);
-        return verb.Does(async (parse, cancel) =>
+        verb.With(
+            [.. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary]), OptionSources.File]);
+        return verb.Does(context, (spec, parse, cancel) =>
         {
-            var options = set.ReadSearched(parse, context);
-            if (set.Source.IsDry(parse))
-            {
-                return await DryRun.ShowSearchAsync(options, context, cancel).ConfigureAwait(false);
-            }
-
-            ResultsRoot.RequireWritable(options.ResultsRoot);
-            await using var view = context.CreateView(options.Quiet, options.Verbose);
-            return await context.FindRate(options, view, cancel).ConfigureAwait(false);
+            var run = SearchedRun.Of(spec, context.ForRuns(parse));
+            return context.MakeAsync(
+                run, () => DryRun.ShowSearchAsync(run, context, cancel),
+                view => context.FindRate(run, view, cancel));
         });
     }
 }

@@ -1,6 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Runs.Comparing;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Chaos;
 
@@ -10,38 +8,13 @@ internal static class ShortRun
     private const long CalmNanos = 3_000_000_000;
     private const long RecoveryNanos = 5_000_000_000;
     private const long WithoutFaultsNanos = 30_000_000_000;
-    private const string NoRestart = "--no-restart";
 
-    // With a value each.
-    private static readonly string[] OfFaults =
-    [
-        "--chaos", "--fault", "--kill", "--kill-role", "--kill-at", "--restart-at", "--pause", "--pause-at",
-        "--resume-at", "--duration",
-    ];
-
-    /// <summary>The run, and the arguments that make it again.</summary>
     public static RunOptions Of(RunOptions run, IReadOnlyList<PlannedFault> faults)
     {
         var (placed, nanos) = Shorten(faults, run.DurationNanos);
-        string[] texts = [.. placed.Select(FaultText.Of)];
-        List<string> words =
-        [
-            "run",
-            .. ComparedRun.Without(run.Arguments.Skip(1).Where(word => word != NoRestart), OfFaults),
-            .. texts.SelectMany(text => (string[])["--fault", text]),
-            "--duration", DurationText.Format(nanos),
-        ];
-        if (run.FailFast && !words.Exists(word => AgainCommand.IsOption(word, "--fail-fast")))
-        {
-            words.Add("--fail-fast");
-        }
-
         return run with
         {
-            Argv = words,
-            Arguments = words,
-            DurationNanos = nanos,
-            Faults = new FaultRequest { Faults = texts },
+            Faults = new FaultRequest { Faults = [.. placed.Select(FaultText.Of)] }, DurationNanos = nanos,
         };
     }
 

@@ -62,13 +62,8 @@ internal sealed class ShrinkCommand
             return null;
         }
 
-        var run = _options.Run with
-        {
-            ResultsRoot = _folder,
-            Report = false,
-            Notes = [],
-            FailFast = _options.Run.FailFast || _options.Symptom.IsOfAnswers,
-        };
+        var run = _options.Run with { ResultsRoot = _folder, Report = false, Notes = [] };
+        run = _options.Symptom.IsOfAnswers ? run with { FailFast = true } : run;
         _view.Note(string.Create(CultureInfo.InvariantCulture,
             $"run {++_runs}: {faults.Count} of {_whole.Count} faults"));
 

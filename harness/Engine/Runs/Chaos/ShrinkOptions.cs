@@ -1,8 +1,20 @@
+using Testbed.Harness.Runs.Specs;
+using Testbed.Results;
+
 namespace Testbed.Harness.Runs.Chaos;
 
 /// <summary>What <c>harness shrink</c> was asked for.</summary>
 internal sealed record ShrinkOptions
 {
+    public static readonly Flag<int> TriesFlag = new(
+        "--tries", Forms.Number(1, 100),
+        "Runs with the same faults before they count as some that do not show it.")
+    { Default = 3 };
+
+    public static readonly Flag<long> BudgetFlag = new(
+        "--budget", Forms.Duration(), "Time after which the fewest faults found so far are the result.")
+    { Default = 3_600_000_000_000 };
+
     /// <summary>Id of the run that showed something.</summary>
     public required string RunId { get; init; }
 
@@ -13,8 +25,23 @@ internal sealed record ShrinkOptions
     public required Symptom Symptom { get; init; }
 
     /// <summary>Most runs of each plan.</summary>
-    public int Tries { get; init; } = 3;
+    public int Tries => Run.Spec.Get(TriesFlag);
 
     /// <summary>Time after which no other run begins.</summary>
-    public long BudgetNanos { get; init; } = 3_600_000_000_000;
+    public long BudgetNanos => Run.Spec.Get(BudgetFlag);
+
+    /// <summary>Throws <see cref="UsageException"/> where there is nothing to shrink.</summary>
+    /// <param name="folder">The run that showed something.</param>
+    /// <param name="run">The same as it is made again.</param>
+    public static ShrinkOptions Of(RunFolder folder, RunOptions run)
+    {
+        var summary = folder.ReadSummary()
+            ?? throw new UsageException($"{folder.RunId} was cut off before it summed up what it found");
+        var symptom = Symptom.Of(summary) ?? throw new UsageException(
+            $"{folder.RunId} showed nothing that faults could be to blame for: {Standing.Of(summary).Word}, "
+                + summary.VerdictReason);
+        return run.CompilePlan().Faults.Count == 0
+            ? throw new UsageException($"{folder.RunId} had no faults that could be left out")
+            : new ShrinkOptions { RunId = folder.RunId, Run = run, Symptom = symptom };
+    }
 }

@@ -13,7 +13,7 @@ internal static class CompareCommand
     public static async Task<int> ExecuteAsync(
         CompareOptions options, IRunView view, CancellationToken cancel)
     {
-        if (options.Systems.Count > 2)
+        if (options.Strategies.Count > 2)
         {
             return await SeveralCommand.ExecuteAsync(options, view, cancel).ConfigureAwait(false);
         }
@@ -77,7 +77,7 @@ internal static class CompareCommand
         {
             if (options.Cells.Count > 1)
             {
-                view.Note(string.Create(CultureInfo.InvariantCulture, $"values of {cell.ValueBytes} bytes"));
+                view.Note(string.Create(CultureInfo.InvariantCulture, $"values of {cell[0].ValueBytes} bytes"));
             }
 
             var made = await MakeRunsAsync(options, cell, view, cancel).ConfigureAwait(false);
@@ -97,16 +97,14 @@ internal static class CompareCommand
     /// Runs both sides in <see cref="Turns"/>. A run that is invalid, void or interrupted ends the series.
     /// </summary>
     private static async Task<(List<string> Baseline, List<string> Candidate, int ExitCode)> MakeRunsAsync(
-        CompareOptions options, RunOptions cell, IRunView view, CancellationToken cancel)
+        CompareOptions options, IReadOnlyList<RunOptions> cell, IRunView view, CancellationToken cancel)
     {
         List<string>[] folders = [[], []];
         var worst = ExitCodes.Ok;
         for (var i = 0; i < options.Repeat * 2; i++)
         {
             var side = Turns.SideOf(i);
-            var run = options.RunOf(cell, side) with { Seed = Turns.SeedOf(cell.Seed, i) };
-            var alone = ComparedRun.Arguments(options, run);
-            run = run with { Argv = alone, Arguments = alone };
+            var run = cell[side] with { Seed = Turns.SeedOf(cell[side].Seed, i) };
             view.Note(string.Create(CultureInfo.InvariantCulture,
                 $"run {i + 1} of {options.Repeat * 2}: {Sides[side]}, {run.ClusterName}, seed {run.Seed}"));
             var result = await RunCommand.MakeAsync(run, view, cancel).ConfigureAwait(false);

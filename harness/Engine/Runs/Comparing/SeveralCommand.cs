@@ -11,7 +11,7 @@ internal static class SeveralCommand
     public static async Task<int> ExecuteAsync(
         CompareOptions options, IRunView view, CancellationToken cancel)
     {
-        var systems = options.Systems;
+        var systems = options.Cells[0];
         List<string>[] folders = [.. systems.Select(_ => new List<string>())];
         var worst = ExitCodes.Ok;
         for (var round = 0; round < options.Repeat && IsGood(worst); round++)
@@ -20,12 +20,7 @@ internal static class SeveralCommand
             var order = Enumerable.Range(0, systems.Count);
             foreach (var side in round % 2 == 0 ? order : order.Reverse())
             {
-                var run = options.RunOf(options.Run, side) with
-                {
-                    Seed = Turns.SeedOfPair(options.Run.Seed, round),
-                };
-                var alone = ComparedRun.Arguments(options, run);
-                run = run with { Argv = alone, Arguments = alone };
+                var run = systems[side] with { Seed = Turns.SeedOfPair(options.Run.Seed, round) };
                 view.Note(string.Create(CultureInfo.InvariantCulture,
                     $"round {round + 1} of {options.Repeat}: {run.ClusterName}, seed {run.Seed}"));
                 var result = await RunCommand.MakeAsync(run, view, cancel).ConfigureAwait(false);

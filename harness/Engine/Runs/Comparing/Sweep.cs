@@ -1,3 +1,5 @@
+using Testbed.Harness.Runs.Specs;
+
 namespace Testbed.Harness.Runs.Comparing;
 
 /// <summary>
@@ -20,17 +22,12 @@ internal static class Sweep
     private const long MostRecords = 300_000;
     private const double BytesPerSecond = 32 << 20;
 
-    /// <summary>The defaults for values of a size.</summary>
-    public static RunOptions DefaultsOf(int valueBytes)
+    public static RunSpec DefaultsOf(long valueBytes) => new RunOptions
     {
-        var usual = new RunOptions();
-        return usual with
-        {
-            Workload = "a",
-            DurationNanos = 10_000_000_000,
-            WarmupNanos = 3_000_000_000,
-            Records = Math.Clamp(LoadedBytes / valueBytes, FewestRecords, MostRecords),
-            RatePerSecond = Math.Min(usual.RatePerSecond!.Value, BytesPerSecond / valueBytes),
-        };
-    }
+        Workload = "a",
+        DurationNanos = 10_000_000_000,
+        WarmupNanos = 3_000_000_000,
+        Records = Math.Clamp(LoadedBytes / valueBytes, FewestRecords, MostRecords),
+        RatePerSecond = Math.Min(Flags.Rate.Default, BytesPerSecond / valueBytes),
+    }.Spec.AsDefaults();
 }

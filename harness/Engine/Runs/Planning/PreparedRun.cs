@@ -33,7 +33,7 @@ internal sealed record PreparedRun
     /// </summary>
     public static async Task<PreparedRun> OfAsync(RunOptions options, CancellationToken cancel)
     {
-        if (options.Cluster == "attach")
+        if (options.Kind == ClusterKind.Attach)
         {
             options = await Attachment.ResolveAsync(options, cancel).ConfigureAwait(false);
         }
@@ -51,7 +51,8 @@ internal sealed record PreparedRun
             Workload = workload,
             Plan = options.CompilePlan(),
             Notes = [.. warnings, .. options.Notes],
-            CodecKernel = options.System.Facts.IsCoded ? Clusters.CodecKernel.OfClients() : null,
+            CodecKernel = options.System.Facts.Redundancy == Redundancy.ErasureCoding
+                ? Clusters.CodecKernel.OfClients() : null,
         };
     }
 

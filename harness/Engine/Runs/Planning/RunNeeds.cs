@@ -1,6 +1,8 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Faults;
 using Testbed.Harness.Clusters;
+using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
@@ -23,7 +25,7 @@ internal static class RunNeeds
     /// <param name="workload">Its workload.</param>
     public static void Require(RunOptions options, WorkloadSpec workload)
     {
-        if (options.Cluster != "process" || options.System.Program is not null)
+        if (options.Kind != ClusterKind.Process || !options.System.UsesBundledNode)
         {
             return;
         }
@@ -33,7 +35,7 @@ internal static class RunNeeds
             "in each node, and a node holds at most 32 GiB");
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         Refuse(stored > memory, stored, $"of memory in all nodes, and this machine has {Size(memory)}");
-        if (options.Durability != "memory" && FreeBytes(options.ResultsRoot) is { } free)
+        if (options.Level != Durability.Memory && FreeBytes(options.ResultsRoot) is { } free)
         {
             Refuse(stored > free, stored,
                 $"on the disk of {options.ResultsRoot}, where {Size(free)} are free; choose another with --results");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -116,14 +117,7 @@ internal static class FindRateCommand
         _ => null,
     };
 
-    private static string AgainOf(RunOptions options)
-    {
-        string[] words =
-        [
-            "harness", "find-rate", .. options.Arguments.Skip(1),
-            .. options.SeedGiven ? Array.Empty<string>()
-                : ["--seed", options.Seed.ToString(CultureInfo.InvariantCulture)],
-        ];
-        return string.Join(' ', words.Select(ShellWord.Quote));
-    }
+    private static string AgainOf(RunOptions options) => "harness find-rate " + string.Join(' ', options.Spec
+        .Where(value => value.Origin.Kind != OriginKind.Default).With(Flags.Seed, options.Seed)
+        .OfRun.Arguments.Select(ShellWord.Quote));
 }

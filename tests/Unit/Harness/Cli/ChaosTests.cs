@@ -48,7 +48,7 @@ public sealed class ChaosTests
     [Theory]
     [InlineData("run --chaos rough --kill 1", "--chaos draws every fault; leave out --kill, --pause and --fault")]
     [InlineData("run --chaos wild",
-        "--chaos: 'wild' is not none or mild or rough or brutal; did you mean mild?")]
+        "--chaos: 'wild' is not none, mild, rough or brutal; did you mean mild?")]
     [InlineData("run --chaos mild --duration 1ms", "--chaos needs a longer --duration")]
     [InlineData("compare --strategies raft,ecc --chaos mild", "harness compare has no option --chaos")]
     [InlineData("simulate --chaos mild --fault kill:1@1s", "--fault, --chaos and --plan exclude each other")]
@@ -81,7 +81,7 @@ public sealed class ChaosTests
         _ = Write(cli, VerdictKind.Valid);
         Assert.Equal(0, await cli.Run("rerun", "latest", "--seed", "8"));
         Assert.True(cli.Captured!.Faults.Faults.Count > 1);
-        Assert.Contains("the drawn faults are not those of then", cli.Captured.Notes[0], StringComparison.Ordinal);
+        Assert.Contains("the random faults differ", cli.Captured.Notes[0], StringComparison.Ordinal);
     }
 
     [Fact]

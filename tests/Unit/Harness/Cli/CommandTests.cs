@@ -81,9 +81,9 @@ public sealed class CommandTests
     [InlineData("run --value-size 1K,2K",
         "--value-size: '1K,2K' is not a size from 1 to 16777216 bytes such as 1KiB, 16K or 1000")]
     [InlineData("compare a b --value-size 128,256",
-        "options of a run are for --strategies; finished runs are compared as they are")]
+        "--value-size is for --strategies; finished runs are compared as they are")]
     [InlineData("compare a b --kill 2",
-        "options of a run are for --strategies; finished runs are compared as they are")]
+        "--kill is for --strategies; finished runs are compared as they are")]
     [InlineData("compare a b --repeat 2",
         "--repeat is for --strategies; finished runs are compared as they are")]
     [InlineData("compare --strategies raft,ecc --kill 3",
@@ -127,7 +127,7 @@ public sealed class CommandTests
         Assert.Equal(["raft", "ecc"], cli.Comparison.Strategies);
         Assert.Equal((3, "c", 2),
             (cli.Comparison.Repeat, cli.Comparison.Run.Workload, cli.Comparison.Run.Faults.Kill));
-        var only = Assert.Single(cli.Comparison.Cells);
+        var only = Assert.Single(cli.Comparison.Cells)[0];
         Assert.Equal((null, null, 30_000_000_000), (only.ValueBytes, only.Records, only.DurationNanos));
     }
 
@@ -137,7 +137,7 @@ public sealed class CommandTests
         using var cli = new CliRun();
         Assert.Equal(
             0, await cli.Run("compare", "--strategies", "raft,ecc", "--value-size", "1KiB,128,256KiB"));
-        var cells = cli.Comparison!.Cells;
+        var cells = cli.Comparison!.Cells.Select(cell => cell[0]).ToList();
         Assert.Equal([128, 1024, 256 * 1024], cells.Select(c => c.ValueBytes!.Value));
         Assert.Equal([300_000, 262_144, 1024], cells.Select(c => c.Records!.Value));
         Assert.Equal([2000, 2000, 128], cells.Select(c => c.RatePerSecond!.Value));
@@ -147,15 +147,15 @@ public sealed class CommandTests
         Assert.Equal(0, await cli.Run(
             "compare", "--strategies", "raft,ecc", "--value-size", "128,1KiB", "--records", "300",
             "--rate", "50", "--duration", "1s", "--workload", "b"));
-        Assert.All(cli.Comparison.Cells, c => Assert.Equal((300, 50, 1_000_000_000, "b"),
+        Assert.All(cli.Comparison.Cells.SelectMany(cell => cell), c => Assert.Equal((300, 50, 1_000_000_000, "b"),
             (c.Records, c.RatePerSecond, c.DurationNanos, c.Workload)));
 
         Assert.Equal(0, await cli.Run("compare", "--strategies", "raft,ecc", "--value-size", "2KiB"));
-        var only = Assert.Single(cli.Comparison.Cells);
+        var only = Assert.Single(cli.Comparison.Cells)[0];
         Assert.Equal((2048, null, "b"), (only.ValueBytes, only.Records, only.Workload));
         Assert.Equal(0, await cli.Run(
             "compare", "--strategies", "raft,ecc", "--value-size", "128,1KiB", "-p", "recordcount=77"));
-        Assert.All(cli.Comparison.Cells, c => Assert.Null(c.Records));
+        Assert.All(cli.Comparison.Cells.SelectMany(cell => cell), c => Assert.Null(c.Records));
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class CompareVerbTests
         Assert.Equal(0, await cli.Run(
             "compare", "--node-programs", "old/testbed-node,new/testbed-node", "--repeat", "4",
             "--fail-on", "node-cpu>+10%", "--fail-on", "goodput<-5%"));
-        Assert.Equal([old, young], cli.Comparison!.NodePrograms);
+        Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.NodeProgram));
         Assert.Equal(["ecc", "ecc"], cli.Comparison.Strategies);
         Assert.Equal(
             [new FailRule("node-cpu", true, 0.1), new FailRule("goodput", false, -0.05)],
@@ -49,6 +49,35 @@ public sealed class CompareVerbTests
         Assert.Equal(0, await cli.Run(
             "compare", "--node-programs", "old/testbed-node,new/testbed-node", "--systems", "raft"));
         Assert.Equal(["raft", "raft"], cli.Comparison.Strategies);
+    }
+
+    [Fact]
+    public async Task Each_side_of_an_external_store_runs_its_own_program()
+    {
+        using var cli = new CliRun();
+        var (old, young) = (Program(cli, "old"), Program(cli, "new"));
+        Assert.Equal(0, await cli.Run("compare", "--systems", "etcd", "--node-programs", $"{old},{young}"));
+        Assert.Equal([old, young], cli.Comparison!.Cells[0].Select(run => run.System.Program));
+        Assert.Equal(["--node-program", young], cli.Comparison.Cells[0][1].Arguments.TakeLast(2));
+    }
+
+    [Theory]
+    [InlineData("raft,ecc --repeat=3 --force --code 9,6 --kill 1 --reads lease",
+        "--kill 1 --reads lease --nodes 9 --strategy raft", "--code 9,6 --kill 1 --nodes 9 --strategy ecc")]
+    [InlineData("raft,etcd --quiet", "--durability os --strategy raft", "--durability os --strategy etcd")]
+    [InlineData("raft,ecc --value-size 128,1KiB --rate 100",
+        "--workload a --duration 10s --warmup 3s --records 300000 --value-size 128 --rate 100 --strategy raft",
+        "--workload a --duration 10s --warmup 3s --records 300000 --value-size 128 --rate 100 --strategy ecc")]
+    public async Task A_run_of_a_comparison_is_made_again_alone(string typed, params string[] sides)
+    {
+        using var cli = new CliRun();
+        Assert.Equal((0, ""), (await cli.Run(["compare", "--strategies", .. typed.Split(' ')]), cli.Error));
+        Assert.Equal(sides, cli.Comparison!.Cells[0].Select(run => string.Join(' ', run.Arguments.Skip(1))));
+        foreach (var run in cli.Comparison.Cells[0])
+        {
+            Assert.Equal((0, ""), (await cli.Run([.. run.Arguments]), cli.Error));
+            Assert.Equal((run.ClusterName, run.Level), (cli.Captured!.ClusterName, cli.Captured.Level));
+        }
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class FindRateVerbTests
         "find-rate measures for a time; -p operationcount=0 leaves out the number of operations")]
     [InlineData("--min-goodput|900", "find-rate looks for the goodput itself; leave out goodput >= 900")]
     [InlineData("--limit|read.p99 < 10ms|--json",
-        "--json, --markdown and --junit are about one run; find-rate makes many")]
+        "harness find-rate has no option --json")]
     [InlineData("--limit|read.p99 < 10ms in recovered|--kill|1",
         "--limit \"read.p99 < 10ms in recovered\": this run has no phase recovered, only steady, fault and degraded")]
     public async Task What_cannot_be_searched_with_is_refused_in_one_line(string options, string why)

@@ -24,7 +24,7 @@ public sealed class OptionSourceTests
         Assert.Equal((300, 1, 55, 1, "process"),
             (options.RatePerSecond, options.Clients, options.Records, options.Faults.Kill, options.Cluster));
         Assert.Equal("--records from my.options:3; --kill from my.options:4; --rate from TESTBED_RATE",
-            options.Places.Line);
+            options.Spec.PlacesLine);
         Assert.Equal(["run", "--records", "55", "--kill", "1", "--rate", "300", "--clients", "1"],
             options.Arguments);
         Assert.Equal(["run", "--options", "my.options", "--clients", "1"], options.Argv);
@@ -44,6 +44,63 @@ public sealed class OptionSourceTests
             options.Properties["zeropadding"]));
         Assert.Equal(["kill:n1@5s", "kill:n2@6s"], options.Faults.Faults);
         Assert.Equal(["a", "b"], options.Labels);
+        Assert.Equal(["my.options:3: --fault is overridden: pause:n3@7s"], options.Notes);
+    }
+
+    [Fact]
+    public async Task Thresholds_of_all_sources_add_up()
+    {
+        using var cli = new CliRun();
+        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "one"), "read.p50 < 1ms", Cancel);
+        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "two"), "read.p50 < 2ms", Cancel);
+        await WriteAsync(cli, "limit=read.p99 < 20ms\nlimit=failed < 1%\nlimits=one");
+        cli.Variables["TESTBED_LIMIT"] = "write.p99 < 1s";
+        var options = await RunAsync(
+            cli, "run", "--options", "my.options", "--limit", "goodput > 100", "--limits", "two");
+        Assert.Equal(
+            ["read.p99 < 20ms", "failed < 1%", "write.p99 < 1s", "goodput > 100", "read.p50 < 1ms",
+                "read.p50 < 2ms"],
+            options.Thresholds.All.Select(limit => limit.Text));
+
+        await WriteAsync(cli, "fail-on=goodput<-5%");
+        Assert.Equal(
+            0, await cli.Run("compare", "a", "b", "--options", "my.options", "--fail-on", "read-p99>+9%"));
+        Assert.Equal(["goodput", "read-p99"], cli.Comparison!.FailOn.Select(rule => rule.Figure));
+    }
+
+    [Theory]
+    [InlineData("property=recordcount=5000", "--records 300", "--records 300")]
+    [InlineData("records=5000", "-p recordcount=300", "--property recordcount=300")]
+    [InlineData("p=valuesize=9\np=zeropadding=2", "--value-size 64", "--property zeropadding=2 --value-size 64")]
+    [InlineData("nodes=5", "--code 7,4", "--code 7,4")]
+    [InlineData("code=5,2", "--nodes 3", "--nodes 3")]
+    [InlineData("code=5,2", "--nodes 5", "--code 5,2 --nodes 5")]
+    [InlineData("code=5,2\nwidth=fixed", "--system etcd", "--strategy etcd")]
+    [InlineData("system=gone.json", "--system raft", "--strategy raft")]
+    [InlineData("kill=1\nkill-at=5s", "--kill 0", "--kill 0")]
+    [InlineData("kill=1\nno-restart", "--restart-at 20s", "--kill 1 --restart-at 20s")]
+    [InlineData("kill=1", "--chaos mild", "--chaos mild")]
+    [InlineData("arrival=constant", "--rate max", "--rate max")]
+    [InlineData("json", "--markdown", "--markdown")]
+    public async Task The_command_line_overrides_what_contradicts_it_in_a_file(
+        string file, string typed, string left)
+    {
+        using var cli = new CliRun();
+        await WriteAsync(cli, file);
+        var options = await RunAsync(cli, ["run", "--options", "my.options", .. typed.Split(' ')]);
+        Assert.Equal(left, string.Join(' ', options.Spec.Arguments));
+    }
+
+    [Theory]
+    [InlineData("kill=1\nduration=30s", "--fault", "pause:n9@1s")]
+    [InlineData("workload=a\nrecords=5", "-p", "recordcont=5")]
+    [InlineData("seed=1", "--workload", "my --seed")]
+    public async Task A_file_is_not_blamed_for_a_mistake_on_the_command_line(string file, params string[] typed)
+    {
+        using var cli = new CliRun();
+        await WriteAsync(cli, file);
+        Assert.Equal(64, await cli.Run(["run", "--options", "my.options", .. typed]));
+        Assert.StartsWith(typed[0], cli.ErrorLines[0], StringComparison.Ordinal);
     }
 
     public static TheoryData<string, byte[]> SavedFiles()
@@ -146,12 +203,14 @@ public sealed class OptionSourceTests
     {
         using var cli = new CliRun();
         cli.Variables["TESTBED_NODES"] = "5";
-        Assert.Equal(64, await cli.Run("run", "--code", "7,4"));
-        Assert.Equal("TESTBED_NODES: --nodes 5 and --code 7,4 contradict each other", cli.ErrorLines[0]);
+        cli.Variables["TESTBED_CODE"] = "7,4";
+        Assert.Equal(64, await cli.Run("run"));
+        Assert.Equal(
+            "TESTBED_NODES, TESTBED_CODE: --nodes 5 and --code 7,4 contradict each other", cli.ErrorLines[0]);
         Assert.Equal(64, await cli.Run("run", "--options", "none"));
         Assert.StartsWith("--options: none cannot be read: ", cli.ErrorLines[1], StringComparison.Ordinal);
         Assert.Equal(64, await cli.Run("run", "--options", "."));
-        Assert.Equal("--options: . is a folder; name a file", cli.ErrorLines[2]);
+        Assert.Equal("--options: . is a directory; name a file", cli.ErrorLines[2]);
     }
 
     [Fact]
@@ -161,6 +220,9 @@ public sealed class OptionSourceTests
         await WriteAsync(cli, "node-program=/file/node");
         Assert.Equal(
             Path.GetFullPath("/set/node"), (await RunAsync(cli, "run", "--options", "my.options")).NodeProgram);
+        Assert.Equal(
+            Path.GetFullPath("/file/node"),
+            (await RunAsync(cli, "run", "--options", "my.options", "--system", "etcd")).System.Program);
     }
 
     [Fact]
@@ -171,7 +233,7 @@ public sealed class OptionSourceTests
         Assert.Equal((0, ""), (await cli.Run("compare", "a", "b"), cli.Error));
         Assert.Equal(0, await cli.Run("compare", "--strategies", "raft,ecc"));
         Assert.Equal(500, cli.Comparison!.Run.RatePerSecond);
-        Assert.Equal(["compare", "--rate", "500", "--strategies", "raft,ecc"], cli.Comparison.Argv);
+        Assert.Equal(["run", "--rate", "500", "--strategy", "raft"], cli.Comparison.Run.Argv);
     }
 
     private static Task WriteAsync(CliRun cli, string text) =>

@@ -137,6 +137,46 @@ public sealed class RerunTests
     }
 
     [Fact]
+    public async Task The_stored_spec_makes_the_same_run_with_description_and_thresholds_as_they_were()
+    {
+        using var cli = new CliRun();
+        var (store, limits) = (Path.Combine(cli.Folder, "mine.json"), Path.Combine(cli.Folder, "mine.txt"));
+        await File.WriteAllTextAsync(store, """{"like": "etcd", "title": "Before"}""", Cancel);
+        await File.WriteAllTextAsync(limits, "read.p99 < 5s\nfailed < 1%", Cancel);
+        var first = await RerunAsync(cli, "run", "--system", "mine.json", "--limits", "mine.txt", "--limit",
+            "goodput > 5", "--chaos", "mild", "--rate", "1.5k", "--timeout", "1500us", "--label=--x");
+        var manifest = RunManifest.Build(first, "r", DateTimeOffset.UnixEpoch,
+            WorkloadChoice.Resolve(first, cli.Folder).Spec, first.CompilePlan().ToJson());
+        var run = Write(cli, [], _ => manifest with { Argv = ["words are not read"] });
+        await File.WriteAllTextAsync(run.In("system.json"), first.System.SourceText, Cancel);
+        Assert.DoesNotContain(await AsItWasAsync(), note => note.StartsWith("not as", StringComparison.Ordinal));
+
+        await File.WriteAllTextAsync(store, """{"like": "etcd", "title": "After"}""", Cancel);
+        await File.WriteAllTextAsync(limits, "read.p99 < 1us", Cancel);
+        Assert.Equal(
+            $"not as in r: {store} has changed, and what it said then counts; {limits} has changed, and what it "
+            + "said then counts", (await AsItWasAsync())[0]);
+
+        File.Delete(store);
+        File.Delete(limits);
+        _ = await AsItWasAsync();
+        var looser = await RerunAsync(cli, "rerun", run.FullPath, "--limit", "goodput > 1");
+        Assert.Equal(["read.p99 < 5s", "failed < 1%", "goodput > 1"], looser.Thresholds.All.Select(l => l.Text));
+        Assert.Contains("no longer checked: goodput > 5", looser.Notes[0], StringComparison.Ordinal);
+
+        async Task<IReadOnlyList<string>> AsItWasAsync()
+        {
+            var again = await RerunAsync(cli, "rerun", run.FullPath);
+            Assert.Equal(("Before", store, 1500, 1_500_000, "--x", first.Seed), (again.System.Facts.Title,
+                again.System.SourceFile, again.RatePerSecond, again.TimeoutNanos, again.Labels[0],
+                again.Seed));
+            Assert.Equal(first.Thresholds.All, again.Thresholds.All);
+            Assert.Equal(first.Faults.Faults, again.Faults.Faults);
+            return again.Notes;
+        }
+    }
+
+    [Fact]
     public async Task What_is_no_run_is_refused_in_one_line()
     {
         using var cli = new CliRun();

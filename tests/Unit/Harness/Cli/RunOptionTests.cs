@@ -1,7 +1,7 @@
-using Testbed.Harness.Cli;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;
 
@@ -158,7 +158,7 @@ public sealed class RunOptionTests
     Assert.Equal(bytes, (await Parse("run", "--value-size", text)).ValueBytes);
 
     private static string AnySystem =>
-        string.Join(", ", SystemChoice.Names) + ", nor a file that describes a system";
+        string.Join(", ", Forms.StoreNames) + ", nor a file that describes a system";
 
     public static TheoryData<string, string> Errors => new()
     {
@@ -168,7 +168,8 @@ public sealed class RunOptionTests
         { "--system etcd --reads lease", "--reads is for raft; etcd has no such option" },
         {
             "--system etcd --fault replace:n1@5s",
-            "--fault \"replace:n1@5s\": replace is for nodes of ours; how those of etcd join, leave and lead is not known here"
+            "--fault \"replace:n1@5s\": replace is supported only for the built-in stores; for etcd use kill, "
+            + "pause, starve, slow-link or partition"
         },
         { "--nodes 0", "--nodes: '0' is not a whole number from 1 to 32" },
         { "--nodes many", "--nodes: 'many' is not a whole number from 1 to 32" },
@@ -212,7 +213,7 @@ public sealed class RunOptionTests
             "--kill 3: 3 of 5 nodes would be away at once, but raft (5 nodes) works with "
             + "at most 2 away; --allow-outage runs it all the same"
         },
-        { "--kill-role boss", "--kill-role: 'boss' is not any or leader or follower" },
+        { "--kill-role boss", "--kill-role: 'boss' is not any, leader or follower" },
         { "--kill-at 5s", "--kill-at needs --kill N" },
         { "--kill 1 --kill-at 31s", "--kill-at 31s is not within the measured 30s" },
         { "--fault kill@5s",
@@ -248,11 +249,11 @@ public sealed class RunOptionTests
         },
         {
             "--cluster attach --nodes a:1 --base-port 9000",
-            "--base-port and --node-program are for nodes to be started; leave them out with --cluster attach"
+            "--base-port is for nodes to be started; leave it out with --cluster attach"
         },
         {
             "--cluster attach --nodes a:1 --node-cpus 1",
-            "--node-cpus, --node-memory and --node-disk limit containers; add --cluster docker"
+            "--node-cpus is about containers; add --cluster docker"
         },
         { "--cluster attach --nodes a:1 --code 5,3", "--nodes 1 and --code 5,3 contradict each other" },
         { "--strategy raft --width fixed",

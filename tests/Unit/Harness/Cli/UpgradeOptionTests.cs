@@ -26,9 +26,9 @@ public sealed class UpgradeOptionTests
     [InlineData("--upgrade-to next --kill 1", "--upgrade-to ends every node once; leave other faults out")]
     [InlineData("--upgrade-to next --chaos mild", "--upgrade-to ends every node once; leave --chaos out")]
     [InlineData("--upgrade-to next --cluster docker",
-        "--upgrade-to restarts nodes of ours that are processes of the run; leave --cluster and --system out")]
+        "--upgrade-to restarts nodes that are processes of the run; leave --cluster out")]
     [InlineData("--upgrade-to next --system etcd",
-        "--upgrade-to restarts nodes of ours that are processes of the run; leave --cluster and --system out")]
+        "--upgrade-to is for the built-in stores; a rolling upgrade of etcd is not supported")]
     [InlineData("--upgrade-to next --strategy raft --nodes 2",
         "--upgrade-to takes one node away at a time, and raft (2 nodes) works with none away; --allow-outage runs it "
             + "all the same")]

@@ -1,7 +1,8 @@
 using System.Collections;
 using System.Diagnostics;
+using Testbed.Harness;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Runs.Comparing;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Tests.Unit.Results;
 
@@ -19,12 +20,12 @@ public sealed class AgainTests
             ["DOTNET_ROOT"] = "/usr", ["DOTNET_CLI_HOME"] = "/home", ["PATH"] = "/bin", ["TESTBED_EMPTY"] = "",
             ["DOCKER_HOST"] = "unix:///run/docker.sock", ["SECRET"] = "x",
         };
-        var options = new RunOptions { Argv = ["run"], NodeProgram = "/whole/node" };
+        var options = new RunOptions { Spec = RunSpec.Empty.Derive(Flags.NodeProgram, "/whole/node") };
         Assert.Equal(
             ["DOTNET_TieredPGO=0", "TESTBED_NODE_PROGRAM=/whole/node", "TESTBED_SIMD=ssse3"],
             Names(options));
         Assert.DoesNotContain("TESTBED_NODE_PROGRAM=/whole/node",
-            Names(options with { Argv = ["run", "--node-program=/other"] }));
+            Names(options with { NodeProgram = "/other" }));
         Assert.Contains("DOCKER_HOST=unix:///run/docker.sock", Names(options with { Cluster = "docker" }));
 
         IEnumerable<string> Names(RunOptions run) =>
@@ -73,33 +74,5 @@ public sealed class AgainTests
             },
         };
         Assert.Equal(again, AgainCommand.Of(manifest));
-    }
-
-    [Fact]
-    public void A_run_of_a_comparison_is_made_again_alone()
-    {
-        var cell = new RunOptions { Strategy = "raft", Nodes = 9, ValueBytes = 128, Workload = "a" };
-        var one = new CompareOptions
-        {
-            Argv = ["compare", "--strategies", "raft,ecc", "--repeat=3", "--force", "--code", "9,6", "--kill",
-                "1", "--seed", "5"],
-            Cells = [cell],
-        };
-        Assert.Equal("run --strategy raft --kill 1 --nodes 9 --value-size 128", Words(one, cell));
-        Assert.Equal("run --strategy ecc --code 9,6 --kill 1 --value-size 128",
-            Words(one, cell with { Strategy = "ecc" }));
-
-        var sweep = one with
-        {
-            Argv = ["compare", "--strategies", "raft,ecc", "--value-size", "128,1KiB", "--rate", "100"],
-            Cells = [cell, cell],
-        };
-        Assert.Equal(
-            "run --strategy ecc --rate 100 --value-size 128 --workload a --duration 30000ms --warmup 5000ms "
-                + "--records 64",
-            Words(sweep, cell with { Strategy = "ecc", Records = 64, RatePerSecond = 100 }));
-
-        static string Words(CompareOptions options, RunOptions run) =>
-            string.Join(' ', ComparedRun.Arguments(options, run));
     }
 }

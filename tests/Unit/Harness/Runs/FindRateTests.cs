@@ -23,7 +23,7 @@ public sealed class FindRateTests : IDisposable
 
     private RunOptions Options => new()
     {
-        RatePerSecond = 1000, ResultsRoot = _temporary.FullPath, Arguments = ["run", "--rate", "1000"],
+        RatePerSecond = 1000, ResultsRoot = _temporary.FullPath,
         Thresholds = new Thresholds { Limits = [Limit.Of("reads.p99", "<", 10_000, "10ms")] },
     };
 
@@ -47,7 +47,7 @@ public sealed class FindRateTests : IDisposable
             StringComparison.Ordinal);
         var page = await File.ReadAllTextAsync(Path.Combine(folder, "index.html"), Cancel);
         Assert.Contains("keeps reads.p99 &lt; 10ms", page, StringComparison.Ordinal);
-        Assert.Contains("harness find-rate --rate 1000 --seed", page, StringComparison.Ordinal);
+        Assert.Contains("harness find-rate --rate 1000 --limit ", page, StringComparison.Ordinal);
         Assert.All(_made, run => Assert.Equal(Path.Combine(folder, "runs"), run.ResultsRoot));
         Assert.Equal(_made.Count, _made.Select(run => run.Seed).Distinct().Count());
     }

@@ -52,12 +52,12 @@ public sealed class ShrinkTests
     {
         var run = new RunOptions
         {
-            Arguments = ["run", "--kill", "2", "--no-restart", "--rate", "300", "--duration=600s", "--seed", "4"],
+            Faults = new FaultRequest { Kill = 2, NoRestart = true }, RatePerSecond = 300,
             DurationNanos = 600 * Second, FailFast = true,
         };
         var made = ShortRun.Of(run, [Fault(9, 100, 102), Fault(12, 110, 111)]);
         Assert.Equal(
-            "run --rate 300 --seed 4 --fault kill:n1@3s for 2s --fault kill:n1@13s for 1s --duration 19s --fail-fast",
+            "run --rate 300 --duration 19s --fail-fast --fault kill:n1@3s for 2s --fault kill:n1@13s for 1s",
             string.Join(' ', made.Arguments));
         Assert.Equal(19 * Second, made.DurationNanos);
         Assert.Equal([3 * Second, 13 * Second], made.CompilePlan().Faults.Select(fault => fault.AtNanos));

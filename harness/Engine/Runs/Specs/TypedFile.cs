@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Workloads;
 
-namespace Testbed.Harness.Cli.Sources;
+namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>Reads short files that people write by hand, however they were saved.</summary>
 internal static class TypedFile
@@ -13,11 +13,11 @@ internal static class TypedFile
     /// <param name="option">The option that names the file.</param>
     /// <param name="path">The file as it was typed.</param>
     /// <param name="folder">Where relative paths begin.</param>
-    public static string Read(string option, string path, string folder)
+    public static string Read(Flag option, string path, string folder)
     {
         if (Directory.Exists(Path.Combine(folder, path)))
         {
-            throw new UsageException($"{option}: {path} is a folder; name a file");
+            throw Wrong("is a directory; name a file");
         }
 
         try
@@ -26,15 +26,17 @@ internal static class TypedFile
             var bytes = new byte[MostBytes + 1];
             var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             return length == 0 && !file.CanSeek
-                ? throw new UsageException($"{option}: {path} is a pipe, which can be read only once; save it as a file")
+                ? throw Wrong("is a pipe, which can be read only once; save it as a file")
                 : length <= MostBytes
                 ? WorkloadFile.Decode(bytes.AsSpan(0, length))
-                : throw new UsageException($"{option}: {path} is another kind of file: it has more than 1 MiB");
+                : throw Wrong("is another kind of file: it has more than 1 MiB");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UsageException($"{option}: {path} cannot be read: {e.Message.ReplaceLineEndings(" ")}");
+            throw Wrong($"cannot be read: {e.Message.ReplaceLineEndings(" ")}");
         }
+
+        UsageException Wrong(string why) => new($"{option.Name}: {path} {why}", option);
     }
 
     /// <summary>The lines of a text that say something, with their places: no comments, no blanks.</summary>

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Testbed.Faults;
-using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Workloads;
 
-namespace Testbed.Harness.Cli;
+namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>
 /// When the measured time ends: after <c>operationcount</c> operations or after its time, whichever comes
@@ -17,9 +17,10 @@ internal static class RunLength
     /// The options with both ends, and a note for whoever did not expect them. At a fixed rate the time is no
     /// longer than the operations take, so that faults are planned within it.
     /// </summary>
-    public static RunOptions Resolve(RunOptions options, WorkloadSpec workload, bool isDurationTyped)
+    public static RunOptions Resolve(RunOptions options, WorkloadSpec workload)
     {
-        var notes = new List<string>();
+        var isDurationTyped = options.Spec.IsSaid(Flags.Duration);
+        var notes = new List<string>(options.Notes);
         var nanos = options.DurationNanos;
         if (workload.MaxExecutionSeconds > 0)
         {
@@ -58,7 +59,8 @@ internal static class RunLength
             }
         }
 
-        return options with { DurationNanos = nanos, OperationCount = count, Notes = notes };
+        var spec = nanos == options.DurationNanos ? options.Spec : options.Spec.Derive(Flags.Duration, nanos);
+        return options with { Spec = spec, OperationCount = count, Notes = notes };
     }
 
     private static string Overruled(string property, long value, long nanos) =>

@@ -1,0 +1,55 @@
+using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>
+/// <c>--chaos</c>: a random fault schedule. Its faults become those of <c>--fault</c>, so that whatever comes
+/// after treats them as if somebody had written them.
+/// </summary>
+internal static class RandomFaults
+{
+    /// <summary>The level of a word of <c>--chaos</c>; null: none.</summary>
+    public static ChaosLevel? LevelOf(string? word) =>
+        ChaosLevel.All.FirstOrDefault(each => each.Name == word);
+
+    /// <summary>The run with its faults; throws <see cref="UsageException"/> with one line.</summary>
+    /// <param name="level">How many come.</param>
+    /// <param name="options">The run without them.</param>
+    /// <param name="check">Refuses what its store or this machine cannot do.</param>
+    public static RunOptions Add(ChaosLevel level, RunOptions options, Action<RunOptions> check)
+    {
+        UsageException.ThrowIf(!options.Faults.IsEmpty,
+            "--chaos draws every fault; leave out --kill, --pause and --fault", Flags.Schedule);
+        UsageException.ThrowIf(options.UpgradeTo is not null,
+            "--upgrade-to ends every node once; leave --chaos out", Flags.UpgradeTo, Flags.Chaos);
+
+        // What a level does not promise to survive would excuse every other wrong answer, too.
+        var (kinds, why) = (new List<FaultKind>(), "");
+        foreach (var kind in FaultKinds.All.Where(kind => kind.IsSurvivedAt(options.Durability)))
+        {
+            // What may come is what nobody would be refused.
+            var one = options with { Faults = new FaultRequest { Faults = [$"{kind}:any@0s"] } };
+            try
+            {
+                check(one);
+                _ = one.CompilePlan();
+                kinds.Add(kind);
+            }
+            catch (Exception e) when (e is UsageException or FaultPlanException)
+            {
+                why = why.Length > 0 ? why : e.Message;
+            }
+        }
+
+        var faults = ChaosDraw.Draw(level, kinds, options.FaultLimits, options.Seed);
+        UsageException.ThrowIf(faults.Count == 0,
+            kinds.Count == 0 ? $"--chaos: no fault can come here; {why}" : "--chaos needs a longer --duration",
+            Flags.Chaos, Flags.Duration);
+        return options with
+        {
+            Spec = options.Spec.Derive(Flags.Fault, [.. faults.Select(FaultText.Of)]),
+            Notes = [.. options.Notes, $"--chaos {level}: {faults.Count} faults, drawn by seed {options.Seed}"],
+        };
+    }
+}

@@ -1,0 +1,183 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.Foreign;
+using Testbed.Operations;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>What a run takes from its caller, not from its spec.</summary>
+/// <param name="Folder">Where relative paths begin.</param>
+/// <param name="ResultsRoot">Where runs are kept unless the spec says so.</param>
+/// <param name="Seed">The seed unless the spec has one.</param>
+internal sealed record RunContext(string Folder, string ResultsRoot, ulong Seed)
+{
+    /// <summary>What <c>TESTBED_NODE_PROGRAM</c> says; it is for the built-in stores alone.</summary>
+    public string? NodeProgram { get; init; }
+
+    /// <summary>See <see cref="RunOptions.OptionVariables"/>.</summary>
+    public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
+
+    public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
+
+    /// <summary>Small enough to be exact in every JSON reader.</summary>
+    public static ulong RandomSeed() => (ulong)Random.Shared.NextInt64(1L << 48);
+}
+
+/// <summary>
+/// Turns a spec into a run: works out what it leaves open, and applies <see cref="RunRules"/>.
+/// </summary>
+internal static class RunResolver
+{
+    /// <summary>
+    /// A scan touches some 50 records, so 200 a second are more than 2,000 other operations. And of 2,000 a
+    /// second through the API server of a small Kubernetes, half were not answered in time.
+    /// </summary>
+    private const double LowRate = 200;
+
+    private const long DiskToFillBytes = 128L << 20;
+
+    /// <summary>A node may take seconds to come back.</summary>
+    private const long UpgradeNanos = 60_000_000_000;
+
+    /// <summary>Throws <see cref="UsageException"/> with a line for each thing that is wrong.</summary>
+    public static RunOptions Resolve(RunSpec spec, RunContext context)
+    {
+        var run = ResolveCluster(ThresholdFile.Load(spec, context.Folder), context);
+        RunRules.CheckUpgrade(run);
+        RunRules.CheckPlace(run);
+        RunRules.CheckFaults(run);
+        if (!spec.IsSaid(Flags.Records) && WorkloadFile.Shipped(run.Workload) is null)
+        {
+            // The file's own number comes before a command's default.
+            run = run with { Records = null };
+        }
+
+        var workload = Blaming(
+            run, each => WorkloadChoice.Resolve(each, context.Folder).Spec, Flags.In(Flags.OfWorkload));
+        run = RunLength.Resolve(run with { Spec = WithDefaults(run, workload) }, workload);
+        RunRules.CheckLoad(run, workload);
+        if (RandomFaults.LevelOf(spec.Get(Flags.Chaos)) is { } level)
+        {
+            run = RandomFaults.Add(level, run, RunRules.CheckFaults);
+        }
+
+        var plan = Blaming(run, each => each.CompilePlan(), [Flags.Duration, .. Flags.Schedule]);
+        RunRules.CheckThresholds(run, workload, plan);
+        var fillsDisk = run.NodeDiskBytes is null && plan.Faults.Any(f => f.Kind == FaultKinds.DiskFull);
+        return run with
+        {
+            Spec = fillsDisk ? run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes) : run.Spec,
+            LyingNodes = Lying(spec.Get(Flags.LyingNode), run.Nodes),
+        };
+    }
+
+    /// <summary>Only what it takes to start the cluster; throws likewise.</summary>
+    public static RunOptions ResolveCluster(RunSpec spec, RunContext context)
+    {
+        var (system, kind) = (spec.Get(Flags.Strategy), spec.Get(Flags.Cluster));
+        var (named, code, level) = (spec.Get(Flags.Nodes), spec.Find(Flags.Code), spec.Find(Flags.Level));
+        var nodes = named?.Count ?? code?.Nodes ?? DefaultNodes(system);
+
+        // Variables are set for many commands at once: those for another kind of cluster are passed over.
+        Flag[] others =
+        [
+            .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
+            .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates],
+        ];
+        spec = spec.Without([.. others.Where(flag => !spec.IsMeant(flag))]);
+        if (system.UsesBundledNode && kind is ClusterKind.Process or ClusterKind.Docker
+            && context.NodeProgram is { } program
+            && spec.OriginOf(Flags.NodeProgram) is null or { Kind: OriginKind.File })
+        {
+            spec = spec.Without(Flags.NodeProgram)
+                .Derive(Flags.NodeProgram, Path.GetFullPath(program, context.Folder));
+        }
+
+        var run = new RunOptions
+        {
+            Spec = spec,
+            OptionVariables = context.OptionVariables,
+            Notes = spec.Notes,
+            Strategy = system.Name,
+            Described = system is ForeignSystem foreign && spec.Get(Flags.NodeProgram) is { } other
+                ? new ForeignSystem(foreign.File, other) : system,
+            Nodes = nodes,
+            DataElements = code?.DataElements ?? Math.Max(1, nodes - ((nodes - 1) / 2)),
+            Settings = Flags.OfStores.Aggregate(SystemSettings.None,
+                (settings, own) => settings.With(own.Option, (string?)spec.Boxed(own.Flag))),
+            Level = level ?? system.DefaultDurability,
+            Platform = context.Platforms(kind),
+            AttachTo = named?.Addresses ?? [],
+            Typed = new TypedCluster
+            {
+                Strategy = spec.IsSaid(Flags.Strategy) ? system.Name : null,
+                Nodes = named?.Count ?? code?.Nodes,
+                DataElements = code?.DataElements,
+                Durability = level?.Word(),
+            },
+            Seed = spec.Find(Flags.Seed) ?? context.Seed,
+            ResultsRoot = spec.Get(Flags.Results) ?? context.ResultsRoot,
+        };
+        RunRules.CheckCluster(run);
+        return run;
+    }
+
+    public static int DefaultNodes(SystemDescription system) => Math.Min(5, system.MostNodes);
+
+    /// <summary>The defaults that depend on other options.</summary>
+    private static RunSpec WithDefaults(RunOptions run, WorkloadSpec workload)
+    {
+        var spec = run.Spec;
+        var isOnKubernetes = run.Kind == ClusterKind.Kubernetes;
+        Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (run.RatePerSecond > LowRate
+            && isOnKubernetes && run.Generators == 0 && !KubePlace.IsDirect(run.NodeAccess)));
+
+        // Others may reach the nodes there, too.
+        Default(Flags.Tls, true, isOnKubernetes && run.System.HasManagedTls);
+        Default(Flags.Duration, UpgradeNanos, run.UpgradeTo is not null);
+        Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));
+        return spec;
+
+        void Default<T>(Flag<T> flag, T value, bool applies) =>
+            spec = applies && !spec.IsSaid(flag) ? spec.Derive(flag, value) : spec;
+    }
+
+    /// <summary>
+    /// For checks that know no options: what fails is blamed on the suspects without which it would pass, or
+    /// else on all of them.
+    /// </summary>
+    private static T Blaming<T>(RunOptions run, Func<RunOptions, T> check, Flag[] suspects)
+    {
+        try
+        {
+            return check(run);
+        }
+        catch (Exception e) when (e is FaultPlanException or UsageException { About: [] })
+        {
+            var guilty = Array.FindAll(suspects, PassesWithout);
+            throw new UsageException(e.Message, guilty.Length > 0 ? guilty : suspects);
+        }
+
+        bool PassesWithout(Flag flag)
+        {
+            try
+            {
+                _ = check(run with { Spec = run.Spec.Without(flag) });
+                return true;
+            }
+            catch (Exception e) when (e is FaultPlanException or UsageException)
+            {
+                return false;
+            }
+        }
+    }
+
+    private static IReadOnlyList<int> Lying(string? text, int nodes) => text is null ? []
+        : text == "all" ? [.. Enumerable.Range(0, nodes)]
+        : FaultText.TryTarget(text, out var target) && target.Kind == TargetKind.Node && target.Index < nodes
+            ? [target.Index]
+            : throw new UsageException($"--test-lying-node: '{text}' is not a node number or all");
+}

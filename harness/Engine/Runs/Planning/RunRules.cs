@@ -1,0 +1,240 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Simulator;
+using Testbed.Workloads;
+using static Testbed.Harness.UsageException;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>
+/// What does not go together, and what a store or this machine cannot do. An option acts or is refused here,
+/// before anything starts: each check throws <see cref="UsageException"/> with one line.
+/// </summary>
+internal static class RunRules
+{
+    /// <summary>The size and kind of the cluster.</summary>
+    public static void CheckCluster(RunOptions run)
+    {
+        var (spec, system, name) = (run.Spec, run.System, run.Strategy);
+        var isAttached = run.Kind == ClusterKind.Attach;
+        ThrowIf(!isAttached && run.AttachTo.Count > 0,
+            "--nodes takes addresses only with --cluster attach; without, it takes the number of nodes to start",
+            Flags.Nodes, Flags.Cluster);
+        ThrowIf(isAttached && run.AttachTo.Count == 0,
+            "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,...",
+            Flags.Nodes, Flags.Cluster);
+        if (spec.Find(Flags.Code) is var (n, k))
+        {
+            ThrowIf(n != run.Nodes,
+                $"--nodes {run.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
+            ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsSaid(Flags.Strategy),
+                "--code is for --strategy ecc; " + (system.UsesBundledNode
+                    ? $"{name} keeps a full copy on each of --nodes" : $"{name} has no such option"), Flags.Code);
+        }
+
+        foreach (var (option, flag) in Flags.OfStores.Where(own => spec.Has(own.Flag)))
+        {
+            ThrowIf(!system.UsesBundledNode && !system.Options.Contains(option),
+                $"{flag.Name} is for {OwnersOf(option)}; {name} has no such option", flag);
+            ThrowIf(isAttached && option.OnAttach == AttachRule.Refused,
+                $"{flag.Name} is for nodes to be started; leave it out with --cluster attach", flag);
+            ThrowIf(!isAttached && !system.Options.Contains(option) && spec.Get(flag) != option.Usual,
+                option.Refusal, flag);
+        }
+
+        if (isAttached)
+        {
+            Refuse(spec, "is for nodes to be started; leave it out with --cluster attach",
+                Flags.BasePort, Flags.NodeProgram, Flags.LyingNode, Flags.Plant);
+            return;
+        }
+
+        if (system.MostNodes == 0)
+        {
+            Refuse(spec, $"is for nodes to be started, and the description of {name} has no start; leave it out",
+                Flags.Nodes, Flags.BasePort, Flags.NodeProgram);
+        }
+
+        ThrowIf(run.Nodes > system.MostNodes,
+            $"--nodes {run.Nodes}: {name} has at most {system.MostNodes} to start", Flags.Nodes);
+        ThrowIf(spec.Find(Flags.Level) is { } level && !system.DurabilityLevels.Contains(level),
+            $"--durability {run.Durability}: {name} knows {LevelsOf(system)}", Flags.Level);
+    }
+
+    /// <summary>Where the nodes run, and how they are reached.</summary>
+    public static void CheckPlace(RunOptions run)
+    {
+        var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
+        ThrowIf(run.Tls && !system.HasManagedTls,
+            $"--tls is for the built-in stores; set up TLS for {name} in its description", Flags.Tls);
+        ThrowIf(run.Certificates is not null && !system.HasManagedTls,
+            $"--certificates is for the built-in stores; set up TLS for {name} in its description",
+            Flags.Certificates);
+        ThrowIf(run.Certificates is not null && kind != ClusterKind.Attach,
+            "--certificates is for a cluster that runs already (--cluster attach); --tls makes new ones",
+            Flags.Certificates);
+        ThrowIf(run.Tls && kind == ClusterKind.Attach,
+            "--tls is for clusters to be started; where the one at --nodes speaks TLS, add --certificates DIR",
+            Flags.Tls);
+        if (kind != ClusterKind.Kubernetes)
+        {
+            Refuse(spec, "is about Kubernetes; add --cluster kubernetes", Flags.In(Flags.OfKubernetes));
+        }
+
+        if (kind is not (ClusterKind.Docker or ClusterKind.Kubernetes))
+        {
+            Refuse(run.NodeAccess == Flags.NodeAccess.Default ? spec.Without(Flags.NodeAccess) : spec,
+                "is about containers; add --cluster docker",
+                Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
+            ThrowIf(kind == ClusterKind.Process && system is { MostNodes: 0, NeedsNodes: true },
+                $"the description of {name} does not say how a node starts: add start, or name nodes that run "
+                + "with --cluster attach --nodes host:port,...");
+            return;
+        }
+
+        var image = run.NodeImage ?? system.Image;
+        ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
+        ThrowIf(!system.CanBeContained, system.MostNodes == 0
+            ? $"the description of {name} has no start, so no container can run it; leave --cluster out"
+            : $"a container holds one program, and nodes of {name} need more; leave --cluster out", Flags.Cluster);
+        if (!system.UsesBundledNode)
+        {
+            ThrowIf(spec.IsMeant(Flags.BasePort),
+                "--base-port is for nodes that are processes; leave it out with containers", Flags.BasePort);
+            ThrowIf(image is not null && spec.Has(Flags.NodeProgram),
+                $"--node-program: containers of {name} run what is in {image}; name another with --node-image",
+                Flags.NodeProgram);
+        }
+
+        if (kind == ClusterKind.Kubernetes)
+        {
+            ThrowIf(!system.UsesBundledNode && image is null,
+                $"--cluster kubernetes needs an image of {name} that its machines can fetch: add --node-image",
+                Flags.Cluster);
+            ThrowIf(spec.Has(Flags.NodeProgram),
+                "--node-program: Pods run what is in their image; put it there with: harness image "
+                + "--node-program PATH", Flags.NodeProgram);
+            ThrowIf(run.Generators > 0 && system.SourceFile is not null,
+                $"--generators run in Pods, where {system.SourceFile} and what lies beside it are not; leave "
+                + "--generators out", Flags.Generators);
+        }
+    }
+
+    public static void CheckUpgrade(RunOptions run)
+    {
+        var (spec, from) = (run.Spec, run.Spec.Get(Flags.UpgradeFrom));
+        if (!run.System.UsesBundledNode)
+        {
+            Refuse(spec, $"is for the built-in stores; a rolling upgrade of {run.Strategy} is not supported",
+                Flags.UpgradeTo, Flags.UpgradeFrom);
+        }
+
+        ThrowIf(from is not null && !File.Exists(from),
+            $"--upgrade-from: there is no file {from}", Flags.UpgradeFrom);
+        ThrowIf(from is not null && run.UpgradeTo is null,
+            "--upgrade-from needs --upgrade-to; else name the nodes' program with --node-program",
+            Flags.UpgradeFrom);
+        if (run.UpgradeTo is null)
+        {
+            return;
+        }
+
+        ThrowIf(run.Kind != ClusterKind.Process,
+            "--upgrade-to restarts nodes that are processes of the run; leave --cluster out",
+            Flags.UpgradeTo, Flags.Cluster);
+        ThrowIf(!run.Faults.IsEmpty, "--upgrade-to ends every node once; leave other faults out",
+            [Flags.UpgradeTo, .. Flags.Schedule]);
+        ThrowIf(run.Tolerance == 0 && !run.AllowOutage,
+            $"--upgrade-to takes one node away at a time, and {run.ClusterName} works with none away; "
+            + "--allow-outage runs it all the same", Flags.UpgradeTo);
+        ThrowIf(from is not null && spec.Said.Get(Flags.NodeProgram) is { } program && program != from,
+            "--upgrade-from and --node-program name two programs; one of them is enough",
+            Flags.UpgradeFrom, Flags.NodeProgram);
+    }
+
+    public static void CheckLoad(RunOptions run, WorkloadSpec workload)
+    {
+        ThrowIf(run.RatePerSecond is null && run.Spec.Has(Flags.Arrival),
+            "--arrival needs a rate; with --rate max there is no schedule", Flags.Arrival, Flags.Rate);
+        ThrowIf(run.Generators > 0 && run.FailFast,
+            "--fail-fast judges operations in the order in which they come, and those of several generators "
+            + "come in none; leave one of the two out", Flags.FailFast, Flags.Generators);
+        ThrowIf(run.Generators > workload.RecordCount,
+            $"--generators {run.Generators}: there are only {workload.RecordCount} records to share",
+            Flags.Generators);
+        ThrowIf(run.RatePerSecond is null && run.Generators > run.Clients,
+            $"--generators {run.Generators}: there are only {run.Clients} clients to share", Flags.Generators);
+        ThrowIf(workload.ScanProportion > 0 && !run.System.CanScan,
+            $"{workload.Name} has scans, and the client of {run.Strategy} knows none; use another --workload",
+            Flags.Workload);
+    }
+
+    public static void CheckFaults(RunOptions run)
+    {
+        var (system, name, cluster) = (run.System, run.Strategy, run.Kind);
+        if (system.Simulated is not { } simulated)
+        {
+            Refuse(run.Spec, $"is for the built-in stores, not for {name}", Flags.Plant, Flags.LyingNode);
+        }
+        else if (run.Plant is { } plant && Simulation.PlantNames(simulated) is var names)
+        {
+            ThrowIf(!names.Contains(plant), $"--plant: '{plant}' is not one of {string.Join(", ", names)}");
+        }
+
+        foreach (var text in run.Faults.Faults)
+        {
+            // One of no kind is refused with the plan, in words that say how it is written.
+            var why = FaultKinds.Find(text.Split(':')[0].Trim().ToLowerInvariant()) switch
+            {
+                // Packets of Pods cannot be lost at all, which their plan says.
+                { ActsOnPackets: true } when cluster != ClusterKind.Kubernetes
+                    && TrafficControl.Missing(run.Cluster) is { } missing => missing,
+                { } kind when ((kind.IsMembership || kind.Empties) && !system.CanRejoin)
+                    || (kind.AsksNode && !system.HasInProcessFaults) =>
+                    $"{kind} is supported only for the built-in stores; for {name} use kill, pause, starve, "
+                    + "slow-link or partition",
+                { NeedsLinkProxy: true } when !system.CanBeCutOff =>
+                    $"links can be cut on Linux, where the description of {name} tells its nodes how to reach "
+                    + "each other with {reach} or {peers}",
+                { NeedsLinkProxy: true } when !system.UsesBundledNode
+                    && cluster is ClusterKind.Docker or ClusterKind.Kubernetes =>
+                    $"links of {name} can be cut between processes; leave --cluster out",
+                _ => null,
+            };
+            ThrowIf(why is not null, $"--fault \"{text}\": {why}", Flags.Fault);
+        }
+    }
+
+    /// <summary>
+    /// Refuses thresholds on what the run cannot have. The three short ones are held against any run.
+    /// </summary>
+    public static void CheckThresholds(RunOptions run, WorkloadSpec workload, FaultPlan plan)
+    {
+        var scope = RunScope.Of(workload, plan, run);
+        var errors = string.Join('\n',
+            from limit in run.Thresholds.Limits
+            let why = limit.WhyNotIn(scope)
+            where why is not null
+            select $"--limit \"{limit.Text}\": {why}");
+        ThrowIf(errors.Length > 0, errors, Flags.Threshold, Flags.ThresholdFiles);
+    }
+
+    public static string LevelsOf(SystemDescription system) =>
+        string.Join(" and ", system.DurabilityLevels.Select(level => level.Word()));
+
+    private static string OwnersOf(SystemOption option) => string.Join(
+        " and ", KnownSystems.All.Where(system => system.Options.Contains(option)).Select(s => s.Name));
+
+    /// <summary>Refuses the first of these options that has a value.</summary>
+    private static void Refuse(RunSpec spec, string why, params Flag[] flags)
+    {
+        if (Array.Find(flags, spec.Has) is { } flag)
+        {
+            throw new UsageException($"{flag.Name} {why}", flag);
+        }
+    }
+}

@@ -1,0 +1,302 @@
+using System.Globalization;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Systems;
+using Testbed.Operations;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Runs.Specs;
+
+/// <summary>
+/// Every option of a run, in the order of the help. A new option is one declaration here, and a property of
+/// <see cref="RunOptions"/> for whoever acts on it.
+/// </summary>
+internal static class Flags
+{
+    public const int MaxValueBytes = 16 << 20;
+
+    /// <summary>Titles of the help. Those of Output leave the run as it is, and are not stored.</summary>
+    public const string OfCluster = "Cluster", OfContainers = "Containers", OfKubernetes = "Kubernetes",
+        OfWorkload = "Workload", OfLoad = "Load", OfFaults = "Faults", OfUpgrade = "Upgrade",
+        OfResults = "Results", OfLimits = "Limits", OfOutput = "Output";
+
+    private const int MaxNodes = 32;
+
+    private static readonly List<Flag> s_all = [];
+
+    public static readonly Flag<SystemDescription> Strategy = Add(OfCluster, new Flag<SystemDescription>(
+        "--strategy", Forms.Store,
+        $"Store to run: {string.Join(", ", KnownSystems.All.Select(s => $"{s.Name} ({s.Kind})"))}, another "
+        + "that 'harness systems' shows, or a file that describes yours.")
+    { Alias = "--system", Default = KnownSystems.Usual });
+
+    public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", Forms.Nodes(MaxNodes),
+        "Number of nodes; for run --cluster attach the addresses of all.", text: "5, or n of --code");
+
+    public static readonly Flag<(int Nodes, int DataElements)> Code = Add(OfCluster, "--code", Forms.Code,
+        "Code of the ecc strategy: n nodes, k data elements.",
+        text: "5,3, or with --nodes N as many data elements as a majority");
+
+    public static readonly Flag<Durability> Level = Add(OfCluster, "--durability",
+        Forms.Choice(Enum.GetValues<Durability>(), level => level.Word()),
+        "When a write counts: in the node's memory, in the operating system's hands, or on the disk.",
+        text: "memory, where the store has that level");
+
+    /// <summary>The options that stores declare for themselves.</summary>
+    public static readonly IReadOnlyList<(SystemOption Option, Flag<string> Flag)> OfStores =
+        [.. KnownSystems.Options.Select(option => (option, Add(OfCluster, option.Name,
+            option.Words.Count > 0 ? Forms.Word([.. option.Words]) : Forms.Of("SIZE", text =>
+                Forms.Size(option.Least, option.Most).Read(text, "").ToString(CultureInfo.InvariantCulture)),
+            option.Help, option.Usual!)))];
+
+    public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
+        "First port of nodes that are processes, the rest follow.", text: "free ports");
+
+    public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.WholePath("PATH"),
+        "Program of the nodes, such as another build.",
+        text: "that of the store's description; for the built-in stores TESTBED_NODE_PROGRAM, or the one "
+            + "beside the harness");
+
+    public static readonly Flag<bool> Tls = Add(OfCluster, "--tls", Forms.Switch,
+        "Built-in stores: mTLS between nodes, clients and harness, with a certificate made for the cluster. "
+        + "On Kubernetes it is on, and --tls=false turns it off.");
+
+    // TESTBED_CLUSTER tells a node which cluster is its own.
+    public static readonly Flag<ClusterKind> Cluster = Add(OfContainers, new Flag<ClusterKind>(
+        "--cluster", Forms.Choice(
+            [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes, ClusterKind.Attach],
+            kind => kind.Name()),
+        "What the nodes run in: child processes, containers, or Pods of a Kubernetes; attach: a cluster that "
+        + "is up.")
+    { Default = ClusterKind.Process, DefaultText = "process", Variable = "TESTBED_CLUSTER_KIND" });
+
+    public static readonly Flag<double> NodeCpus = Add(OfContainers, "--node-cpus", Forms.Real,
+        "CPUs each container may use, such as 0.5.", text: "no limit");
+
+    public static readonly Flag<long> NodeMemory = Add(OfContainers, "--node-memory",
+        Forms.Size(32 << 20, 1L << 40), "Memory each container may use, without swap.", text: "no limit");
+
+    public static readonly Flag<long> NodeDisk = Add(OfContainers, "--node-disk",
+        Forms.Size(16 << 20, 1L << 40), "Size of each container's data volume, which Docker keeps in memory.",
+        text: "no limit, on Kubernetes 1GiB; 128MiB when a disk is to be filled");
+
+    public static readonly Flag<string> NodeAccess = Add(OfContainers, "--node-access",
+        Forms.Word("auto", "direct", "published"),
+        "How containers are reached: by their address, or by ports published on this machine.", "auto");
+
+    public static readonly Flag<string?> NodeImage = Maybe(OfContainers, "--node-image", Forms.Text("IMAGE"),
+        "Image of the nodes.", text: "built from the node program");
+
+    public static readonly Flag<string?> Certificates = Maybe(OfContainers, "--certificates",
+        Forms.WholePath("DIR"),
+        "Built-in stores: directory with the certificate of the cluster at --nodes, if it speaks TLS; "
+        + "'cluster up --tls' names it.");
+
+    public static readonly Flag<string?> Context = Maybe(OfKubernetes, "--context", Forms.Text("NAME"),
+        "Context of the kubeconfig.", text: "the current one");
+
+    public static readonly Flag<string?> Namespace = Maybe(OfKubernetes, "--namespace", Forms.Text("NAME"),
+        "Namespace in which everything is made.", text: "that of the context");
+
+    public static readonly Flag<string> HarnessImage = Add(OfKubernetes, "--harness-image", Forms.Text("IMAGE"),
+        "What 'harness image' made, by the name under which the machines find it. Built-in nodes, sidecars "
+        + "and generators run from it.", new KubePlace().Image);
+
+    public static readonly Flag<long> MachineWait = Add(OfKubernetes, "--machine-wait", Forms.Duration(),
+        "How long a Pod may wait for a machine; give more where machines are added on demand.",
+        new KubePlace().MachineWaitNanos);
+
+    public static readonly Flag<string> Workload = Add(OfWorkload, "--workload",
+        Forms.Text("a..f|FILE") with { Words = ["a", "b", "c", "d", "e", "f"] },
+        "YCSB workload a to f, or a property file.", "b");
+
+    public static readonly Flag<IReadOnlyDictionary<string, string>> Properties = Add(
+        OfWorkload, new Flag<IReadOnlyDictionary<string, string>>(
+            "--property", Forms.Pairs, "Sets one property of the workload; may come many times.")
+        { Alias = "-p", AddsUp = true, Default = new Dictionary<string, string>() });
+
+    public static readonly Flag<long> Records = Add(OfWorkload, "--records", Forms.Count(1, 1_000_000_000),
+        "Records loaded.", 10_000);
+
+    public static readonly Flag<long> ValueSize = Add(OfWorkload, "--value-size", Forms.Size(1, MaxValueBytes),
+        "Size of a record's value.", 1024, "1KiB");
+
+    public static readonly Flag<double> Rate = Add(OfLoad, "--rate", Forms.Rate,
+        "Operations offered per second; max: as fast as the clients can (closed loop).", 2000,
+        "2000; 200 for workloads with scans, and through the API server of a Kubernetes");
+
+    public static readonly Flag<string> Arrival = Add(OfLoad, "--arrival", Forms.Word("poisson", "constant"),
+        "How offered operations are spread.", "poisson");
+
+    public static readonly Flag<int> Clients = Add(OfLoad, "--clients", Forms.Number(1, 65_536),
+        "Logical clients.", 64);
+
+    public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
+        Forms.Number(1, Load.Connections.Most),
+        "Clients of the store that share the load and know nothing of each other, such as who leads; so many "
+        + "in each generator.", 1);
+
+    public static readonly Flag<int> Generators = Add(OfLoad, "--generators",
+        Forms.Number(1, RunOptions.MostGenerators),
+        "Processes, or Pods on Kubernetes, that share the load, each with records of its own.",
+        text: "the harness itself");
+
+    public static readonly Flag<long> Duration = Add(OfLoad, "--duration", Forms.Duration(),
+        "Measured time; -p operationcount=N ends it earlier.", 30_000_000_000,
+        "as long as operationcount or maxexecutiontime of your property file say, or 30s");
+
+    public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
+        "Time before it that is not measured.", 5_000_000_000);
+
+    public static readonly Flag<long> Timeout = Add(OfLoad, "--timeout", Forms.Latency,
+        "When an operation is given up.", 1_000_000_000);
+
+    // Half of the 100 ms windows of reports: a late operation stays in its window or the next.
+    public static readonly Flag<long> MaxLag = Add(OfLoad, "--max-lag", Forms.Latency,
+        "Schedule lag p99 above which the load came late and the run is void.", 50_000_000);
+
+    public static readonly Flag<ulong> Seed = Add(OfLoad, "--seed", Forms.Seed,
+        "Seed of everything random.", text: "random, and printed");
+
+    public static readonly Flag<string> Chaos = Add(OfFaults, "--chaos",
+        Forms.Word(["none", .. ChaosLevel.All.Select(level => level.Name)]),
+        "Random faults of all kinds that the cluster supports, as many at once as it tolerates (mild: one); "
+        + "the same seed gives the same ones.", "none");
+
+    public static readonly Flag<int> Kill = Add(OfFaults, "--kill", Forms.Number(0, MaxNodes),
+        "Kills N nodes, at most one second apart, and restarts them.");
+
+    public static readonly Flag<string> KillRole = Add(OfFaults, "--kill-role",
+        Forms.Word("any", "leader", "follower"), "Who is killed; any is random, by the seed.", "any");
+
+    public static readonly Flag<long> KillAt = Add(OfFaults, "--kill-at", Forms.Duration(zeroAllowed: true),
+        "First kill, from the start of the measured time.", text: "one third of it");
+
+    public static readonly Flag<long> RestartAt = Add(OfFaults, "--restart-at", Forms.Duration(),
+        "First restart.", text: "half way from the first kill to the end");
+
+    public static readonly Flag<bool> NoRestart = Add(OfFaults, "--no-restart", Forms.Switch,
+        "Leaves killed nodes down until the measured time ends.");
+
+    public static readonly Flag<int> Pause = Add(OfFaults, "--pause", Forms.Number(0, MaxNodes),
+        "Pauses N nodes (SIGSTOP), at most one second apart, and resumes them.");
+
+    public static readonly Flag<long> PauseAt = Add(OfFaults, "--pause-at", Forms.Duration(zeroAllowed: true),
+        "First pause.", text: "one third");
+
+    public static readonly Flag<long> ResumeAt = Add(OfFaults, "--resume-at", Forms.Duration(),
+        "First resume.", text: "half way from the first pause to the end");
+
+    public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
+        Forms.Text("KIND:TARGET@AT [for TIME] [every TIME] [in PHASE]").Many(),
+        $"One fault, such as \"pause:leader@10s for 5s\"; KIND is {FaultKinds.AllNames} (some for the built-in "
+        + "stores only), TARGET a node number, any, all, leader or follower; may come many times.", []);
+
+    public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
+        "Permits more nodes away at once than the cluster tolerates.");
+
+    public static readonly Flag<string?> UpgradeTo = Maybe(OfUpgrade, "--upgrade-to",
+        Forms.ExistingFile("PROGRAM"),
+        "Built-in stores: a rolling restart with another build of the node program under load, each node once "
+        + "the one before it has caught up. Begins after a sixth of the measured time, which is 60s unless "
+        + "--duration says otherwise.");
+
+    public static readonly Flag<string?> UpgradeFrom = Maybe(OfUpgrade, "--upgrade-from",
+        Forms.WholePath("PROGRAM"), "Built-in stores: the build that they begin with, as --node-program.");
+
+    public static readonly Flag<string?> Results = Maybe(OfResults, "--results", Forms.WholePath("DIR"),
+        "Directory that holds the runs.", text: "results/runs of the repository, or here");
+
+    public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
+        Forms.Text("TEXT").Many(),
+        "Shown by list; report, check, compare and rerun find the run by it; may come many times.", []);
+
+    public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,
+        "Stops at the first violation of linearizability, heals, and keeps what there is.");
+
+    public static readonly Flag<bool> NoReport = Add(OfResults, "--no-report", Forms.Switch,
+        "Leaves out the page and the charts.");
+
+    public static readonly Flag<IReadOnlyList<Limit>> Threshold = Add(
+        OfLimits, new Flag<IReadOnlyList<Limit>>(
+        "--limit", Forms.Threshold.Many(),
+        "A threshold: exit code 1 when it is missed. LIMIT is a metric, one of < <= > >=, a value, and a phase "
+        + "where not the whole measured time counts, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in "
+        + "degraded\" or, against phase steady, \"write.p99 < 3x in degraded\"; may come many times. Metrics: "
+        + string.Join(", ", LimitFigures.Alike.Select(alike => alike.Names)) + ".")
+    { AddsUp = true, Default = [] });
+
+    public static readonly Flag<IReadOnlyList<string>> ThresholdFiles = Add(
+        OfLimits, new Flag<IReadOnlyList<string>>(
+            "--limits", Forms.WholePath("FILE").Many(),
+            "Such thresholds from a file, one on each line; # begins a comment.")
+        { AddsUp = true, Default = [] });
+
+    public static readonly Flag<long> MaxReadP99 = Add(OfLimits, "--max-read-p99", Forms.Latency,
+        "Short for --limit \"reads.p99 <= TIME\".");
+
+    public static readonly Flag<long> MaxWriteP99 = Add(OfLimits, "--max-write-p99", Forms.Latency,
+        "Short for --limit \"writes.p99 <= TIME\".");
+
+    public static readonly Flag<double> MinGoodput = Add(OfLimits, "--min-goodput", Forms.MinRate,
+        "Short for --limit \"goodput >= N\".");
+
+    public static readonly Flag<bool> Quiet = Add(OfOutput, "--quiet", Forms.Switch,
+        "Prints the verdict and the main metrics in one line, and the directory.");
+
+    public static readonly Flag<bool> Verbose = Add(OfOutput, "--verbose", Forms.Switch,
+        "Says on standard error what is done and why: commands, ports, retries, waits.");
+
+    public static readonly Flag<bool> DryRun = Add(OfOutput, "--dry-run", Forms.Switch,
+        "Shows what would be done and what would be refused; starts and writes nothing.");
+
+    public static readonly Flag<bool> Json = Add(OfOutput, "--json", Forms.Switch,
+        "Prints the summary as JSON, and nothing else on standard output.");
+
+    public static readonly Flag<bool> Markdown = Add(OfOutput, "--markdown", Forms.Switch,
+        "Prints the summary as Markdown, for a pull request.");
+
+    public static readonly Flag<string?> JUnit = Maybe(OfOutput, "--junit", Forms.WholePath("FILE"),
+        "Writes a test report in JUnit's XML: the verdict on the history, and each threshold.");
+
+    public static readonly Flag<string?> LyingNode = Add(
+        OfResults, new Flag<string?>("--test-lying-node", Forms.Text("N|all")!, "") { IsHidden = true });
+
+    public static readonly Flag<string?> Plant = Add(
+        OfResults, new Flag<string?>("--plant", Forms.Text("NAME")!, "") { IsHidden = true });
+
+    public static IReadOnlyList<Flag> All => s_all;
+
+    /// <summary>Those that say which faults come.</summary>
+    public static Flag[] Schedule => [.. In(OfFaults).Where(flag => flag != AllowOutage)];
+
+    /// <summary>Those that say how the summary of one run is given out.</summary>
+    public static Flag[] OfSummary => [Json, Markdown, JUnit];
+
+    /// <summary><see cref="Strategy"/> for commands that refuse external stores.</summary>
+    public static Flag BuiltInStrategy => Strategy with
+    {
+        Help = "One of the built-in stores.",
+        Typed = Forms.Store with { Placeholder = string.Join('|', KnownSystems.Names), Words = [] },
+    };
+
+    public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
+
+    public static Flag? Find(string name) => s_all.Find(flag => flag.Names.Contains(name));
+
+    private static Flag<T> Add<T>(
+        string section, string name, ValueForm<T> form, string help, T value = default!,
+        string? text = null) =>
+        Add(section, new Flag<T>(name, form, help) { Default = value, DefaultText = text });
+
+    /// <summary>Adds one that is null where nothing is said.</summary>
+    private static Flag<T?> Maybe<T>(
+        string section, string name, ValueForm<T> form, string help, string? text = null)
+        where T : class => Add(section, new Flag<T?>(name, form!, help) { DefaultText = text });
+
+    private static Flag<T> Add<T>(string section, Flag<T> flag)
+    {
+        s_all.Add(flag with { Section = section });
+        return (Flag<T>)s_all[^1];
+    }
+}

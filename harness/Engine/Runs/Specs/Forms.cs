@@ -1,0 +1,175 @@
+using System.Globalization;
+using Testbed.Faults;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.Foreign;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Runs.Specs;
+
+/// <summary>What <c>--nodes</c> says: how many, and where they listen if they run already.</summary>
+internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses);
+
+/// <summary>The forms that values of options have.</summary>
+internal static class Forms
+{
+    private const string NoDuration = "is not a duration such as 500ms, 30s or 2m";
+
+    /// <summary>On or off; no text is on.</summary>
+    public static ValueForm<bool> Switch { get; } = Of("", text => text.ToLowerInvariant() switch
+    {
+        "" or "true" or "yes" or "on" or "1" => true,
+        "false" or "no" or "off" or "0" => false,
+        _ => throw Wrong(text, "is not true or false"),
+    }, value => value ? "true" : "false");
+
+    public static ValueForm<ulong> Seed { get; } = Of("N", text =>
+        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seed)
+            ? seed : throw Wrong(text, "is not a whole number from 0 to 2^64-1"));
+
+    /// <summary>A positive real number; 50% is half of one.</summary>
+    public static ValueForm<double> Real { get; } = Of("N", text =>
+        ShareText.Share(text) is > 0 and var number ? number : throw Wrong(text, "is not a number above 0"));
+
+    /// <summary>The time of one operation. A bare number is refused: it could be milliseconds.</summary>
+    public static ValueForm<long> Latency { get; } = Of("TIME", text =>
+        DurationText.TryParse(text, out var nanos) && nanos > 0 ? nanos
+            : throw Wrong(text, DurationText.TryParse(text + "ms", out nanos) && nanos > 0
+                ? $"has no unit; write {text}ms or {text}s" : NoDuration), DurationText.Format);
+
+    /// <summary>Operations per second; max is infinity.</summary>
+    public static ValueForm<double> Rate { get; } = Of("N|max", text =>
+        text.Equals("max", StringComparison.OrdinalIgnoreCase) ? double.PositiveInfinity
+        : Quantity.TryRate(text, out var rate) && rate is >= 0.1 and <= 10_000_000 ? rate
+        : throw Wrong(text,
+            "is not a number of operations per second from 0.1 to 10000000, or max" + Quantity.Doubt(text)),
+        rate => double.IsInfinity(rate) ? "max" : rate.ToString(CultureInfo.InvariantCulture));
+
+    public static ValueForm<double> MinRate { get; } = Of("N", text =>
+        Quantity.TryRate(text, out var rate) && rate > 0 ? rate
+            : throw Wrong(text, "is not a number above 0" + Quantity.Doubt(text)));
+
+    /// <summary>An erasure code, n,k.</summary>
+    public static ValueForm<(int Nodes, int DataElements)> Code { get; } = Of("n,k", text =>
+        text.Split(',', StringSplitOptions.TrimEntries) is [var first, var second]
+        && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var n)
+        && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var k)
+        && k >= 1 && k <= n && n <= 32
+            ? (n, k) : throw Wrong(text, "is not n,k with 1 <= k <= n <= 32, such as 5,3"),
+        code => $"{code.n},{code.k}");
+
+    /// <summary>Pairs name=value; of several with one name the last holds.</summary>
+    public static ValueForm<IReadOnlyDictionary<string, string>> Pairs { get; } = new(
+        "name=value",
+        (text, _) => text.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value]
+            ? new Dictionary<string, string> { [name] = value }
+            : throw Wrong(text, "is not name=value, such as recordcount=5000"),
+        pairs => pairs.Select(pair => $"{pair.Key}={pair.Value}"))
+    {
+        Join = (first, second) => first.Where(p => !second.ContainsKey(p.Key)).Concat(second).ToDictionary(),
+    };
+
+    public static ValueForm<Limit> Threshold { get; } = Of("LIMIT", text =>
+        LimitText.TryParse(text, Suggestions.Hint, out var limit, out var why) ? limit
+            : throw new UsageException(TableLayout.Printable($"--limit \"{text}\": {why}")),
+        limit => limit.Text);
+
+    /// <summary>A store by its name, or by the file that describes it.</summary>
+    public static ValueForm<SystemDescription> Store { get; } = new(
+        "NAME|FILE",
+        (text, folder) => KnownSystems.Find(text.ToLowerInvariant())
+            ?? (Whole(text, folder) is var path && File.Exists(path) ? ForeignSystems.Load(path)
+                : throw Wrong(
+                text, $"is not {string.Join(", ", StoreNames)}, nor a file that describes a system"
+                    + Suggestions.Hint(text.ToLowerInvariant(), StoreNames))),
+        system => [system.SourceFile ?? system.Name])
+    {
+        Words = StoreNames,
+    };
+
+    /// <summary>Of all stores that come with this program.</summary>
+    public static IReadOnlyList<string> StoreNames => [.. KnownSystems.Names, .. ForeignSystems.Names];
+
+    /// <summary>A form that needs no directory and writes one text.</summary>
+    public static ValueForm<T> Of<T>(
+        string placeholder, Func<string, T> read, Func<T, string>? write = null) =>
+        new(placeholder, (text, _) => read(text),
+            value => [write?.Invoke(value) ?? Convert.ToString(value, CultureInfo.InvariantCulture)!]);
+
+    public static ValueForm<string> Text(string placeholder) => Of(placeholder, text => text);
+
+    /// <summary>A path, made whole at once: a run is made again from any directory.</summary>
+    public static ValueForm<string> WholePath(string placeholder) => new(placeholder, Whole, path => [path]);
+
+    /// <summary>The same for a file that must be there.</summary>
+    public static ValueForm<string> ExistingFile(string placeholder) => new(
+        placeholder,
+        (text, folder) => Whole(text, folder) is var path && File.Exists(path)
+            ? path : throw new FormatException($"there is no file {path}"),
+        path => [path]);
+
+    /// <summary>One of some words, in capitals or not.</summary>
+    public static ValueForm<string> Word(params string[] words) => Choice(words, word => word);
+
+    /// <summary>One of some values by its word.</summary>
+    public static ValueForm<T> Choice<T>(IReadOnlyList<T> values, Func<T, string> wordOf)
+    {
+        string[] words = [.. values.Select(wordOf)];
+        var any = words.Length > 1 ? $"{string.Join(", ", words[..^1])} or {words[^1]}" : words[0];
+        return Of(string.Join('|', words), text =>
+            Array.IndexOf(words, text.ToLowerInvariant()) is >= 0 and var at ? values[at]
+                : throw Wrong(text, $"is not {any}" + Suggestions.Hint(text, words)), wordOf) with
+        {
+            Words = words,
+        };
+    }
+
+    public static ValueForm<int> Number(int min, int max) => Of("N", text => (int)Whole(text, min, max));
+
+    public static ValueForm<long> Count(long min, long max) => Of("N", text => Whole(text, min, max));
+
+    /// <summary>A duration in nanoseconds; a bare number is seconds.</summary>
+    public static ValueForm<long> Duration(bool zeroAllowed = false) => Of("TIME", text =>
+        DurationText.TryParseOrSeconds(text, out var nanos) && (zeroAllowed || nanos > 0)
+            ? nanos : throw Wrong(text, NoDuration), DurationText.Format);
+
+    public static ValueForm<long> Size(long min, long max) => Of("SIZE", text =>
+        Quantity.TrySize(text, out var bytes) && bytes >= min && bytes <= max ? bytes : throw Wrong(
+            text, $"is not a size from {min} to {max} bytes such as 1KiB, 16K or 1000{Quantity.Doubt(text)}"));
+
+    /// <summary>Several sizes with commas between, none twice; ascending.</summary>
+    public static ValueForm<IReadOnlyList<long>> Sizes(long max, int count) => Of<IReadOnlyList<long>>(
+        "SIZE,...",
+        text => text.Split(',').Select(word => Quantity.TrySize(word, out var bytes) ? bytes : 0).Order()
+            .ToList() is var sizes && sizes[0] >= 1 && sizes[^1] <= max && sizes.Count <= count
+            && sizes.Distinct().Count() == sizes.Count ? sizes : throw Wrong(text,
+                $"is not one size or up to {count} different ones with commas between, from 1 to {max} bytes "
+                + "such as 1KiB,16K"),
+        sizes => string.Join(',', sizes));
+
+    /// <summary>A number of nodes to start, or the addresses of nodes that run.</summary>
+    public static ValueForm<NodeChoice> Nodes(int max) => Of("N|host:port,...", text =>
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count)
+            && count >= 1 && count <= max ? new NodeChoice(count, [])
+        : text.Split(',', StringSplitOptions.TrimEntries) is var all && all.Length <= max
+            && all.All(IsAddress)
+            && all.Distinct().Count() == all.Length ? new NodeChoice(all.Length, all)
+        : throw Wrong(text, $"is not a whole number from 1 to {max}"
+            + (text.Contains(':') ? ", nor host:port,host:port,... with each address once" : "")),
+        nodes => nodes.Addresses.Count > 0 ? string.Join(',', nodes.Addresses) : $"{nodes.Count}");
+
+    /// <summary>True for host:port.</summary>
+    public static bool IsAddress(string text) =>
+        text.LastIndexOf(':') is > 0 and var colon
+        && ushort.TryParse(
+            text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0
+        && Uri.CheckHostName(text[..colon].Trim('[', ']')) != UriHostNameType.Unknown;
+
+    public static FormatException Wrong(string text, string why) => new($"'{text}' {why}");
+
+    private static string Whole(string path, string folder) =>
+        path.Contains('\0') ? throw Wrong(path, "is no path") : Path.GetFullPath(path, folder);
+
+    private static long Whole(string text, long min, long max) =>
+        Quantity.TryCount(text, out var number) && number >= min && number <= max ? number
+            : throw Wrong(text, $"is not a whole number from {min} to {max}{Quantity.Doubt(text)}");
+}

@@ -1,0 +1,52 @@
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Specs;
+
+/// <summary>
+/// Values that make no sense beside what a higher source says. They go, or nobody could override a file or
+/// an earlier run without editing it.
+/// </summary>
+internal static class Overrides
+{
+    /// <summary>What is left of the lower source.</summary>
+    public static RunSpec Below(RunSpec upper, RunSpec lower)
+    {
+        Drop(upper.Find(Flags.Kill) == 0, Flags.KillRole, Flags.KillAt, Flags.RestartAt, Flags.NoRestart);
+        Drop(upper.Find(Flags.Pause) == 0, Flags.PauseAt, Flags.ResumeAt);
+        Drop(upper.Has(Flags.RestartAt), Flags.NoRestart);
+        Drop(upper.Get(Flags.NoRestart), Flags.RestartAt);
+        Drop(upper.Get(Flags.Chaos) != Flags.Chaos.Default, Flags.Schedule);
+        Drop(upper.Find(Flags.Rate) is double.PositiveInfinity, Flags.Arrival);
+        Drop(upper.Get(Flags.Json), Flags.Markdown);
+        Drop(upper.Get(Flags.Markdown), Flags.Json);
+        Drop(upper.Has(Flags.UpgradeFrom), Flags.NodeProgram);
+        Drop(upper.Has(Flags.NodeProgram), Flags.UpgradeFrom);
+        Drop(Differ(upper, lower), Flags.Code);
+        Drop(Differ(lower, upper) && lower.Get(Flags.Nodes) is { Addresses: [] }, Flags.Nodes);
+        foreach (var (flag, property) in WorkloadChoice.Shorthands)
+        {
+            Drop(upper.Get(Flags.Properties).ContainsKey(property), flag);
+            if (upper.Has(flag) && lower.Get(Flags.Properties) is var all && all.ContainsKey(property))
+            {
+                lower = all.Count == 1 ? lower.Without(Flags.Properties) : lower.With(
+                    Flags.Properties, all.Where(pair => pair.Key != property).ToDictionary(),
+                    lower.OriginOf(Flags.Properties));
+            }
+        }
+
+        return upper.Has(Flags.Strategy) ? lower.Without(Lacked(upper.Get(Flags.Strategy))) : lower;
+
+        void Drop(bool condition, params Flag[] flags) => lower = condition ? lower.Without(flags) : lower;
+    }
+
+    /// <summary>The options that other stores have, and this one does not.</summary>
+    public static Flag[] Lacked(Systems.SystemDescription system) =>
+    [
+        .. system.Facts.Redundancy == Redundancy.ErasureCoding ? [] : (Flag[])[Flags.Code],
+        .. Flags.OfStores.Where(own => !system.Options.Contains(own.Option)).Select(own => own.Flag),
+    ];
+
+    private static bool Differ(RunSpec withNodes, RunSpec withCode) =>
+        withNodes.Get(Flags.Nodes) is { } nodes && withCode.Find(Flags.Code) is { } code
+        && nodes.Count != code.Nodes;
+}
