@@ -41,8 +41,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     /// One line that says why a client is of no use, such as a wrong password or the last words of its
     /// program; null while there is nothing to say. May be asked at any time, also after disposal.
     /// </summary>
-    public static string? FaultOf(IKvClient client) =>
-        client is ExternalClient external ? Volatile.Read(ref external._fault) : null;
+    public string? Fault => Volatile.Read(ref _fault);
 
     /// <inheritdoc/>
     public void Submit(KvOperation operation)
@@ -97,7 +96,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     /// <summary>Gives back what the client holds; nothing is outstanding.</summary>
     protected abstract ValueTask ReleaseAsync();
 
-    /// <summary>Sets what <see cref="FaultOf"/> says; the first cause stays.</summary>
+    /// <summary>Sets what <see cref="Fault"/> says; the first cause stays.</summary>
     protected void ReportFault(string line) =>
         Interlocked.CompareExchange(ref _fault, options.Redact(line), null);
 
@@ -130,7 +129,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     private protected async Task WatchTlsAsync(
         ClientSecurity security, IReadOnlyList<string> servers, CancellationToken stop)
     {
-        while (FaultOf(this) is null)
+        while (Fault is null)
         {
             await Task.Delay(TlsCheckPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_hasRead || _hasWritten || stop.IsCancellationRequested)

@@ -3,11 +3,15 @@ namespace Testbed.Client;
 /// <summary>
 /// A client of a key-value cluster, whichever strategy it uses. Thread-safe. At most
 /// <see cref="KvClientOptions.MaxInFlight"/> operations are outstanding; one more ends at once as failed,
-/// "client full". After a bug in the client, what is outstanding ends, and both methods throw
-/// <see cref="InvalidOperationException"/>.
+/// "client full".
 /// </summary>
 public interface IKvClient : IAsyncDisposable
 {
+    /// <summary>
+    /// Why the client is of no use any more, such as a bug in it; null while it works. Operations still end.
+    /// </summary>
+    string? Fault => null;
+
     /// <summary>Begins an operation; never blocks.</summary>
     void Submit(KvOperation operation);
 

@@ -51,7 +51,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private bool _closed;
 
     private int _disposed;
-    private volatile Exception? _fault;
+    private volatile string? _fault;
     private IReadOnlyDictionary<string, long> _counters = new Dictionary<string, long>();
 
     public KvClient(KvClientOptions options, IClientCore core, TimeProvider time)
@@ -80,12 +80,13 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
     }
 
+    public string? Fault => _fault;
+
     protected override bool HasInput => !_inbox.IsEmpty || !_submitted.IsEmpty || _waiting.Count > 0;
 
     public void Submit(KvOperation operation)
     {
         ArgumentNullException.ThrowIfNull(operation);
-        ThrowIfFaulted();
         operation.DeadlineMicros = NowMicros() + operation.TimeoutMicros;
         if (IsOwner)
         {
@@ -116,7 +117,6 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             done.Wait(TimeSpan.FromSeconds(30));
         }
 
-        ThrowIfFaulted();
         return _counters;
     }
 
@@ -225,19 +225,12 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     // what it wrote in this batch is not sent.
     protected override bool Survives(Exception fault)
     {
-        _fault ??= fault;
+        var where = fault.StackTrace?.Split('\n')[0].Trim();
+        _fault ??= $"the client has a bug: {fault.Message.ReplaceLineEndings(" ")} ({where})";
         _closed = true;
         _dirty.Clear();
         _inbox.Enqueue(new Input(InputKind.Close, null, default, null, null));
         return true;
-    }
-
-    private void ThrowIfFaulted()
-    {
-        if (_fault is { } fault)
-        {
-            throw new InvalidOperationException($"the client has a bug: {fault.Message}", fault);
-        }
     }
 
     private void Open(int node, string address)
@@ -286,7 +279,8 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
                 _core.LinkDown(input.Link.Target, this);
                 break;
             case InputKind.Report:
-                Report(input.Done!);
+                Report();
+                input.Done!.Set();
                 break;
             default:
                 Close();
@@ -373,7 +367,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
     }
 
-    private void Report(ManualResetEventSlim done)
+    private void Report()
     {
         var sink = new CounterSink();
         sink.Counter("network_rx_bytes", _network.Received);
@@ -388,7 +382,6 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         }
 
         _counters = sink.Values;
-        done.Set();
     }
 
     private long NowMicros() => LoopClock.MonotonicMicros(_time);

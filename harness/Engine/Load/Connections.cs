@@ -1,5 +1,4 @@
 using Testbed.Client;
-using Testbed.Clients;
 
 namespace Testbed.Harness.Load;
 
@@ -30,7 +29,7 @@ internal sealed class Connections : IKvClient
         ];
 
     /// <summary>Why one of them is of no use any more, such as a program that died; null: all work.</summary>
-    public string? Fault => _clients.Select(ExternalClient.FaultOf).FirstOrDefault(why => why is not null);
+    public string? Fault => _clients.Select(one => one.Fault).FirstOrDefault(why => why is not null);
 
     /// <summary>Adds up counters of the same name.</summary>
     public static IReadOnlyDictionary<string, long> Sum(IEnumerable<KeyValuePair<string, long>> counters) =>

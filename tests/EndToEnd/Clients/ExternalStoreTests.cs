@@ -132,13 +132,13 @@ public sealed class ExternalStoreTests
             "--cluster-enabled", "yes", "--cluster-port", nodes[1].Split(':')[1]);
         await using var client = Connect(ClientKind.Resp, nodes[..1], ("wait", "1"));
         for (var clock = Stopwatch.StartNew();
-            ExternalClient.FaultOf(client) is null && clock.Elapsed < Patience;)
+            client.Fault is null && clock.Elapsed < Patience;)
         {
             Assert.Equal(
                 Outcome.Failed, (await client.PutAsync(Key, Key, TimeSpan.FromSeconds(0.1))).Outcome);
         }
 
-        Assert.Contains("Redis Cluster", ExternalClient.FaultOf(client), StringComparison.Ordinal);
+        Assert.Contains("Redis Cluster", client.Fault, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class ExternalStoreTests
             Arguments = [Repository.Of("docs", "examples", "nats_kv.py")],
         });
         await ClientContract.HoldsAsync(client, canScan: false, canCompareAndSet: false);
-        Assert.Null(ExternalClient.FaultOf(client));
+        Assert.Null(client.Fault);
     }
 
     [Theory]
@@ -168,7 +168,7 @@ public sealed class ExternalStoreTests
         await using (var client = ConnectTo(interpreter, example))
         {
             await ClientContract.HoldsAsync(client, ClientKind.Exec.CanScan);
-            Assert.Null(ExternalClient.FaultOf(client));
+            Assert.Null(client.Fault);
         }
 
         await using var stale = ConnectTo(interpreter, example, "--stale");

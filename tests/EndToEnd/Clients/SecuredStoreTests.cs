@@ -75,7 +75,7 @@ public sealed class SecuredStoreTests : IDisposable
         await PostAsync(url + "/v3/auth/user/changepw", """{"name":"root","password":"all"}""",
             System.Text.Json.Nodes.JsonNode.Parse(root)!["token"]!.ToString());
         Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, Timeout)).Outcome);
-        Assert.Null(ExternalClient.FaultOf(client));
+        Assert.Null(client.Fault);
     }
 
     private Task AllAreNamedAsync(ClientKind kind, params (string Settings, string Cause)[] mistakes) =>
@@ -87,13 +87,13 @@ public sealed class SecuredStoreTests : IDisposable
             {
                 await using var client = Connect(kind, mistake.Settings);
                 for (var clock = Stopwatch.StartNew();
-                    ExternalClient.FaultOf(client) is null && clock.Elapsed < Timeout;)
+                    client.Fault is null && clock.Elapsed < Timeout;)
                 {
                     Assert.NotEqual(
                         Outcome.Ok, (await client.PutAsync(Key, Key, TimeSpan.FromSeconds(0.3))).Outcome);
                 }
 
-                Assert.Contains(mistake.Cause, ExternalClient.FaultOf(client), StringComparison.Ordinal);
+                Assert.Contains(mistake.Cause, client.Fault, StringComparison.Ordinal);
             }));
 
     private IKvClient Connect(ClientKind kind, string settings) => kind.Connect(new ExternalClientOptions

@@ -41,16 +41,16 @@ public sealed class KvClientTests
     }
 
     [Fact]
-    public async Task A_bug_in_the_core_ends_what_is_outstanding_and_is_thrown_at_later_callers()
+    public async Task A_bug_in_the_core_ends_what_is_outstanding_and_the_client_but_not_the_process()
     {
         _core.Bug = new InvariantViolation("planted");
         await using var client = Make(maxInFlight: 8);
         var results = await Task.WhenAll(client.PutAsync(Key, Key), client.GetAsync(Key))
             .WaitAsync(Patience, Cancel);
         Assert.Equal([Outcome.Unknown, Outcome.Failed], results.Select(result => result.Outcome));
-        var later = await Assert.ThrowsAsync<InvalidOperationException>(() => client.GetAsync(Key));
-        Assert.Same(_core.Bug, later.InnerException);
-        Assert.Same(_core.Bug, Assert.Throws<InvalidOperationException>(client.Counters).InnerException);
+        Assert.Contains(_core.Bug.Message, client.Fault, StringComparison.Ordinal);
+        Assert.Equal(Outcome.Failed, (await client.PutAsync(Key, Key).WaitAsync(Patience, Cancel)).Outcome);
+        Assert.Equal((0, 2), (client.Counters()["outstanding"], _core.Submitted));
     }
 
     [Fact]

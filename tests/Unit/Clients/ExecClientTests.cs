@@ -46,7 +46,7 @@ public sealed class ExecClientTests
         Assert.Equal(get, (await client.GetAsync(Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
         var swapped = await client.CompareAndSetAsync(Key, Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal(swap, swapped.Outcome);
-        Assert.Null(ExternalClient.FaultOf(client));
+        Assert.Null(client.Fault);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ExecClientTests
         var late = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Failed, "the client program ended"), (late.Outcome, late.Reason));
         Assert.Equal("the client program sh -c ended with exit code 3: KeyError: no such key",
-            ExternalClient.FaultOf(client));
+            client.Fault);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class ExecClientTests
         Assert.Equal(
             Outcome.Ok, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
         Assert.Equal("the client program sh -c wrote 'hello' to its standard output, which is no answer; "
-            + "it must log to standard error", ExternalClient.FaultOf(client));
+            + "it must log to standard error", client.Fault);
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class ExecClientTests
         await using var client = Connect(Ready + "read l; " + flood);
         var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Unknown, "the client program ended"), (put.Outcome, put.Reason));
-        Assert.Contains("which is no answer", ExternalClient.FaultOf(client), StringComparison.Ordinal);
+        Assert.Contains("which is no answer", client.Fault, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class ExecClientTests
         var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
         Assert.Equal((Outcome.Failed, "the client program ended"), (put.Outcome, put.Reason));
         Assert.Equal("the client program sh -c did not answer the first message, init, within 0.1 s",
-            ExternalClient.FaultOf(client));
+            client.Fault);
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class ExecClientTests
             """read l; echo '{"body":{"type":"error","code":13,"text":"bad login","in_reply_to":1}}'""" + Wait);
         Assert.Equal(
             Outcome.Failed, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
-        Assert.EndsWith("init with error 13: bad login", ExternalClient.FaultOf(client), StringComparison.Ordinal);
+        Assert.EndsWith("init with error 13: bad login", client.Fault, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -69,7 +69,7 @@ public sealed class ClassClientTests
     public async Task A_client_that_cannot_be_created_is_named_with_the_nodes_it_got()
     {
         await using var client = Connect(nodes => throw new FormatException(nodes[0]));
-        Assert.EndsWith("FormatException: 127.0.0.1:1", ExternalClient.FaultOf(client), StringComparison.Ordinal);
+        Assert.EndsWith("FormatException: 127.0.0.1:1", client.Fault, StringComparison.Ordinal);
         Assert.Equal(Outcome.Failed, (await client.PutAsync(Key, Key, Timeout)).Outcome);
     }
 
