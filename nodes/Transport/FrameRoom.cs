@@ -24,6 +24,7 @@ internal sealed class FrameRoom(TimeProvider time)
     private readonly Dictionary<IncomingFrame, int> _reserved = [];
     private long _bytes;
     private long _abandonedBytes;
+    private long _uncollectedBytes;
     private int _waiting;
 
     public TimeProvider Time => time;
@@ -75,7 +76,11 @@ internal sealed class FrameRoom(TimeProvider time)
         {
             _reserved.Remove(frame, out var bytes);
             _bytes -= bytes;
-            Interlocked.Add(ref _abandonedBytes, isAbandoned ? bytes : 0);
+            if (isAbandoned)
+            {
+                Interlocked.Add(ref _abandonedBytes, bytes);
+                _uncollectedBytes += bytes;
+            }
         }
     }
 
@@ -94,6 +99,13 @@ internal sealed class FrameRoom(TimeProvider time)
                 // Under the lock: once its frame is released, a call's context may serve another call.
                 Release(slowest, isAbandoned: true);
                 slowest.Abort();
+            }
+
+            // Left to itself, .NET lets abandoned frames pile up to several times the limit.
+            if (_uncollectedBytes >= LimitBytes / 2)
+            {
+                _uncollectedBytes = 0;
+                GC.Collect();
             }
 
             frame.LastProgress = time.GetTimestamp();
