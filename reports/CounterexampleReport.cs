@@ -11,9 +11,17 @@ public static class CounterexampleReport
     /// <param name="verdict">The verdict on it.</param>
     /// <param name="counterexamples">What to draw; empty makes a page that says so.</param>
     /// <param name="path">The page.</param>
+    /// <param name="originNanos">The time of the history that the page calls 0.</param>
     public static void Write(
-        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path)
+        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path,
+        long originNanos = 0)
     {
+        OperationEntry Shifted(OperationEntry o) =>
+            o with { InvokeNs = o.InvokeNs - originNanos, CompleteNs = o.CompleteNs - originNanos };
+        counterexamples = [.. counterexamples.Select(one => one with
+        {
+            Operations = [.. one.Operations.Select(o => o with { Operation = Shifted(o.Operation) })],
+        })];
         if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder)
         {
             Directory.CreateDirectory(folder);

@@ -32,7 +32,7 @@ public static class RunReport
     /// <summary>The charts, in the order of the page.</summary>
     internal static IReadOnlyList<Figure> Figures(Findings findings) =>
     [
-        TimelineChart.Build(findings), LatencySpectrumChart.Build(findings), BytesChart.Build(findings),
+        TimelineChart.Build(findings), LatencySpectrumChart.Build(findings), .. BytesChart.Build(findings),
         ResourcesChart.Build(findings),
     ];
 }

@@ -8,15 +8,16 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class BytesChart
 {
-    /// <summary>The figure of one run.</summary>
-    public static Figure Build(Findings findings) => Build(
+    /// <summary>The chart of one run.</summary>
+    public static IEnumerable<Figure> Build(Findings findings) => Build(
         "bytes", [(findings.Run.Manifest.SystemFacts.Title, findings.Run)],
         ChartNames.RunLine(findings.Run.Manifest));
 
-    /// <summary>The figure of several runs side by side.</summary>
-    public static Figure Build(
+    /// <summary>The chart of several runs side by side; none where no store reports its bytes.</summary>
+    public static IEnumerable<Figure> Build(
         string name, IReadOnlyList<(string Label, RunData Run)> runs, string subtitle) =>
-        new(name, Finding(runs), subtitle, [Stored(runs), Sent(runs)], 2);
+        runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? []
+            : [new Figure(name, Finding(runs), subtitle, [Stored(runs), Sent(runs)], 2)];
 
     private static string Finding(IReadOnlyList<(string Label, RunData Run)> runs)
     {
@@ -49,10 +50,13 @@ internal static class BytesChart
             string whose = runs.Count > 1 ? label + ": " : "";
             bars.Add(($"{whose}payload", Payload(bytes), Tone.Blue));
             bars.Add(($"{whose}total", Total(bytes), Tone.Sky));
-            double line = bytes.TheoryStoredPerLogical;
-            theory.Add(new LineMark(
-                [first - 0.46, first + 1.46], [line, line], Tone.Vermilion) { Width = 2.2, Dashed = true });
-            largest = Math.Max(largest, line);
+            if (Payload(bytes) is not null && bytes.TheoryStoredPerLogical is double line)
+            {
+                theory.Add(new LineMark(
+                    [first - 0.46, first + 1.46], [line, line], Tone.Vermilion) { Width = 2.2,
+                    Dashed = true });
+                largest = Math.Max(largest, line);
+            }
         }
 
         return Bars("Stored bytes per logical byte, at the end", "stored / logical", bars, Units.Times,

@@ -160,7 +160,7 @@ internal static class CounterexampleChart
             double min = operations.Min(o => o.Operation.InvokeNs) / 1e6;
             double max = operations.Max(o => o.Operation.CompleteNs) / 1e6;
             double margin = Math.Max(0.001, (max - min) * 0.03);
-            Axis = AxisScales.Linear("ms since the history's time 0", min - margin, max + margin, 8);
+            Axis = AxisScales.Linear("time in ms", min - margin, max + margin, 8);
             least = (Axis.Max - Axis.Min) * LeastShare;
             AssignRows(operations);
         }

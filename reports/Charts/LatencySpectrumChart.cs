@@ -117,18 +117,14 @@ internal static class LatencySpectrumChart
 
     private static string Finding(Findings findings)
     {
-        List<string> parts = [];
-        string meanwhile = findings.Deepest is null ? "under faults" : "with nodes down";
-        foreach (OperationFigures total in findings.Total.Take(2))
-        {
-            string name = OperationWords.Plural(total.Operation);
-            OperationFigures? steady = findings.Of(PhaseNames.Steady, total.Operation);
-            OperationFigures? down = findings.WhileDown(total.Operation);
-            parts.Add(steady?.LatencyP99Us is double before && down?.LatencyP99Us is double during
-                ? $"{name} {Units.Micros(before)} steady, {Units.Micros(during)} {meanwhile}"
-                : $"{name} {Units.Micros(total.LatencyP99Us)}");
-        }
+        string[] parts =
+            [.. findings.Total.Take(2).Select(total => OperationWords.Plural(total.Operation) + " "
+            + string.Join(", ", new[] { PhaseNames.Steady, PhaseNames.Fault, PhaseNames.Degraded }
+                .Select(phase => findings.Of(phase, total.Operation)).OfType<OperationFigures>()
+                .Where(_ => findings.Faults.Count > 0).Select(o => $"{P99(o)} in {o.Phase}")
+                .DefaultIfEmpty(P99(total))))];
+        return parts.Length == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts);
 
-        return parts.Count == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts);
+        static string P99(OperationFigures figures) => Units.Micros(LatencyPoint.P99.Of(figures));
     }
 }

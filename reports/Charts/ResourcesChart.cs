@@ -26,22 +26,23 @@ internal static class ResourcesChart
         // What no node told, such as a figure that came with a later release, is left out beside others.
         Panel[] known = [.. panels.Where(p => p.Empty is null)];
         panels = [lane, .. known.Length > 0 ? known : panels];
-        return new Figure("resources", Finding(findings), ChartNames.RunLine(findings.Run.Manifest), panels);
+        return new Figure(
+            "resources", Finding(findings, nodes), ChartNames.RunLine(findings.Run.Manifest), panels);
     }
 
-    private static string Finding(Findings findings)
+    private static string Finding(Findings findings, IReadOnlyList<NodeSamples> nodes)
     {
         ByteFigures bytes = findings.Run.Summary.Bytes;
-        long? rss = findings.Run.Summary.Nodes.Max(n => n.MaxRssBytes);
+        long? memory = nodes.SelectMany(n => n.Rows).Max(r => r.Row.WorkingSetBytes ?? r.Row.RssBytes);
         List<string> parts = [];
         if (bytes.CpuMicrosPerOperation is double cpu)
         {
             parts.Add($"{Units.Three(cpu)} us of node CPU per operation");
         }
 
-        if (rss is long largest)
+        if (memory is long largest)
         {
-            parts.Add($"largest node {Units.Bytes(largest)} resident");
+            parts.Add($"largest working set {Units.Bytes(largest)}");
         }
 
         return parts.Count == 0 ? "What the nodes used" : string.Join(", ", parts);

@@ -31,6 +31,13 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
             r.Manifest.CodecKernel!);
         Differ(cautions, all, "commit", r => r.Manifest.Commit + (r.Manifest.Dirty ? " (dirty)" : ""));
         Differ(cautions, own, "source of the nodes", r => r.Manifest.NodeSource);
+        foreach (IGrouping<string, RunData> store in all.GroupBy(r => r.Manifest.Strategy))
+        {
+            Differ(cautions, [.. store], $"program of {store.First().Manifest.SystemFacts.Title}", r =>
+                $"{r.Manifest.ClusterFacts.GetValueOrDefault("program")} "
+                + $"({r.Manifest.ClusterFacts.GetValueOrDefault("version") ?? "version not known"})");
+        }
+
         Differ(cautions, all, "machine", r =>
             string.Join(", ", r.Manifest.Machine.OrderBy(p => p.Key, StringComparer.Ordinal)
             .Where(p => p.Key is "cpu" or "cores" or "host" or "hostname" or "os").Select(p => p.Value)));

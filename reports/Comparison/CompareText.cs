@@ -90,7 +90,7 @@ internal static class CompareText
                     $"{metric.Key},{pair + 1},{Field(baseline.Run.Manifest.RunId)},")
                     .Append(CultureInfo.InvariantCulture, $"{Field(candidate.Run.Manifest.RunId)},")
                     .Append(CultureInfo.InvariantCulture,
-                        $"{metric.Value(baseline)},{metric.Value(candidate)}\n");
+                        $"{Units.Finite(metric.Value(baseline))},{Units.Finite(metric.Value(candidate))}\n");
             }
         }
 
@@ -101,13 +101,31 @@ internal static class CompareText
     public static string Headline(ComparisonModel model)
     {
         int spoiled = model.Runs.Count(r => r.Standing.Look != Look.Good);
-        return Finding(model) + Rules(model)
+        string[] unanswered = [.. model.FirstSight
+            .Where(o => o is { HasNoAnswer: true, Verdict: MetricVerdict.Inconclusive }).Select(NameOf)];
+        return Finding(model)
+            + (unanswered.Length == 0 ? ""
+                : $"; too many operations failed for {string.Join(", ", unanswered)}")
+            + Rules(model)
             + (spoiled == 0 ? "" : $"; {spoiled} of {model.Runs.Count()} runs not good, see the cautions");
     }
 
     /// <summary>A figure's name where others follow after commas.</summary>
     public static string NameOf(MetricOutcome outcome) =>
         outcome.Metric.Label.Replace(",", "", StringComparison.Ordinal);
+
+    /// <summary>What became of a metric, in words that stand in a sentence.</summary>
+    public static string Change(MetricOutcome outcome)
+    {
+        static string Runs(IReadOnlyList<double?> side) =>
+            $"{side.Count(value => value is double.PositiveInfinity)} of {side.Count}";
+        PairedMetric metric = outcome.Metric;
+        return outcome.HasNoAnswer
+            ? $"so many operations failed that {metric.Label} is \"{Units.NoAnswer}\" in {Runs(metric.Candidate)} "
+                + $"runs of the candidate and {Runs(metric.Baseline)} of the baseline"
+            : outcome.Ratio is null ? $"{metric.Label} rose in {outcome.Higher} of {outcome.Pairs} pairs"
+            : $"{metric.Label} changed to {Units.Times(outcome.Ratio)}";
+    }
 
     private static string Finding(ComparisonModel model)
     {
@@ -141,7 +159,8 @@ internal static class CompareText
     private static string? FirstSight(ComparisonModel model, string how, Func<MetricOutcome, bool> wanted)
     {
         string[] names =
-            [.. model.FirstSight.Where(wanted).Select(o => $"{NameOf(o)} ({Units.Times(o.Ratio)})")];
+            [.. model.FirstSight.Where(wanted)
+                .Select(o => $"{NameOf(o)} ({(o.HasNoAnswer ? Units.NoAnswer : Units.Times(o.Ratio))})")];
         return names.Length == 0 ? null : $"{how} {string.Join(", ", names)}";
     }
 

@@ -13,7 +13,7 @@ internal static class ComparisonCharts
 
     /// <summary>All figures, in the order of the page.</summary>
     public static IReadOnlyList<Figure> All(ComparisonModel model) =>
-        [Ratios(model), Latency(model), Timeline(model), Bytes(model)];
+        [Ratios(model), Latency(model), Timeline(model), .. Bytes(model)];
 
     /// <summary>Ratio with interval per metric on a log axis, with a line at 1.</summary>
     public static Figure Ratios(ComparisonModel model)
@@ -137,7 +137,7 @@ internal static class ComparisonCharts
     }
 
     /// <summary>Stored and sent bytes side by side; first pair.</summary>
-    public static Figure Bytes(ComparisonModel model) => BytesChart.Build(
+    public static IEnumerable<Figure> Bytes(ComparisonModel model) => BytesChart.Build(
         "compare-bytes", [(model.BaselineLabel, model.Baseline[0].Run),
             (model.CandidateLabel, model.Candidate[0].Run)],
         "First pair · " + Subtitle(model));

@@ -13,11 +13,10 @@ internal sealed record FailFinding(FailRule Rule, MetricOutcome? Outcome, int? P
     public string Sentence => Outcome is null ? $"{Rule}: these runs have no such figure"
         : State switch
         {
-            FailState.Failed =>
-                $"{Rule} FAILED: {Outcome.Metric.Label} changed to {Units.Times(Outcome.Ratio)}",
-            FailState.Open => $"{Rule} is not decided: {Outcome.Metric.Label} changed to "
-                + $"{Units.Times(Outcome.Ratio)}, which may be chance; {Enough} pairs would tell",
-            _ => $"{Rule} holds: {Outcome.Metric.Label} changed to {Units.Times(Outcome.Ratio)}",
+            FailState.Failed => $"{Rule} FAILED: {CompareText.Change(Outcome)}",
+            FailState.Open => $"{Rule} is not decided: {CompareText.Change(Outcome)}"
+                + (Outcome.HasNoAnswer ? "" : $", which may be chance; {Enough} pairs would tell"),
+            _ => $"{Rule} holds: {CompareText.Change(Outcome)}",
         };
 
     private string Enough => Outcome?.PairsNeeded is null ? "more" : $"{PairsNeeded}";

@@ -98,15 +98,17 @@ internal static class Metrics
     {
         string key = OperationWords.Key(operation);
         string plural = OperationWords.Plural(operation);
-        Metric Of(string suffix, string label, Func<OperationFigures, double?> value) => Lower(
-            $"{key}_latency_{suffix}_us", $"{plural} {label}",
-            f => f.Of(PhaseNames.Measured, operation) is OperationFigures o ? value(o) : null, Units.Micros);
-        yield return Of("p50", "p50", o => o.LatencyP50Us);
-        yield return Of("p99", "p99", o => o.LatencyP99Us);
-        yield return Of("p999", "p99.9", o => o.LatencyP999Us);
+        Metric Of(string suffix, LatencyPoint point) => Lower(
+            $"{key}_latency_{suffix}_us", $"{plural} {point.Name}",
+            f => f.Of(PhaseNames.Measured, operation) is OperationFigures o ? point.Of(o) : null,
+            Units.Micros);
+        yield return Of("p50", LatencyPoint.P50);
+        yield return Of("p99", LatencyPoint.P99);
+        yield return Of("p999", LatencyPoint.P999);
         yield return Lower(
             $"{key}_latency_p99_down_us", $"{plural} p99, nodes down",
-            f => f.WhileDown(operation)?.LatencyP99Us, Units.Micros);
+            f => f.WhileDown?.Operations.FirstOrDefault(o => o.Operation == operation) is { } down
+                ? down.OfferedP99Us ?? double.PositiveInfinity : null, Units.Micros);
     }
 
     private static Metric Lower(

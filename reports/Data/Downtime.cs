@@ -23,27 +23,46 @@ internal readonly record struct FaultSpan(
 internal readonly record struct DownSpan(int Nodes, double Start, double End);
 
 /// <summary>When nodes were away, from the times faults were really applied and healed.</summary>
-internal static class Downtime
+public static class Downtime
 {
     /// <summary>
     /// What nodes are that suffer these faults: down when their process ended or stands still, away when only
     /// their links are cut.
     /// </summary>
-    public static string Word(IReadOnlyList<FaultSpan> spans) =>
+    internal static string Word(IReadOnlyList<FaultSpan> spans) =>
         spans.Any(s => FaultKinds.Find(s.Kind)?.Fate == NodeFate.CutOff) ? "away" : "down";
 
     /// <summary>
     /// Faults that were applied in the time that reports show, in order of time: neither those that were over
     /// before the warm-up nor those that came after the measured time.
     /// </summary>
-    public static IReadOnlyList<FaultSpan> Spans(RunData run, ReportClock clock)
+    internal static IReadOnlyList<FaultSpan> Spans(RunData run, ReportClock clock) =>
+        Spans(run.Faults, run.Manifest.Nodes, clock);
+
+    /// <summary>What clients got in the deepest stretch, as far as it lies in the measured time.</summary>
+    public static WhileDownFigures? WhileDown(
+        Summary summary, IReadOnlyList<FaultRow> faults, int nodes, Func<OperationTimes> times)
+    {
+        ReportClock clock = ReportClock.Of(summary);
+        if (Deepest(Spans(faults, nodes, clock)) is not DownSpan down)
+        {
+            return null;
+        }
+
+        long from = clock.Nanos(Math.Max(0, down.Start));
+        long until = Math.Min(clock.Nanos(down.End), clock.Nanos(0) + summary.MeasuredNs);
+        return until > from ? new WhileDownFigures(down.Nodes, from, until, times().Within(from, until))
+            : null;
+    }
+
+    private static List<FaultSpan> Spans(IReadOnlyList<FaultRow> faults, int nodes, ReportClock clock)
     {
         double end = clock.Phases.Count == 0 ? 0 : clock.Phases.Max(p => p.End);
         double from = clock.Phases.Select(p => p.Start).DefaultIfEmpty(double.NegativeInfinity).Min();
         double until = clock.Phases.Where(p => p.Name == PhaseNames.Drain).Select(p => p.Start)
             .DefaultIfEmpty(double.PositiveInfinity).Min();
         List<FaultSpan> spans = [];
-        foreach (FaultRow fault in run.Faults)
+        foreach (FaultRow fault in faults)
         {
             if (fault.AppliedNs is long applied)
             {
@@ -59,7 +78,7 @@ internal static class Downtime
                     // A node that is restarted is told to come back as soon as it is gone.
                     Gone = gone < back ? gone : start,
                     Back = back,
-                    Away = Away(fault.Node, run.Manifest.Nodes),
+                    Away = Away(fault.Node, nodes),
                 });
             }
         }
@@ -70,7 +89,7 @@ internal static class Downtime
     /// <summary>
     /// The longest stretch with the most nodes away at once; null without faults that take nodes away.
     /// </summary>
-    public static DownSpan? Deepest(IReadOnlyList<FaultSpan> all)
+    internal static DownSpan? Deepest(IReadOnlyList<FaultSpan> all)
     {
         // Figures are of the measured time, which begins at 0.
         FaultSpan[] spans = [.. all.Where(s => s.Back > 0 && FaultKinds.Find(s.Kind)?.TakesAway != false)];

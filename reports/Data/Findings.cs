@@ -17,6 +17,8 @@ internal sealed class Findings
         Clock = ReportClock.Of(run.Summary);
         Faults = Downtime.Spans(run, Clock);
         Deepest = Downtime.Deepest(Faults);
+        WhileDown = run.Summary.WhileDown ?? Downtime.WhileDown(
+            run.Summary, run.Faults, run.Manifest.Nodes, () => OperationTimes.Of(run.Windows));
         Total = [.. Ordered(PhaseNames.Measured)];
         Phases = [.. Clock.Phases.Select(p => p.Name).Distinct().Where(HasFigures)];
         Reads = WindowSeries.Of(run, Clock, OperationNames.IsRead);
@@ -52,6 +54,9 @@ internal sealed class Findings
     /// <summary>The stretch with most nodes down.</summary>
     public DownSpan? Deepest { get; }
 
+    /// <summary>What clients got in it; where the summary does not say, its p99 is an upper bound.</summary>
+    public WhileDownFigures? WhileDown { get; }
+
     /// <summary>Figures of the whole measured time, in the order of tables.</summary>
     public IReadOnlyList<OperationFigures> Total { get; }
 
@@ -68,7 +73,7 @@ internal sealed class Findings
     public double Goodput => Total.Sum(o => double.IsFinite(o.GoodputPerSecond) ? o.GoodputPerSecond : 0);
 
     /// <summary>Answered operations of the measured time.</summary>
-    public long Good => Total.Sum(o => o.Ok + o.NotFound);
+    public long Good => Total.Sum(o => o.Succeeded);
 
     /// <summary>Every operation of the measured time, whatever became of it.</summary>
     public long Attempted => Total.Sum(o => o.Offered);
@@ -76,10 +81,10 @@ internal sealed class Findings
     /// <summary>
     /// Longest stall of reads from the first fault to five seconds after the last was healed; null without.
     /// </summary>
-    public long? ReadStallNs => Stall(Reads);
+    public long? ReadStallNs => Stall(Reads, Run.Summary.KeyOutage?.ReadNs);
 
     /// <summary>Longest stall of writes.</summary>
-    public long? WriteStallNs => Stall(Writes);
+    public long? WriteStallNs => Stall(Writes, Run.Summary.KeyOutage?.WriteNs);
 
     /// <summary>The same of a summary alone.</summary>
     internal static long? LostWritesOf(Summary s)
@@ -109,13 +114,9 @@ internal sealed class Findings
         Run.Summary.Operations.FirstOrDefault(o =>
             o.Phase == phase && o.Operation == operation && o.Offered > 0);
 
-    /// <summary>The figures of the phase in which nodes were down: degraded, else fault.</summary>
-    public OperationFigures? WhileDown(string operation) =>
-        Of(PhaseNames.Degraded, operation) ?? Of(PhaseNames.Fault, operation);
-
-    private long? Stall(WindowSeries series) =>
-        Faults.Count == 0 ? null
-            : series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds);
+    private long? Stall(WindowSeries series, long? ofOneKey) => Faults.Count > 0
+        && series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds) is long ofAll
+            ? Math.Max(ofAll, ofOneKey ?? 0) : null;
 
     private bool HasFigures(string phase) => Ordered(phase).Any();
 }

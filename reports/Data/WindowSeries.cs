@@ -57,7 +57,7 @@ internal sealed class WindowSeries
     /// <summary>99th percentile.</summary>
     public double[] P99Us { get; }
 
-    /// <summary>Slowest ok operation.</summary>
+    /// <summary>The longest that an operation took, whatever became of it.</summary>
     public double[] MaxUs { get; }
 
     /// <summary>No window at all.</summary>
@@ -71,9 +71,9 @@ internal sealed class WindowSeries
 
     /// <summary>
     /// The longest time in [from, to) seconds in which clients got no answer: the longer of the longest
-    /// stretch of windows in which operations were wanted and none succeeded, and the latency of the slowest
-    /// one that did succeed. An outage that operations wait out shows in the second, one in which they fail
-    /// in the first.
+    /// stretch of windows in which operations were wanted and none succeeded, and the time that the slowest
+    /// one took, also to time out. An outage that operations wait out shows in the second, one in which they
+    /// fail in the first.
     /// </summary>
     public long? StallNs(double from, double to)
     {
@@ -145,6 +145,7 @@ internal sealed class WindowSeries
     private void Add(int index, WindowRow row)
     {
         All[index] += row.Count;
+        MaxUs[index] = Larger(MaxUs[index], row.LatencyMaxUs);
         switch (OutcomeNames.Find(row.Outcome))
         {
             case Outcome.Ok or Outcome.NotFound:
@@ -152,7 +153,6 @@ internal sealed class WindowSeries
                 // Percentiles of two kinds cannot be merged here: the worse one stands for the window.
                 P50Us[index] = Larger(P50Us[index], row.LatencyP50Us);
                 P99Us[index] = Larger(P99Us[index], row.LatencyP99Us);
-                MaxUs[index] = Larger(MaxUs[index], row.LatencyMaxUs);
                 break;
             case Outcome.Failed or Outcome.PreconditionFailed or Outcome.Corrupt:
                 Failed[index] += row.Count;

@@ -67,7 +67,7 @@ internal sealed record GateFigure(
 {
     /// <summary>The figure of an outcome.</summary>
     public static GateFigure Of(Metric metric, MetricOutcome outcome) => new(
-        metric.Name, metric.Key, outcome.BaselineMedian, outcome.CandidateMedian, outcome.Ratio,
-        outcome.RatioInterval?.Low, outcome.RatioInterval?.High, outcome.Detectable,
+        metric.Name, metric.Key, Units.Finite(outcome.BaselineMedian), Units.Finite(outcome.CandidateMedian),
+        outcome.Ratio, outcome.RatioInterval?.Low, outcome.RatioInterval?.High, outcome.Detectable,
         CompareText.Word(outcome.Verdict));
 }

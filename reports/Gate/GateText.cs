@@ -97,6 +97,11 @@ internal static class GateText
 
     private static string Doubts(GateFindings gate)
     {
+        if (gate.Deciding.FirstOrDefault(o => o.HasNoAnswer) is { } unanswered)
+        {
+            return Changed(unanswered);
+        }
+
         string[] doubts =
         [
             .. gate.Deciding
@@ -108,8 +113,8 @@ internal static class GateText
             + "; a longer --budget would tell";
     }
 
-    private static string Changed(MetricOutcome outcome) =>
-        $"{outcome.Metric.Label} {Units.Times(outcome.Ratio)}"
+    private static string Changed(MetricOutcome outcome) => outcome.HasNoAnswer ? CompareText.Change(outcome)
+        : $"{outcome.Metric.Label} {Units.Times(outcome.Ratio)}"
         + (outcome.RatioInterval is Interval i ? $" ({Units.Times(i.Low)} to {Units.Times(i.High)})" : "");
 
     private static string More(int others) => others switch

@@ -132,8 +132,7 @@ internal static class Provenance
         yield return ["commit", m.Commit + (m.Dirty ? " with uncommitted changes" : "")];
         yield return ["source of the nodes", m.NodeSource];
         yield return ["seed", m.Seed.ToString(CultureInfo.InvariantCulture)];
-        yield return ["strategy", m.Nodes == 0 ? $"{m.Strategy}, {SummaryText.NodeCount(m)}"
-            : $"{m.Strategy}, {m.Nodes} nodes, {m.DataElements} data elements, {SummaryText.Tolerance(m)}"];
+        yield return ["setting", SummaryText.Setting(m)];
         yield return ["durability", m.Durability];
         yield return ["cluster, nodes", $"{m.Cluster}, {BuildWords.Of(m.NodeBuild)}"];
         if (m.CodecKernel is string kernel)

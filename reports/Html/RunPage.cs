@@ -70,8 +70,8 @@ internal static class RunPage
             // More than a hundredth without success: the p99 of what was offered is no latency at all.
             bool answered = o.Ok + o.NotFound >= Math.Ceiling(o.Offered * 0.99);
             Card(html, $"p99 of {OperationWords.Plural(o.Operation)}",
-                answered ? Units.Micros(o.LatencyP99Us) : "no answer",
-                answered ? $"median {Units.Micros(o.LatencyP50Us)}"
+                answered ? Units.Micros(LatencyPoint.P99.Of(o)) : "no answer",
+                answered ? $"median {Units.Micros(LatencyPoint.P50.Of(o))}"
                     : $"{Units.Count(o.Ok + o.NotFound)} of {Units.Count(o.Offered)} succeeded");
         }
 
@@ -93,15 +93,19 @@ internal static class RunPage
 
         double? stored = summary.Bytes.LogicalBytes > 0
             ? (double?)summary.Bytes.StoredPayloadBytes / summary.Bytes.LogicalBytes : null;
-        Card(html, "stored / logical", Units.Times(stored),
-            $"theory {Units.Times(summary.Bytes.TheoryStoredPerLogical)}");
+        if (!findings.Run.Manifest.SystemFacts.HidesStored)
+        {
+            Card(html, "stored / logical", Units.Times(stored),
+                $"theory {Units.Times(summary.Bytes.TheoryStoredPerLogical)}");
+        }
+
         Card(html, "CPU per operation", Units.Micros(summary.Bytes.CpuMicrosPerOperation), "all nodes");
         html.Raw("</div>\n");
     }
 
     /// <summary>Acknowledged writes that are gone, where anything could be read back to tell.</summary>
     internal static string Lost(Findings findings) =>
-        findings.LostWrites is long lost ? Units.Count(lost) : "not known";
+        LossText.Count(findings);
 
     private static void Card(HtmlText html, string name, string value, string context) =>
         html.Raw("<div class=\"card\">").Element("span", name).Element("b", value).Element("i", context)
@@ -121,7 +125,7 @@ internal static class RunPage
         string[] headers =
         [
             "phase", "operation", "ok", "not found", "failed", "unknown", "corrupt", "shed",
-            "goodput", "p50", "p90", "p99", "p99.9", "max", "service p99", "degraded",
+            "goodput", "p50", "p90", "p99", "p99.9", "max ok", "service p99", "degraded",
         ];
         int[] shown = [.. Enumerable.Range(0, headers.Length)
             .Where(c => !Rare.Contains(headers[c]) || rows.Exists(r => r[c] != "0"))];
@@ -133,8 +137,10 @@ internal static class RunPage
     [
         phase, o.Operation, Units.Count(o.Ok), Units.Count(o.NotFound), Units.Count(o.Failed),
         Units.Count(o.Unknown), Units.Count(o.Corrupt), Units.Count(o.Shed),
-        Units.Rate(o.GoodputPerSecond), Units.Micros(o.LatencyP50Us), Units.Micros(o.LatencyP90Us),
-        Units.Micros(o.LatencyP99Us), Units.Micros(o.LatencyP999Us), Units.Micros(o.LatencyMaxUs),
+        Units.Rate(o.GoodputPerSecond), Units.Micros(LatencyPoint.P50.Of(o)),
+        Units.Micros(LatencyPoint.P90.Of(o)),
+        Units.Micros(LatencyPoint.P99.Of(o)), Units.Micros(LatencyPoint.P999.Of(o)),
+        Units.Micros(o.LatencyMaxUs),
         Units.Micros(o.ServiceP99Us), Units.Count(o.Degraded),
     ];
 
@@ -234,7 +240,8 @@ internal static class RunPage
     private static void Check(HtmlText html, Findings findings)
     {
         CheckFigures check = findings.Run.Summary.Check;
-        html.Element("h2", "Correctness");
+        html.Element("h2", "Correctness")
+            .Element("p", ChartNames.Sentence(LossText.Sentence(findings)) + ".");
         html.Table(
             ["result", "operations", "keys", "acknowledged writes", "lost", "stale reads", "corrupt reads",
                 "unknown writes", "of these took effect", "time to check"],

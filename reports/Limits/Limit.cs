@@ -73,14 +73,17 @@ public sealed record Limit(string Text, LimitFigure Figure, string Comparison, d
         bool isKept = value.Value is double has ? bound is double to && Keeps(has, to) : MayLack;
         string? missed = isKept ? null : Missed(value, bound, words);
         string found = value.Why is string why ? why + Where
-            : Figure.Unit.Show(value.Value!.Value) + (IsRelative ? $" (limit: {words})" : "");
+            : Show(value) + (IsRelative ? $" (limit: {words})" : "");
         return (
             new LimitFinding(Text, missed is null, found,
-                value.Value is double known && double.IsFinite(known) ? known : null, Figure.Unit.Name),
+                Units.Finite(value.Value), Figure.Unit.Name),
             missed);
     }
 
     private string Where => Phase == PhaseNames.Measured ? "" : " in " + Phase;
+
+    private string Show(FigureValue value) => value.AtLeast is null ? Figure.Unit.Show(value.Value!.Value)
+        : $"at least {Figure.Unit.Show(value.Value!.Value)} ({value.AtLeast})";
 
     private bool Keeps(double value, double bound) => Comparison switch
     {
@@ -109,8 +112,7 @@ public sealed record Limit(string Text, LimitFigure Figure, string Comparison, d
     {
         { Value: null } => $"{value.Why}{Where} to {(IsUpper ? "be within" : "reach")} {words}",
         { Why: string why } => $"{why}{Where}: {value.Words} is {Side(value, bound)} {words}",
-        { Value: double has } =>
-            $"{value.Words}{Where} {Figure.Unit.Show(has)} is {Side(value, bound)} {words}",
+        _ => $"{value.Words}{Where} {Show(value)} is {Side(value, bound)} {words}",
     };
 
     private string Side(FigureValue value, double? bound) => bound is null ? "to be compared with"

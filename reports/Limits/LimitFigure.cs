@@ -8,6 +8,9 @@ namespace Testbed.Reports;
 /// <param name="Why">Why there is none, or why it is for ever; null: neither.</param>
 public readonly record struct FigureValue(double? Value, string Words, string? Why = null)
 {
+    /// <summary>Why the value is only a lower bound; null: it is exact.</summary>
+    public string? AtLeast { get; init; }
+
     /// <summary>The run has none, for it has not this.</summary>
     public static FigureValue Without(string thing) => new(null, "", "there was no " + thing);
 }

@@ -48,9 +48,8 @@ public static class LimitFigures
             (run, phase) => Part(run, phase, "failed operations", o => o.Failed)),
         new("unknown", "share of the operations that may have had an effect or not", LimitUnit.Share,
             (run, phase) => Part(run, phase, "unknown operations", o => o.Unknown)),
-        Whole("lost", "share of the acknowledged writes that are gone", LimitUnit.Share,
-            run => run.Check.AcknowledgedWrites == 0 ? null
-                : (double?)Findings.LostWritesOf(run) / run.Check.AcknowledgedWrites),
+        new("lost", "share of the acknowledged writes that are gone, or were never seen while an older value "
+            + "was; a lower bound", LimitUnit.Share, (run, _) => Lost(run)) { HasPhases = false },
         Whole("node_cpu_us_per_op", "processor time of all nodes per operation", LimitUnit.Micros,
             run => run.Bytes.CpuMicrosPerOperation)
             with { Also = ["cpu_us_per_op"], Source = MetricSource.Host },
@@ -137,6 +136,14 @@ public static class LimitFigures
         return double.IsFinite(micros) ? new FigureValue(micros, $"{subject.Thing} {point.Name}")
             : new FigureValue(micros, $"their {point.Name}", SuccessRule.Failures(slowest));
     }
+
+    private static FigureValue Lost(Summary run) =>
+        run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost
+            ? new FigureValue((double)(lost + run.Check.SuspectWrites) / run.Check.AcknowledgedWrites, "lost")
+            {
+                AtLeast = string.Join("; ", LossText.Doubts(run.Check).Prepend($"{Units.Count(lost)} gone")),
+            }
+            : FigureValue.Without("figure lost");
 
     private static FigureValue Goodput(Summary run, string phase) =>
         phase != PhaseNames.Measured && run.Phases.All(span => span.Name != phase)

@@ -5,9 +5,6 @@ namespace Testbed.Reports;
 /// <summary>What a search for a rate found, as text and as rows.</summary>
 internal static class RateText
 {
-    private static readonly LatencyPoint Median = LatencyPoint.All.First(point => point.Name == "p50");
-    private static readonly LatencyPoint Tail = LatencyPoint.All.First(point => point.Name == "p99");
-
     /// <summary>The answer.</summary>
     public static string Headline(RateFindings search)
     {
@@ -64,7 +61,8 @@ internal static class RateText
         where search.Phases.Contains(operation.Phase) && operation.Offered > 0
         select new RateRow(
             run.Rate, Word(run.Result), operation.Phase, operation.Operation, operation.GoodputPerSecond,
-            Finite(Median.Of(operation)), Finite(Tail.Of(operation)), run.Summary.RunId);
+            Units.Finite(LatencyPoint.P50.Of(operation)), Units.Finite(LatencyPoint.P99.Of(operation)),
+            run.Summary.RunId);
 
     /// <summary>Latency of all reads or writes of a phase in us; null: there were none.</summary>
     public static double? LatencyOf(Summary run, string phase, string figure) =>
@@ -83,6 +81,4 @@ internal static class RateText
             .Select(limit => $"{limit.Limit}: {limit.Found}")),
         _ => run.Summary.VerdictReason,
     };
-
-    private static double? Finite(double value) => double.IsFinite(value) ? value : null;
 }

@@ -47,8 +47,15 @@ public sealed partial record FailRule(string Figure, bool IsRise, double Change)
     public FailState Judge(MetricOutcome outcome)
     {
         ArgumentNullException.ThrowIfNull(outcome);
-        bool isBeyond = outcome.Ratio is double ratio
-            && (IsRise ? ratio > 1 + Change : ratio < 1 + Change);
+        if (outcome.HasNoAnswer)
+        {
+            return outcome.Verdict == MetricVerdict.Inconclusive ? FailState.Open
+                : outcome.Verdict == MetricVerdict.Worse == IsRise ? FailState.Failed : FailState.Kept;
+        }
+
+        // From zero to anything is a rise beyond every limit.
+        double? ratio = outcome.Ratio ?? (outcome.CandidateMedian / outcome.BaselineMedian);
+        bool isBeyond = IsRise ? ratio > 1 + Change : ratio < 1 + Change;
         bool isCertain = outcome.Metric.IsCounted
             ? outcome.Verdict != MetricVerdict.Inconclusive : outcome.IsCertain;
         return !isBeyond ? FailState.Kept : isCertain ? FailState.Failed : FailState.Open;

@@ -90,6 +90,12 @@ public sealed record MetricOutcome(
     /// <summary>The change, of logarithms where there is a ratio.</summary>
     public PairedChange Change { get; init; }
 
+    /// <summary>
+    /// A run has no such latency, for too many of its operations failed. There is no ratio then: only pairs
+    /// that all agree decide.
+    /// </summary>
+    public bool HasNoAnswer => Metric.Baseline.Concat(Metric.Candidate).Contains(double.PositiveInfinity);
+
     /// <summary>Evidence at which a change counts as certain.</summary>
     public double Needed { get; init; } = 1;
 
@@ -147,6 +153,7 @@ public static class PairedComparison
         return
         [
             .. raw.Select(o => o.Metric.IsCounted ? o with { Verdict = JudgeCounted(o, rules) }
+                : o.HasNoAnswer ? o with { Verdict = JudgeUnanswered(o) }
                 : Judge(o, o.Metric.Stake / stakes[o.Metric.IsPrimary].Sum(), rules)),
         ];
     }
@@ -167,6 +174,17 @@ public static class PairedComparison
         return each.Length == 1 ? each[0] : MetricVerdict.Inconclusive;
     }
 
+    private static MetricVerdict JudgeUnanswered(MetricOutcome outcome)
+    {
+        PairedValue[] pairs = [.. Paired(outcome.Metric)];
+        return pairs.Length < LeastPairs ? MetricVerdict.Inconclusive
+            : outcome.Higher == pairs.Length && pairs.All(p => double.IsInfinity(p.Candidate))
+                ? MetricVerdict.Worse
+            : outcome.Lower == pairs.Length && pairs.All(p => double.IsInfinity(p.Baseline))
+                ? MetricVerdict.Better
+            : MetricVerdict.Inconclusive;
+    }
+
     private static MetricOutcome? Measure(PairedMetric metric)
     {
         PairedValue[] pairs = [.. Paired(metric)];
@@ -175,11 +193,13 @@ public static class PairedComparison
             return null;
         }
 
-        bool ratios = pairs.All(p => p is { Baseline: > 0, Candidate: > 0 });
+        bool areFinite = pairs.All(p => double.IsFinite(p.Baseline + p.Candidate));
+        bool ratios = areFinite && pairs.All(p => p is { Baseline: > 0, Candidate: > 0 });
         PairedValue[] values = ratios
             ? [.. pairs.Select(p => new PairedValue(Math.Log(p.Baseline), Math.Log(p.Candidate), p.Seed))]
             : pairs;
-        PairedChange change = PairedChange.Of(metric.HasOutliers ? Outliers.DrawnIn(values) : values);
+        PairedChange change = !areFinite ? default
+            : PairedChange.Of(metric.HasOutliers ? Outliers.DrawnIn(values) : values);
         return new MetricOutcome(
             metric, pairs.Length, Quantiles.Median([.. pairs.Select(p => p.Baseline)]),
             Quantiles.Median([.. pairs.Select(p => p.Candidate)]), ratios ? Math.Exp(change.Mean) : null,
@@ -195,8 +215,7 @@ public static class PairedComparison
     {
         for (int i = 0; i < Math.Min(metric.Baseline.Count, metric.Candidate.Count); i++)
         {
-            if (metric.Baseline[i] is double b && metric.Candidate[i] is double c && double.IsFinite(b)
-                && double.IsFinite(c))
+            if (metric.Baseline[i] is double b && metric.Candidate[i] is double c && !double.IsNaN(b + c))
             {
                 yield return new PairedValue(b, c, i < metric.Seeds.Count ? metric.Seeds[i] : (ulong)i);
             }

@@ -31,7 +31,8 @@ public static class Quantiles
         double position = Math.Clamp(probability, 0, 1) * (sorted.Length - 1);
         int below = (int)Math.Floor(position);
         int above = Math.Min(below + 1, sorted.Length - 1);
-        return sorted[below] + ((position - below) * (sorted[above] - sorted[below]));
+        return position == below || double.IsInfinity(sorted[below]) ? sorted[below]
+            : sorted[below] + ((position - below) * (sorted[above] - sorted[below]));
     }
 
     /// <summary>Geometric mean; NaN when empty or when a value is not above zero.</summary>

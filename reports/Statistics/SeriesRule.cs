@@ -50,7 +50,8 @@ public static class SeriesRule
             return SeriesVerdict.Worse;
         }
 
-        if (outcomes.Count == 0 || outcomes.Min(o => o.Pairs) < LeastPairs)
+        if (outcomes.Count == 0 || outcomes.Min(o => o.Pairs) < LeastPairs
+            || outcomes.Any(o => o is { HasNoAnswer: true, Verdict: MetricVerdict.Inconclusive }))
         {
             return SeriesVerdict.Open;
         }

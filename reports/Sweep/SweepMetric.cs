@@ -100,9 +100,7 @@ internal static class SweepMetrics
                 Mixed, Units.Times),
             Cpu, Goodput,
             .. OperationWords.Sorted(runs.SelectMany(r => r.Total).Select(o => o.Operation))
-                .SelectMany(
-                    o => new[] { Latency(o, "p50", x => x.LatencyP50Us),
-                        Latency(o, "p99", x => x.LatencyP99Us) }),
+                .SelectMany(o => new[] { Latency(o, LatencyPoint.P50), Latency(o, LatencyPoint.P99) }),
         ];
         return [.. all.Where(m => runs.Any(r => m.Measured(r) is not null))];
     }
@@ -118,12 +116,12 @@ internal static class SweepMetrics
         Func<double?, string> format) =>
         new(key, label, meaning, measured, (_, _) => null, format);
 
-    private static SweepMetric Latency(
-        string operation, string name, Func<OperationFigures, double?> value) => Plain(
-        $"{OperationWords.Key(operation)}_latency_{name}_us",
-        $"{OperationWords.Plural(operation)} {name}",
+    private static SweepMetric Latency(string operation, LatencyPoint point) => Plain(
+        $"{OperationWords.Key(operation)}_latency_{point.Name}_us",
+        $"{OperationWords.Plural(operation)} {point.Name}",
         $"Latency of {OperationWords.Plural(operation)} from the intended start.",
-        f => f.Of(PhaseNames.Measured, operation) is OperationFigures o ? value(o) : null, Units.Micros);
+        f => f.Of(PhaseNames.Measured, operation) is OperationFigures o ? Units.Finite(point.Of(o)) : null,
+        Units.Micros);
 
     private static SweepMetric Sent(
         string key, string label, string meaning, string operation, Func<TrafficFigures, long> measured,

@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -88,18 +87,20 @@ internal static class FaultSentences
             yield return sentence;
         }
 
-        if (findings.Deepest is not DownSpan down)
+        if (findings.WhileDown is { Operations.Count: > 0 } down)
         {
-            yield break;
+            string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
+            string bound = findings.Run.Summary.WhileDown is null ? "at most " : "";
+            yield return $"while {nodes} {Downtime.Word(findings.Faults)} "
+                + $"({Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
+                + string.Join(", ", down.Operations.Select(o =>
+                    $"{Units.Count(o.Ok)} of {Units.Count(o.Offered)} {OperationWords.Plural(o.Operation)} ok "
+                    + $"(p99 {(o.OfferedP99Us is double p99 ? bound + Units.Micros(p99) : Units.NoAnswer)})"));
         }
 
-        string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
-        List<string> parts = [];
-        AddKind(parts, findings, findings.Reads, "reads", OperationNames.IsRead);
-        AddKind(parts, findings, findings.Writes, "writes", OperationNames.IsWrite);
-        if (parts.Count > 0)
+        if (findings.Deepest is null)
         {
-            yield return $"while {nodes} {Downtime.Word(findings.Faults)} ({Units.Seconds(down.End - down.Start)}): {string.Join(", ", parts)}";
+            yield break;
         }
 
         string stalls = string.Join(", ", Stalls(findings));
@@ -143,22 +144,4 @@ internal static class FaultSentences
     public static long? CatchUpNs(FaultFigures? figures) =>
         figures is { CaughtUpNs: long caughtUp, HealedNs: long healed } ? Math.Max(0, caughtUp - healed)
             : null;
-
-    private static void AddKind(
-        List<string> parts, Findings findings, WindowSeries series, string kind, Func<string, bool> wanted)
-    {
-        if (series.IsEmpty || findings.Deepest is not DownSpan down)
-        {
-            return;
-        }
-
-        OperationFigures[] figures =
-            [.. findings.Total.Where(o => wanted(o.Operation)).Select(o => findings.WhileDown(o.Operation))
-                .OfType<OperationFigures>()];
-        double? p99 = figures.Max(f => f.LatencyP99Us);
-        long ok = Availability.OkWithin(
-            findings.Run.Windows, findings.Clock.Nanos(down.Start), findings.Clock.Nanos(down.End), wanted);
-        string latency = p99 is null || ok == 0 ? "" : $" (p99 {Units.Micros(p99)})";
-        parts.Add($"{Units.Count(ok)} {kind} ok{latency}");
-    }
 }

@@ -33,10 +33,16 @@ public static class SummaryLine
         {
             // Percentiles of several kinds cannot be joined: the kind of which there is most stands for them.
             if (findings.Total.Where(o => OperationNames.IsRead(o.Operation) == isRead)
-                .MaxBy(o => o.Ok) is { LatencyP99Us: double micros } most)
+                .MaxBy(o => o.Offered) is { } most)
             {
-                yield return $"{most.Operation} p99 {Units.Micros(micros)}";
+                yield return $"{most.Operation} p99 {Units.Micros(LatencyPoint.P99.Of(most))}";
             }
+        }
+
+        // The reason of a run that is not good has them already.
+        if (findings.Standing.Look == Look.Good && SuccessRule.Failures(findings.Total) is { } failures)
+        {
+            yield return failures;
         }
 
         if (findings.Faults.Count > 0)

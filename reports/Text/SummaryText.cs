@@ -79,7 +79,8 @@ public static class SummaryText
     {
         int raft = (m.Nodes - 1) / 2;
         return $"tolerates {m.Tolerance}"
-            + (m.Tolerance == raft ? "" : $" (Raft with {m.Nodes} nodes: {raft})");
+            + (m.Tolerance == raft || m.SystemFacts.Redundancy != Redundancy.ErasureCoding ? ""
+                : $" (Raft with {m.Nodes} nodes: {raft})");
     }
 
     /// <summary>What was offered, and what came of it.</summary>
@@ -117,14 +118,15 @@ public static class SummaryText
     {
         TextTable table = new(
             "operation", "ok", "not found", "failed", "unknown", "corrupt", "shed",
-            "p50", "p90", "p99", "p99.9", "max");
+            "p50", "p90", "p99", "p99.9", "max ok");
         foreach (OperationFigures o in findings.Total)
         {
             table.Add(
                 o.Operation, Units.Count(o.Ok), Optional(o.NotFound), Units.Count(o.Failed),
                 Units.Count(o.Unknown), Optional(o.Corrupt), Optional(o.Shed),
-                Units.Micros(o.LatencyP50Us), Units.Micros(o.LatencyP90Us),
-                Units.Micros(o.LatencyP99Us), Units.Micros(o.LatencyP999Us), Units.Micros(o.LatencyMaxUs));
+                Units.Micros(LatencyPoint.P50.Of(o)), Units.Micros(LatencyPoint.P90.Of(o)),
+                Units.Micros(LatencyPoint.P99.Of(o)), Units.Micros(LatencyPoint.P999.Of(o)),
+                Units.Micros(o.LatencyMaxUs));
         }
 
         return table;
@@ -147,7 +149,7 @@ public static class SummaryText
             table.Add([
                 total.Operation,
                 .. phases.Select(p => findings.Of(p, total.Operation) is OperationFigures o
-                    ? Units.Micros(o.LatencyP99Us) : Units.None),
+                    ? Units.Micros(LatencyPoint.P99.Of(o)) : Units.None),
             ]);
         }
 
@@ -202,26 +204,8 @@ public static class SummaryText
     internal static string Writes(Findings findings)
     {
         CheckFigures check = findings.Run.Summary.Check;
-        return $"{Losses(findings)}; stale reads {Units.Count(check.StaleReads)}; "
+        return $"{LossText.Sentence(findings)}; stale reads {Units.Count(check.StaleReads)}; "
             + $"corrupt reads {Units.Count(check.CorruptReads)}";
-    }
-
-    private static string Losses(Findings findings)
-    {
-        Summary summary = findings.Run.Summary;
-        string acknowledged = Units.Count(summary.Check.AcknowledgedWrites) + " acknowledged";
-        if (findings.LostWrites is not long lost)
-        {
-            return $"{acknowledged}; no key could be read back, so what was lost is not known";
-        }
-
-        string beside = summary.DeclaredLost is { LostWrites: > 0 } ? ", with the data that were declared LOST"
-            : summary.DeclaredLost is not null ? " beside what was declared LOST"
-            : summary.ReadBack is { UnansweredKeys: > 0 } read
-                ? $", as far as {Units.Count(read.AnsweredKeys)} of "
-                    + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
-                : "";
-        return $"lost {Units.Count(lost)} of {acknowledged}{beside}";
     }
 
     private static void Cost(TextLines lines, Findings findings)

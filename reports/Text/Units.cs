@@ -10,11 +10,19 @@ internal static class Units
     /// <summary>What stands where there is no figure.</summary>
     public const string None = "-";
 
+    /// <summary>The latency of operations that did not succeed, which is infinity.</summary>
+    public const string NoAnswer = "no answer";
+
+    /// <summary>For files and charts, which have no place for infinity.</summary>
+    public static double? Finite(double? value) =>
+        value is double known && double.IsFinite(known) ? known : null;
+
     /// <summary>1,234,567.</summary>
     public static string Count(long value) => value.ToString("#,0", CultureInfo.InvariantCulture);
 
     /// <summary>Microseconds as 85 us, 1.23 ms, 4.5 s.</summary>
-    public static string Micros(double? micros) => micros is double us ? Duration(us * 1e3) : None;
+    public static string Micros(double? micros) =>
+        micros is double.PositiveInfinity ? NoAnswer : micros is double us ? Duration(us * 1e3) : None;
 
     /// <summary>Nanoseconds as 85 us, 1.23 ms, 4.5 s.</summary>
     public static string Nanos(long? nanos) => nanos is long ns ? Duration(ns) : None;

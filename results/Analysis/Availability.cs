@@ -3,8 +3,8 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// Availability around each fault, from windows and fault times alone. Resolution is one window (100 ms); an
-/// operation belongs to the window of its intended start, but succeeds when it ends.
+/// Availability around each fault, from windows and the times of faults. Resolution is one window (100 ms);
+/// an operation belongs to the window of its intended start, but succeeds when it ends.
 /// </summary>
 public static class Availability
 {
@@ -17,6 +17,11 @@ public static class Availability
     /// <summary>Multiple of the baseline's p99 that counts as normal.</summary>
     public const double RecoveredLatency = 1.5;
 
+    /// <summary>
+    /// So many windows of a recovery time may have a slow operation: the machine has its own.
+    /// </summary>
+    private const int MaxSlowWindows = 2;
+
     private sealed class Slot
     {
         public long GoodReads;
@@ -27,8 +32,6 @@ public static class Availability
         public double P99Us;
         public double MaxUs;
         public bool Measured;
-        public long ReadEndNs = long.MaxValue;
-        public long WriteEndNs = long.MaxValue;
 
         public long Good => GoodReads + GoodWrites;
     }
@@ -42,9 +45,10 @@ public static class Availability
     /// <param name="awayFrom">
     /// Since when a fault's node was certainly away; null: since it was applied.
     /// </param>
+    /// <param name="times">The operations one by one; null: what the windows tell of them.</param>
     public static IReadOnlyList<FaultFigures> Compute(
         IReadOnlyList<WindowRow> windows, IReadOnlyList<FaultRow> faults,
-        Func<FaultRow, long?>? awayFrom = null)
+        Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null)
     {
         var slots = Gather(windows);
         var (begin, end) = (long.MaxValue, 0L);
@@ -59,34 +63,35 @@ public static class Availability
         var baseline = new Baseline(slots, firstFault);
         List<long> calm = faults.Min(fault => fault.AppliedNs) is { } first
             ? Calm(slots, first / WindowRow.LengthNanos, end, baseline) : [];
-        return
-        [
-            .. faults.OrderBy(fault => fault.Id)
-                .Select(fault => Compute(slots, end, baseline, calm, fault, FirstUndo(faults, fault)) with
-                {
-                    OkWhileDown = OkWhileDown(
-                        windows, fault, awayFrom is null ? fault.AppliedNs : awayFrom(fault), end),
-                }),
-        ];
-    }
+        times ??= OperationTimes.Of(faults.Count == 0 ? [] : windows);
+        return [.. faults.OrderBy(fault => fault.Id).Select(Of)];
 
-    /// <summary>
-    /// Operations of the measured time that succeeded within a time: in windows that began in it, and ended
-    /// in it as well.
-    /// </summary>
-    public static long OkWithin(
-        IEnumerable<WindowRow> windows, long fromNanos, long untilNanos, Func<string, bool>? operation = null)
-    {
-        return windows
-            .Where(row => row.TNs >= fromNanos && OutcomeNames.IsGood(row.Outcome)
-                && PhaseNames.IsMeasured(row.Phase) && operation?.Invoke(row.Operation) != false)
-            .Sum(row => row.EndedBy(untilNanos));
-    }
+        FaultFigures Of(FaultRow fault)
+        {
+            var figures = Compute(slots, end, baseline, fault, FirstUndo(faults, fault));
+            if (fault.AppliedNs is not { } applied || end == 0)
+            {
+                return figures;
+            }
 
-    private static long OkWhileDown(
-        IReadOnlyList<WindowRow> windows, FaultRow fault, long? awayFrom, long end) =>
-        awayFrom is not { } from ? 0 : OkWithin(windows, from,
-            Math.Min(end * WindowRow.LengthNanos, fault.HealRequestedNs ?? fault.HealedNs ?? long.MaxValue));
+            const long Window = WindowRow.LengthNanos;
+            var away = awayFrom is null ? applied : awayFrom(fault);
+            var back = Math.Min(end * Window, fault.HealRequestedNs ?? fault.HealedNs ?? long.MaxValue);
+
+            // From the next window on: what is due in the moment of a fault may still get through.
+            var success = times.FirstSuccess(((away ?? applied) + Window - 1) / Window * Window, end * Window)
+                / Window;
+            return figures with
+            {
+                FirstSuccessNs = (success * Window) - applied,
+                FullRecoveryNs =
+                    (calm.Where(window => window >= success).Min(window => (long?)window) * Window)
+                    - applied,
+                OkWhileDown = away is { } from
+                    ? times.Within(Math.Max(from, begin * Window), back).Sum(kind => kind.Ok) : 0,
+            };
+        }
+    }
 
     /// <summary>
     /// When, after this fault, the first one began to be undone: what clients notice from then on may be the
@@ -97,8 +102,7 @@ public static class Availability
         .Min(other => other.HealRequestedNs) ?? long.MaxValue;
 
     private static FaultFigures Compute(
-        SortedDictionary<long, Slot> slots, long end, Baseline baseline, List<long> calm, FaultRow fault,
-        long firstUndo)
+        SortedDictionary<long, Slot> slots, long end, Baseline baseline, FaultRow fault, long firstUndo)
     {
         var figures = new FaultFigures(
             fault.Id, fault.Kind, fault.Node, fault.AppliedNs, fault.HealedNs, null, null, null, null,
@@ -135,43 +139,7 @@ public static class Availability
             DetectNs = detect,
             UnavailableReadNs = deafReads,
             UnavailableWriteNs = deafWrites,
-            FirstSuccessNs = FirstSuccess(slots, applied, end),
-            FullRecoveryNs = FullRecovery(calm, applied),
         };
-    }
-
-    /// <summary>
-    /// Until both reads and writes (those that are attempted at all) of windows behind the fault had
-    /// succeeded; to the window in which that was.
-    /// </summary>
-    private static long? FirstSuccess(SortedDictionary<long, Slot> slots, long applied, long end)
-    {
-        var from = (applied + WindowRow.LengthNanos - 1) / WindowRow.LengthNanos;
-        var reads = long.MaxValue;
-        var writes = long.MaxValue;
-        var askedReads = false;
-        var askedWrites = false;
-        for (var i = from; i < end; i++)
-        {
-            if (slots.TryGetValue(i, out var slot))
-            {
-                askedReads |= slot.AllReads > 0;
-                askedWrites |= slot.AllWrites > 0;
-                reads = Math.Min(reads, slot.ReadEndNs);
-                writes = Math.Min(writes, slot.WriteEndNs);
-            }
-        }
-
-        var both = Math.Max(askedReads ? reads : 0, askedWrites ? writes : 0);
-        return both is 0 or long.MaxValue
-            ? null : (both / WindowRow.LengthNanos * WindowRow.LengthNanos) - applied;
-    }
-
-    private static long? FullRecovery(List<long> calm, long applied)
-    {
-        var place = calm.BinarySearch(applied / WindowRow.LengthNanos);
-        place = place < 0 ? ~place : place;
-        return place == calm.Count ? null : Math.Max(0, (calm[place] * WindowRow.LengthNanos) - applied);
     }
 
     /// <summary>
@@ -186,7 +154,7 @@ public static class Availability
         {
             var goodput = 0L;
             var latencies = new List<double>(Needed);
-            var calm = true;
+            var (calm, slow) = (true, 0);
             for (var i = from; i < from + Needed; i++)
             {
                 if (!slots.TryGetValue(i, out var slot))
@@ -195,6 +163,8 @@ public static class Availability
                 }
 
                 goodput += slot.Good;
+                slow += slot.MaxUs > baseline.AlarmUs ? 1 : 0;
+                calm &= i > from || (slot.Bad == 0 && slow == 0);
                 calm &= slot.AllReads == 0 || slot.GoodReads > 0;
                 calm &= slot.AllWrites == 0 || slot.GoodWrites > 0;
                 if (slot.Good > 0)
@@ -203,7 +173,8 @@ public static class Availability
                 }
             }
 
-            if (calm && goodput >= RecoveredGoodput * baseline.GoodPerWindow * Needed
+            if (calm && slow <= MaxSlowWindows
+                && goodput >= RecoveredGoodput * baseline.GoodPerWindow * Needed
                 && Median(latencies) <= RecoveredLatency * baseline.P99Us)
             {
                 found.Add(from);
@@ -230,13 +201,11 @@ public static class Availability
             {
                 slot.AllReads += row.Count;
                 slot.GoodReads += good ? row.Count : 0;
-                slot.ReadEndNs = good ? Math.Min(slot.ReadEndNs, EndOfHalf(row)) : slot.ReadEndNs;
             }
             else
             {
                 slot.AllWrites += row.Count;
                 slot.GoodWrites += good ? row.Count : 0;
-                slot.WriteEndNs = good ? Math.Min(slot.WriteEndNs, EndOfHalf(row)) : slot.WriteEndNs;
             }
 
             slot.Bad += good ? 0 : row.Count;
@@ -246,8 +215,6 @@ public static class Availability
 
         return slots;
     }
-
-    private static long EndOfHalf(WindowRow row) => row.TNs + (long)((row.LatencyP50Us ?? 0) * 1000);
 
     private static double Median(List<double> values)
     {

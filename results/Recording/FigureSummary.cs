@@ -130,11 +130,7 @@ internal sealed class FigureSummary(PhaseBook phases, long endNanos)
             Offered(999), Offered(950));
 
         // Whatever brought no success takes for ever; null: for ever.
-        double? Offered(int perMille)
-        {
-            var rank = LatencyPoint.Rank(all, perMille);
-            return rank > good ? null : Histograms.MicrosAt(latency, 100.0 * rank / good);
-        }
+        double? Offered(int perMille) => Histograms.MicrosOfRank(latency, LatencyPoint.Rank(all, perMille));
     }
 
     private static IEnumerable<LatencyRow> Spectrum(

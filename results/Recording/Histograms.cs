@@ -13,11 +13,16 @@ internal static class Histograms
     public static LongHistogram Create() => new(1, HighestNanos, 3);
 
     /// <summary>
-    /// Microseconds at a percentile; null when nothing was recorded (the library would throw).
+    /// Microseconds at a percentile by nearest rank, as in windows: the library would round the rank down,
+    /// too.
     /// </summary>
-    public static double? MicrosAt(LongHistogram? histogram, double percentile) =>
-        histogram is null || histogram.TotalCount == 0
-            ? null : Micros(histogram.GetValueAtPercentile(percentile));
+    public static double? MicrosAt(LongHistogram? histogram, double percentile) => MicrosOfRank(
+        histogram, LatencyPoint.Rank(histogram?.TotalCount ?? 0, (int)Math.Round(percentile * 10)));
+
+    /// <summary>Null when fewer were recorded, or none.</summary>
+    public static double? MicrosOfRank(LongHistogram? histogram, long rank) =>
+        histogram is null || rank < 1 || rank > histogram.TotalCount
+            ? null : Micros(histogram.GetValueAtPercentile(100.0 * rank / histogram.TotalCount));
 
     /// <summary>The largest value in microseconds; null when nothing was recorded.</summary>
     public static double? MaxMicros(LongHistogram? histogram) =>

@@ -230,7 +230,7 @@ public sealed class RunRecorder : IDisposable
             _downtime.Add(operation.Type, operation.Outcome, operation.IntendedNanos, latency);
             if (KeepsOperations)
             {
-                _times.Add(OperationNames.IsRead(operation.Type), operation.IntendedNanos,
+                _times.Add(operation.Type, operation.IntendedNanos,
                     operation.Outcome is Outcome.Ok or Outcome.NotFound ? latency : null);
             }
 

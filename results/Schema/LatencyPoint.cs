@@ -8,14 +8,22 @@ namespace Testbed.Results;
 public sealed record LatencyPoint(
     string Name, int PerMille, Func<OperationFigures, double?> Good, Func<OperationFigures, double?> Offered)
 {
+    /// <summary>The median.</summary>
+    public static LatencyPoint P50 { get; } = new("p50", 500, o => o.LatencyP50Us, o => o.OfferedP50Us);
+
+    /// <summary>Nine in ten.</summary>
+    public static LatencyPoint P90 { get; } = new("p90", 900, o => o.LatencyP90Us, o => o.OfferedP90Us);
+
+    /// <summary>The tail.</summary>
+    public static LatencyPoint P99 { get; } = new("p99", 990, o => o.LatencyP99Us, o => o.OfferedP99Us);
+
+    /// <summary>The far tail.</summary>
+    public static LatencyPoint P999 { get; } = new("p99.9", 999, o => o.LatencyP999Us, o => o.OfferedP999Us);
+
     /// <summary>All of them, ascending.</summary>
     public static IReadOnlyList<LatencyPoint> All { get; } =
     [
-        new("p50", 500, o => o.LatencyP50Us, o => o.OfferedP50Us),
-        new("p90", 900, o => o.LatencyP90Us, o => o.OfferedP90Us),
-        new("p95", 950, _ => null, o => o.OfferedP95Us),
-        new("p99", 990, o => o.LatencyP99Us, o => o.OfferedP99Us),
-        new("p99.9", 999, o => o.LatencyP999Us, o => o.OfferedP999Us),
+        P50, P90, new("p95", 950, _ => null, o => o.OfferedP95Us), P99, P999,
         new("max", 1000, o => o.LatencyMaxUs, _ => null),
     ];
 
@@ -30,7 +38,7 @@ public sealed record LatencyPoint(
     public double Of(OperationFigures figures)
     {
         ArgumentNullException.ThrowIfNull(figures);
-        var good = figures.Ok + figures.NotFound;
+        var good = figures.Succeeded;
         var rank = Rank(figures.Offered, PerMille);
         return (rank > good ? null
             : Offered(figures) ?? (good == figures.Offered ? Good(figures) : null)

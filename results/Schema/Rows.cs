@@ -20,20 +20,6 @@ public sealed partial record WindowRow(
 {
     /// <summary>Length of a window.</summary>
     internal const long LengthNanos = 100_000_000;
-
-    /// <summary>
-    /// How many of these operations had ended at a time, to a window, as far as the percentiles tell: a
-    /// window holds them by when they were to begin, and one that waits out an outage ends long after it.
-    /// </summary>
-    public long EndedBy(long nanos)
-    {
-        var leftUs = (nanos - TNs) / 1000.0;
-        return nanos < TNs + LengthNanos ? 0
-            : !(LatencyMaxUs > leftUs) ? Count
-            : LatencyP99Us <= leftUs ? (long)Math.Ceiling(Count * 0.99)
-            : LatencyP50Us <= leftUs ? (long)Math.Ceiling(Count * 0.5)
-            : 0;
-    }
 }
 
 /// <summary>

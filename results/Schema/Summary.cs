@@ -70,10 +70,19 @@ public sealed record Summary
     /// <summary>Availability around each fault.</summary>
     public required IReadOnlyList<FaultFigures> Faults { get; init; }
 
+    /// <summary>What clients got while most nodes were away; null: none was, or the run is older.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WhileDownFigures? WhileDown { get; init; }
+
+    /// <summary>From the first fault on; null: no fault, or no operation failed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public KeyOutageFigures? KeyOutage { get; init; }
+
     /// <summary>
-    /// Acknowledged writes that are gone: those that answers contradict, and those declared LOST.
+    /// Acknowledged writes that are certainly gone: those that answers contradict, and those declared LOST. A
+    /// lower bound, for nobody can miss a write that was overwritten before it was read.
     /// </summary>
-    [JsonIgnore]
+    [JsonPropertyName("lost_writes_at_least")]
     public long LostWrites => Check.LostWrites + (DeclaredLost?.LostWrites ?? 0);
 
     /// <summary>
@@ -162,7 +171,7 @@ public sealed record CheckFigures(
 /// </summary>
 public sealed record ByteFigures(
     long LogicalBytes, long? StoredPayloadBytes, long? StoredTotalBytes, double? StoredPerLogical,
-    double TheoryStoredPerLogical, long? ClientSentBytes, long? NodeSentBytes, long? NodeReceivedBytes,
+    double? TheoryStoredPerLogical, long? ClientSentBytes, long? NodeSentBytes, long? NodeReceivedBytes,
     double? SentPerOperation, double? CpuMicrosPerOperation);
 
 /// <summary>

@@ -11,7 +11,7 @@ internal static class Anomalies
 {
     /// <summary>The gravest kind that there is, with its number.</summary>
     public static string Of(in CheckCounts counts) =>
-        counts.LostWrites > 0 ? "lost " + Count(counts.LostWrites, "acknowledged write")
+        counts.LostWrites > 0 ? "lost at least " + Count(counts.LostWrites, "acknowledged write")
         : counts.StaleReads > 0 ? Count(counts.StaleReads, "stale read")
         : "answers that no order explains on " + Count(counts.InvalidKeys, "key");
 

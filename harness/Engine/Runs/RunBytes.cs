@@ -21,7 +21,7 @@ internal static class RunBytes
             ? usage.Sum(u => u[NodeFigure.Cpu]) : null;
         return new ByteFigures(
             logical, payload, total, logical == 0 ? null : (double?)payload / logical,
-            options.System.StoredPerByte(
+            payload is null ? null : options.System.StoredPerByte(
                 options.Layout, logical == 0 ? 0 : (double)(found.FinalRead?.TinyReadBytes ?? 0) / logical),
             found.ClientSentBytes, sent, Sum(NodeFigure.Received),
             operations == 0 ? null : (double?)(sent + (found.ClientSentBytes ?? 0)) / operations,

@@ -14,7 +14,10 @@ internal static class RunSummary
     {
         var figures = found.Figures ?? throw new InvalidOperationException("the recorder was not finished");
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
-        var faults = Faults(folder, found);
+        var rows = found.MeasuredFromNanos is { } origin ? found.Tracker?.Rows(origin) : null;
+        var faults = rows is null ? [] : Faults(folder, found, rows);
+        rows ??= [];
+        var keyOutage = KeyOutage(folder, found, figures, rows);
         var budget = Budget(folder, found, figures);
         var notes = Notes(options, found, figures);
         var loss = Loss(options, found, check);
@@ -22,15 +25,16 @@ internal static class RunSummary
         if (check.Counterexamples.Count > 0)
         {
             found.Keep(() => CounterexampleReport.Write(
-                folder.RunId, verdict, check.Counterexamples, folder.TimelinePath));
+                folder.RunId, verdict, check.Counterexamples, folder.TimelinePath,
+                found.MeasuredFromNanos ?? 0));
         }
 
-        return LimitCheck.Judge(new Summary
+        var summary = new Summary
         {
             RunId = folder.RunId,
             Complete = !found.Interrupted && found.FinalRead is not null,
             Verdict = verdict,
-            VerdictReason = reason,
+            VerdictReason = options.System.Redact(reason),
             ExitCode = exitCode,
             MeasuredNs = figures.MeasuredNs,
             Downtime = figures.Downtime,
@@ -46,28 +50,39 @@ internal static class RunSummary
             Memory = RunBytes.Memory(found),
             Traffic = found.Traffic.Count == 0 ? null : found.Traffic,
             Faults = faults,
+            KeyOutage = keyOutage,
             Budget = budget,
             Upgrade = found.Upgrade?.Figures,
             Rebuilds = Rebuilds(found),
             DeclaredLost = loss,
             Nodes = Nodes(options, found),
             ClientCounters = found.ClientCounters,
-            Notes = notes,
+            Notes = [.. notes.Select(options.System.Redact)],
+        };
+        return LimitCheck.Judge(summary with
+        {
+            WhileDown = figures.Times is { } times
+                ? Downtime.WhileDown(summary, rows, options.Nodes, () => times) : null,
         }, options.Thresholds.All);
     }
 
-    private static List<FaultFigures> Faults(RunFolder folder, RunFindings found)
-    {
-        if (found.Tracker is not { } tracker || found.MeasuredFromNanos is not { } origin)
-        {
-            return [];
-        }
+    /// <summary>Only the history has keys; it is read again where there is something to find.</summary>
+    private static KeyOutageFigures? KeyOutage(
+        RunFolder folder, RunFindings found, RunFigures figures, IReadOnlyList<FaultRow> faults) =>
+        faults.Min(fault => fault.AppliedNs) is { } first && found.MeasuredFromNanos is { } from
+        && SuccessRule.Failures(figures.Operations) is not null
+            ? found.Keep(() => KeyOutages.Longest(
+                HistoryReader.Read(folder.HistoryPath).Operations, Math.Max(first, from),
+                from + figures.MeasuredNs))
+            : null;
 
-        var rows = tracker.Rows(origin);
+    private static List<FaultFigures> Faults(
+        RunFolder folder, RunFindings found, IReadOnlyList<FaultRow> rows)
+    {
         found.Keep(() => CsvRows.Write(folder.FaultsPath, rows));
         return [.. Availability.Compute(
             found.Keep(folder.ReadWindows) ?? [], rows,
-            row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs))
+            row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Figures?.Times)
             .Select(f => f with
             {
                 CaughtUpNs = found.Watch?.CaughtUpNanos(f.Id),

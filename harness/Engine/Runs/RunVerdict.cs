@@ -47,7 +47,7 @@ internal static class RunVerdict
         var failures = SuccessRule.Failures(figures.Operations) is { } failed ? "; " + failed : "";
         if (isFound)
         {
-            var promise = beyond is null ? $"{facts.Title} promises no more"
+            var promise = beyond is null ? $"{facts.Title} does not promise linearizability"
                 : $"level {options.Durability} does not promise to survive a {beyond}";
             return (VerdictKind.Found, $"{Anomalies.Of(check.Result.Counts)}; {promise}{failures}",
                 ExitCodes.Ok);

@@ -63,8 +63,8 @@ public sealed class AttachTests : IDisposable
         // The second run finds the records of the first, and counts only what it stored itself. An element is
         // larger than planned for a while where a node was slow.
         Assert.All(runs.Take(2).Select(r => r.ReadSummary()!.Bytes), b => Assert.InRange(
-            b.StoredPerLogical!.Value, b.TheoryStoredPerLogical * 0.95,
-            b.TheoryStoredPerLogical * (strategy == "ecc" ? 2 : 1.2)));
+            b.StoredPerLogical!.Value, b.TheoryStoredPerLogical!.Value * 0.95,
+            b.TheoryStoredPerLogical!.Value * (strategy == "ecc" ? 2 : 1.2)));
         var samples = runs[1].ReadNodes().Where(n => n.State != "unknown").ToList();
         Assert.Equal(Nodes, samples.Select(n => n.Node).Distinct().Count());
         Assert.All(samples,

@@ -188,6 +188,7 @@ internal static class Sample
               "by_snapshot": false
             }
           ],
+          "lost_writes_at_least": 0,
           "rebuilds": [
             {
               "fault_id": 1,

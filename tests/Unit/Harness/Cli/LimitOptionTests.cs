@@ -30,6 +30,9 @@ public sealed class LimitOptionTests
             "--limit \"read.p99 < 1ms\": workloade has no read, only insert and scan" },
         { ["--limit", "writes.downtime < 1s", "--workload", "c"],
             "--limit \"writes.downtime < 1s\": workloadc has no write, only read" },
+        { ["--limit", "stored_per_byte < 2", "--system", "etcd", "--dry-run"],
+            "--limit \"stored_per_byte < 2\": stored_per_byte cannot be measured: etcd does not report the bytes "
+                + "that it stores and sends" },
         { ["--json", "--markdown"],
             "--json and --markdown exclude each other: there is one standard output" },
     };

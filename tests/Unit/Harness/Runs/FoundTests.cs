@@ -25,12 +25,12 @@ public sealed class FoundTests
     public void A_lost_write_is_found_where_nothing_was_promised_and_invalid_where_it_was()
     {
         Assert.Equal(
-            (VerdictKind.Found, "lost 1 acknowledged write; Redis-like promises no more", ExitCodes.Ok),
+            (VerdictKind.Found, "lost at least 1 acknowledged write; Redis-like does not promise linearizability", ExitCodes.Ok),
             Judge("nothing", LostWrite));
         Assert.Equal((VerdictKind.Invalid, "the history is not linearizable", ExitCodes.Invalid),
             Judge("linearizable", LostWrite));
         Assert.Equal(
-            (VerdictKind.Found, "2 stale reads; Redis-like promises no more", ExitCodes.Ok),
+            (VerdictKind.Found, "2 stale reads; Redis-like does not promise linearizability", ExitCodes.Ok),
             Judge("nothing", StaleRead));
         Assert.Equal(
             (VerdictKind.Valid, "all 2 operations are linearizable, which Redis-like does not promise",
@@ -41,7 +41,7 @@ public sealed class FoundTests
     [Theory]
     [InlineData(
         "os", false, VerdictKind.Found,
-        "lost 1 acknowledged write; level os does not promise to survive a power-off")]
+        "lost at least 1 acknowledged write; level os does not promise to survive a power-off")]
     [InlineData("os", true, VerdictKind.Invalid, "the history is not linearizable")]
     [InlineData("fsync", false, VerdictKind.Invalid, "the history is not linearizable")]
     public void What_a_loss_of_power_took_is_held_against_the_level_of_durability(

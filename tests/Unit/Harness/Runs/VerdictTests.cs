@@ -196,7 +196,7 @@ public sealed class VerdictTests : IDisposable
         };
         var bytes = Summarise(options, Reads(1, 0, 1)).Bytes;
         Assert.Equal(1000, bytes.LogicalBytes);
-        Assert.Equal(theory, bytes.TheoryStoredPerLogical, 9);
+        Assert.Equal(theory, bytes.TheoryStoredPerLogical!.Value, 9);
     }
 
     private static OperationFigures Reads(long ok, long failed, double? p99Us) => new(

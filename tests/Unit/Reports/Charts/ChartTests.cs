@@ -69,14 +69,16 @@ public class ChartTests
     }
 
     [Theory]
-    [InlineData("kill", " with nodes down")]
-    [InlineData("slow-link", " under faults")]
-    public void Nodes_are_called_down_only_where_a_fault_took_them_away(string kind, string end)
+    [InlineData("kill", "2 nodes down for a while")]
+    [InlineData("slow-link", "no node was taken away")]
+    public void Nodes_are_called_down_only_where_a_fault_took_them_away(string kind, string words)
     {
         RunData run = new FakeRun().Build();
         run = run with { Faults = [.. run.Faults.Select(fault => fault with { Kind = kind })] };
 
-        Assert.EndsWith(end, LatencySpectrumChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
+        Assert.Contains(words, TimelineChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
+        Assert.EndsWith(
+            " in degraded", LatencySpectrumChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
     }
 
     [Fact]

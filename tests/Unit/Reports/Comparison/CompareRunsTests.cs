@@ -180,7 +180,7 @@ public sealed class CompareRunsTests : IDisposable
 
     private static RunData Run(int seed, double cpu)
     {
-        RunData run = new FakeRun(seed) { Seconds = 3, Strategy = "raft" }.Build();
+        RunData run = new FakeRun(seed) { Seconds = 3, Kills = 0, Strategy = "raft" }.Build();
         return run with
         {
             Manifest = run.Manifest with { Seed = (ulong)(seed % 10 / 2) },
@@ -193,7 +193,7 @@ public sealed class CompareRunsTests : IDisposable
 
     private string Save(string strategy)
     {
-        RunData run = new FakeRun { Seconds = 3, Rate = 100, Strategy = strategy }.Build();
+        RunData run = new FakeRun { Seconds = 3, Kills = 0, Rate = 100, Strategy = strategy }.Build();
         RunFolder folder =
             RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, strategy, "b", "kill2");
         folder.Write(run.Manifest with { RunId = folder.RunId });

@@ -108,7 +108,7 @@ public sealed class GateReportTests : IDisposable
 
     private string Save(int round, bool? keepsLimit = null)
     {
-        RunData run = new FakeRun(++_saved) { Seconds = 3, Rate = 500 }.Build();
+        RunData run = new FakeRun(++_saved) { Seconds = 3, Kills = 0, Rate = 500 }.Build();
         RunFolder folder = RunFolder.Create(
             _temporary.In("runs"), DateTimeOffset.UnixEpoch.AddSeconds(_saved), "ecc", "a", "kill1");
         folder.Write(run.Manifest with { RunId = folder.RunId, Seed = (ulong)round });

@@ -39,7 +39,7 @@ public sealed class MarkdownTextTests
         Assert.Contains(@"label \<img\> @&#8203;me", text, StringComparison.Ordinal);
         Assert.Matches(@"\n\| operation \| ok \| failed \| unknown \| p50 .*\|\n\|---\|--:\|", text);
         Assert.Contains("\n- n1 killed at 10.0 s", text, StringComparison.Ordinal);
-        Assert.Contains("\n- writes: lost 0 of 3,021 acknowledged", text, StringComparison.Ordinal);
+        Assert.Contains("\n- writes: lost at least 0 of 3,021 acknowledged", text, StringComparison.Ordinal);
         var folded = text[text.IndexOf("<details>", StringComparison.Ordinal)..];
         Assert.Contains("\nharness run --strategy ecc", folded, StringComparison.Ordinal);
         Assert.DoesNotContain("<img>", text, StringComparison.Ordinal);

@@ -12,7 +12,8 @@ public sealed class SummaryLineTests
     {
         var line = SummaryLine.Of(new FakeRun().Build());
         Assert.Matches(
-            @"^VALID  ECC \(5,3\), workload b: goodput [\d,]+/s, read p99 \S+ ms, update p99 \S+ ms, faults 2, "
+            @"^VALID  ECC \(5,3\), workload b: goodput [\d,]+/s, read p99 \S+ ms, update p99 \S+ ms, "
+            + @"\d of [\d,]+ updates failed or are unknown \(0\.\d+ %\), faults 2, "
             + "longest time a client got no answer: reads ", line);
         Assert.DoesNotContain('\n', line);
     }

@@ -130,7 +130,7 @@ public class SummaryTextTests
         Assert.Contains(", writes 800 ms\n", text, StringComparison.Ordinal);
         Assert.Contains("full goodput and latency again within 1.50 s of the fault", text,
             StringComparison.Ordinal);
-        Assert.Contains("lost 0 of 3,021 acknowledged", text, StringComparison.Ordinal);
+        Assert.Contains("lost at least 0 of 3,021 acknowledged", text, StringComparison.Ordinal);
         Assert.Contains("unknown 4: 1 took effect, 3 were never seen", text, StringComparison.Ordinal);
         Assert.Contains("(theory 1.67x)", text, StringComparison.Ordinal);
     }

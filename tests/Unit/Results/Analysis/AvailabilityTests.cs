@@ -1,4 +1,3 @@
-using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Results;
@@ -45,16 +44,28 @@ public sealed class AvailabilityTests
         var figures = Only(windows, Kill(10 * Second, healed: 15 * Second));
         Assert.Equal(0, figures.OkWhileDown);
         Assert.Equal(5 * Second, figures.FirstSuccessNs);
-        Assert.Equal(200, Availability.OkWithin(windows, 9_900 * Ms, 15 * Second));
-        Assert.Equal(190, Availability.OkWithin(windows, 9_900 * Ms, 15 * Second, OperationNames.IsRead));
+        Assert.Equal(
+            [("read", 51 * 190, 190), ("update", 51 * 10, 10)],
+            OperationTimes.Of(windows).Within(9_900 * Ms, 15 * Second)
+                .Select(kind => (kind.Operation, (int)kind.Offered, (int)kind.Ok)));
     }
 
     [Fact]
     public void Of_a_window_as_many_have_ended_as_its_percentiles_say()
     {
-        var row = new WindowRow(0, "steady", "read", "ok", 200, 1000, 150_000, 900_000, 1, 1);
+        var times = OperationTimes.Of([new(0, "steady", "read", "ok", 200, 1000, 150_000, 900_000, 1, 1)]);
         Assert.Equal([0, 100, 198, 200],
-            new[] { 99 * Ms, 100 * Ms, 150 * Ms, 900 * Ms }.Select(row.EndedBy));
+            new[] { Ms / 2, 100 * Ms, 150 * Ms, 900 * Ms }.Select(until => times.Within(0, until)[0].Ok));
+    }
+
+    [Fact]
+    public void Full_service_never_comes_before_the_first_success()
+    {
+        // What is due in the second after the kill waits 1.4 s; later operations are as fast as ever.
+        var windows = Windows(0, 300, (_, _) => "ok").Select(row => row.TNs / Second != 10 ? row
+            : row with { LatencyP50Us = 1.4e6, LatencyP99Us = 1.4e6, LatencyMaxUs = 1.4e6 }).ToList();
+        var figures = Only(windows, Kill(10 * Second, healed: 20 * Second));
+        Assert.Equal((Second, Second), (figures.FirstSuccessNs!.Value, figures.FullRecoveryNs!.Value));
     }
 
     [Fact]

@@ -1,0 +1,50 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// What became of acknowledged writes. A history shows a lower bound of those that are lost.
+/// </summary>
+internal static class LossText
+{
+    /// <summary>For a cell or a tile.</summary>
+    public static string Count(Findings findings) =>
+        findings.LostWrites is long lost ? "at least " + Units.Count(lost) : "not known";
+
+    /// <summary>The whole of it.</summary>
+    public static string Sentence(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        string acknowledged = Units.Count(summary.Check.AcknowledgedWrites) + " acknowledged";
+        if (findings.LostWrites is null)
+        {
+            return $"{acknowledged}; no key could be read back, so what was lost is not known";
+        }
+
+        string beside = summary.DeclaredLost is { LostWrites: > 0 }
+            ? ", with the data that were declared LOST"
+            : summary.DeclaredLost is not null ? " beside what was declared LOST"
+            : summary.ReadBack is { UnansweredKeys: > 0 } read
+                ? $", as far as {Units.Count(read.AnsweredKeys)} of "
+                    + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
+                : "";
+        bool isAllRead = summary.ReadBack is { UnansweredKeys: 0 };
+        return string.Join("; ",
+            Doubts(summary.Check, isAllRead).Prepend($"lost {Count(findings)} of {acknowledged}{beside}"));
+    }
+
+    /// <summary>The writes that may be lost, too.</summary>
+    public static IEnumerable<string> Doubts(CheckFigures check, bool isAllRead = false)
+    {
+        if (check.SuspectWrites > 0)
+        {
+            yield return $"{Units.Count(check.SuspectWrites)} never seen while an older value was";
+        }
+
+        if (check.UnreadWrites > 0)
+        {
+            yield return Units.Count(check.UnreadWrites)
+                + (isAllRead ? " overwritten before anybody read them" : " never read");
+        }
+    }
+}

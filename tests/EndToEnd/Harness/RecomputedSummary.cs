@@ -1,0 +1,222 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Text.Json.Nodes;
+
+namespace Testbed.Tests.EndToEnd.Harness;
+
+/// <summary>
+/// The numbers of summary.json by their definitions, from the history and the times of phases and faults. It
+/// uses nothing of the product, on purpose. For a closed loop of reads and updates with one fault.
+/// </summary>
+internal sealed class RecomputedSummary
+{
+    private const long Window = 100_000_000;
+    private readonly List<Operation> _all = [];
+    private readonly List<(string Name, long From, long Until)> _phases;
+    private readonly long _from;
+    private readonly long _until;
+
+    public RecomputedSummary(string folder, JsonNode summary)
+    {
+        using var lines = new StreamReader(new GZipStream(
+            File.OpenRead(Directory.GetFiles(folder, "history*.gz").Single()), CompressionMode.Decompress));
+        Dictionary<long, long> invoked = [];
+        while (lines.ReadLine() is { } line)
+        {
+            var e = JsonNode.Parse(line)!;
+            if ((string?)e["type"] == "invoke")
+            {
+                invoked[(long)e["process"]!] = (long)e["time"]!;
+            }
+            else if ((string?)e["type"] is { } type)
+            {
+                _all.Add(new((string)e["f"]! == "read", (long)e["key"]!, (string?)e["value"], type,
+                    invoked[(long)e["process"]!], (long)e["time"]!));
+            }
+        }
+
+        _phases = [.. summary["phases"]!.AsArray()
+            .Select(p => ((string)p!["name"]!, (long)p["start_ns"]!, (long)p["end_ns"]!))];
+        (_from, _until) = (_phases.First(p => p.Name == "steady").From, _phases[^1].From);
+        Values["measured_ns"] = _until - _from;
+        Check();
+        foreach (var (i, row) in summary["operations"]!.AsArray().Index())
+        {
+            Operations($"operations.{i}.", (string)row!["phase"]!, (string)row["operation"]!);
+        }
+
+        foreach (var (i, row) in summary["downtime"]!.AsArray().Index())
+        {
+            Downtime($"downtime.{i}.", (string)row!["phase"]!);
+        }
+
+        var fault = File.ReadLines(Path.Combine(folder, "faults.csv")).Last().Split(',')[4..8]
+            .Select(field => long.Parse(field, CultureInfo.InvariantCulture)).ToArray();
+        Fault(applied: fault[0], gone: fault[1], back: fault[2], healed: fault[3]);
+    }
+
+    /// <summary>By path, such as <c>check.keys</c>; null where the summary has to have none.</summary>
+    public Dictionary<string, double?> Values { get; } = [];
+
+    /// <summary>The longest time that a client got no answer, as the text has it.</summary>
+    public Dictionary<string, double> LongestWaits { get; } = [];
+
+    private static double? Micros(IEnumerable<double> nanos, double share)
+    {
+        double[] sorted = [.. nanos.Order()];
+        return sorted.Length > 0 && sorted[(int)Math.Ceiling(sorted.Length * (decimal)share) - 1] is var value
+            && double.IsFinite(value) ? value / 1000 : null;
+    }
+
+    private List<(long From, long Until)> Spans(string phase) => phase == "measured" ? [(_from, _until)]
+        : [.. _phases.Where(p => p.Name == phase).Select(p => (p.From, p.Until))];
+
+    private List<Operation> Due(bool isRead, long from, long until) =>
+        _all.FindAll(o => o.IsRead == isRead && o.Start >= from && o.Start < until);
+
+    private void Check()
+    {
+        var seen = _all.Where(o => o.IsRead && o.IsOk).Select(o => o.Value).ToHashSet();
+        var writes = _all.FindAll(o => !o.IsRead);
+        var last = _all.Where(o => o.IsRead && o.IsOk).GroupBy(o => o.Key).Select(k => k.MaxBy(o => o.Start)!)
+            .ToList();
+        var byValue = writes.ToDictionary(o => o.Value!);
+        var newest = writes.Where(o => o.IsOk).GroupBy(o => o.Key).ToDictionary(k => k.Key, k => k.ToList());
+        var lost = last.Sum(read => newest[read.Key].Count(write => write.End < read.Start
+            && byValue[read.Value!] is { IsOk: true } shown && shown.End < write.Start));
+        Values["check.operations"] = _all.Count;
+        Values["check.keys"] = _all.DistinctBy(o => o.Key).Count();
+        Values["check.acknowledged_writes"] = writes.Count(o => o.IsOk);
+        Values["check.lost_writes"] = Values["lost_writes_at_least"] = lost;
+        Values["check.unread_writes"] = writes.Count(o => o.IsOk && !seen.Contains(o.Value));
+        Values["check.indefinite_writes"] = writes.Count(o => o.Type == "info");
+        Values["check.indefinite_seen"] = writes.Count(o => o.Type == "info" && seen.Contains(o.Value));
+
+        // The run is valid, or the test has failed before.
+        Values["check.stale_reads"] = Values["check.corrupt_reads"] = Values["check.suspect_writes"] = 0;
+        Values["read_back.answered_keys"] = last.Count(read => read.Start >= _until);
+        Values["read_back.unanswered_keys"] = last.Count(read => read.Start < _until);
+    }
+
+    private void Operations(string path, string phase, string kind)
+    {
+        var spans = Spans(phase);
+        var due = spans.SelectMany(span => Due(kind == "read", span.From, span.Until)).ToList();
+        var good = due.Where(o => o.IsOk).Select(o => o.Latency).ToList();
+        Values[path + "ok"] = due.Count(o => o.IsOk && o.Value is not null);
+        Values[path + "not_found"] = due.Count(o => o.IsOk && o.Value is null);
+        Values[path + "failed"] = due.Count(o => o.Type == "fail");
+        Values[path + "unknown"] = due.Count(o => o.Type == "info");
+        Values[path + "corrupt"] = Values[path + "shed"] = Values[path + "degraded"] = 0;
+        Values[path + "goodput_per_second"] = good.Count / (spans.Sum(span => span.Until - span.From) / 1e9);
+        Values[path + "latency_max_us"] = Micros(good, 1);
+        foreach (var (name, share) in new[] { ("50", 0.5), ("90", 0.9), ("95", 0.95), ("99", 0.99),
+            ("999", 0.999) })
+        {
+            Values[$"{path}latency_p{name}_us"] = Values[$"{path}service_p{name}_us"] = Micros(good, share);
+            Values[$"{path}offered_p{name}_us"] = Micros(due.Select(o => o.Latency), share);
+        }
+    }
+
+    /// <summary>Slots of 10 ms from the first that somebody waits in to the next with an answer.</summary>
+    private void Downtime(string path, string phase)
+    {
+        const long Slot = 10_000_000;
+        var (reads, writes) = (Silent(true), Silent(false));
+        Values[path + "read_ns"] = Within(reads);
+        Values[path + "write_ns"] = Within(writes);
+        Values[path + "either_ns"] = Within(reads.Union(writes));
+
+        double Within(IEnumerable<long> slots) => slots.Sum(slot => Spans(phase).Sum(span =>
+            Math.Max(0, Math.Min(span.Until, (slot + 1) * Slot) - Math.Max(span.From, slot * Slot))));
+
+        List<long> Silent(bool isRead)
+        {
+            var kind = _all.FindAll(o => o.IsRead == isRead);
+            long[] answers = [.. kind.Where(o => o.IsOk).Select(o => o.End / Slot).Distinct().Order()];
+            return [.. answers.Zip(answers.Skip(1)).Where(gap => gap.Second - gap.First > 10)
+                .SelectMany(gap =>
+            {
+                var first = kind.Where(o => o.Start / Slot < gap.Second
+                        && (o.IsOk ? (o.End / Slot) - 1
+                            : Math.Max(o.Start / Slot, (o.End / Slot) - 1)) > gap.First)
+                    .Min(o => (long?)Math.Max(o.Start / Slot, gap.First + 1)) ?? gap.Second;
+                return Enumerable.Range(0, gap.Second - first >= 10 ? (int)(gap.Second - first) : 0)
+                    .Select(i => first + i);
+            })];
+        }
+    }
+
+    private void Fault(long applied, long gone, long back, long healed)
+    {
+        var windows = _all.Where(o => o.Start < _until).ToLookup(o => o.Start / Window);
+        long[] measured = [.. windows.Select(w => w.Key).Where(w => w * Window >= _from).Order()];
+        long[] before = [.. measured.Where(w => (w + 1) * Window <= applied)];
+        long[] after = [.. measured.Where(w => w >= applied / Window)];
+        long[] near = [.. after.Where(w => w <= (healed + 5_000_000_000) / Window)];
+        var usual = Median(before);
+        var isKnown = before.Length >= 10;
+        var success = new[] { true, false }.Max(isRead =>
+            Due(isRead, (gone + Window - 1) / Window * Window, _until).Where(o => o.IsOk)
+                .Min(o => o.End)) / Window;
+        Values["faults.0.applied_ns"] = applied;
+        Values["faults.0.healed_ns"] = healed;
+        Values["faults.0.detect_ns"] = near.Where(w => w * Window < back && (IsSlow(w) || HasFailure(w)))
+            .Min(w => (long?)Math.Max(0, (w * Window) - applied));
+        Values["faults.0.first_success_ns"] = (success * Window) - applied;
+        Values["faults.0.full_recovery_ns"] = after.Where(w => w >= success && isKnown && IsCalmFrom(w))
+            .Min(w => (long?)(w * Window) - applied);
+        Values["faults.0.ok_while_down"] = _all.Count(o => o.IsOk && o.Start >= gone && o.End <= back);
+        (Values["while_down.nodes"], Values["while_down.from_ns"], Values["while_down.until_ns"]) =
+            (1, gone, back);
+        foreach (var (i, isRead, name) in new[] { (0, true, "read"), (1, false, "write") })
+        {
+            var down = Due(isRead, gone, back);
+            Values[$"while_down.operations.{i}.offered"] = down.Count;
+            Values[$"while_down.operations.{i}.ok"] = down.Count(o => o.IsOk && o.End <= back);
+            Values[$"while_down.operations.{i}.offered_p99_us"] = Micros(down.Select(o => o.Latency), 0.99);
+            Values[$"faults.0.unavailable_{name}_ns"] = near.Count(w => IsDeaf(w, isRead)) * Window;
+
+            var since = Due(isRead, applied, _until);
+            var failed = since.FindAll(o => !o.IsOk);
+            var ofOneKey = failed.Select(end => end.End - failed.Where(first => first.Key == end.Key
+                && first.End <= end.End
+                && !since.Exists(o => o.IsOk && o.Key == end.Key && o.End > first.End && o.End < end.End))
+                .Min(first => first.Start)).DefaultIfEmpty().Max();
+            long[] asked = [.. near.Where(w => windows[w].Any(o => o.IsRead == isRead))];
+            var deaf = asked.Select(first => asked.SkipWhile(w => w < first).TakeWhile(w => IsDeaf(w, isRead))
+                .Select(w => (w - first + 1) * Window).LastOrDefault()).Max();
+            Values[$"key_outage.{name}_ns"] = ofOneKey;
+            LongestWaits[name] = Math.Max(Math.Max(ofOneKey, deaf),
+                near.SelectMany(w => windows[w]).Where(o => o.IsRead == isRead).Max(o => o.End - o.Start));
+        }
+
+        bool HasFailure(long w) => windows[w].Any(o => !o.IsOk);
+        bool IsSlow(long w) =>
+            isKnown && windows[w].Any(o => o.End - o.Start > Math.Max(10_000 * usual, 50e6));
+        bool IsDeaf(long w, bool isRead) =>
+            windows[w].Any(o => o.IsRead == isRead) && !windows[w].Any(o => o.IsRead == isRead && o.IsOk);
+
+        double Median(IEnumerable<long> some) => some.Select(w => windows[w].Where(o => o.IsOk)
+                .GroupBy(o => o.IsRead).Max(kind => Micros(kind.Select(o => o.Latency), 0.99)))
+            .OfType<double>().Order().ToList() is { Count: > 0 } p99 ? p99[p99.Count / 2]
+                : double.PositiveInfinity;
+
+        bool IsCalmFrom(long first)
+        {
+            long[] calm = [.. after.Where(w => w >= first && w < first + 50)];
+            return first + 49 <= measured[^1] && !IsSlow(first) && !HasFailure(first)
+                && calm.Count(IsSlow) <= 2
+                && !calm.Any(w => IsDeaf(w, true) || IsDeaf(w, false)) && Median(calm) <= 1.5 * usual
+                && calm.Sum(w => windows[w].Count(o => o.IsOk))
+                    >= 0.95 * 50 * before.Average(w => windows[w].Count(o => o.IsOk));
+        }
+    }
+
+    private sealed record Operation(bool IsRead, long Key, string? Value, string Type, long Start, long End)
+    {
+        public bool IsOk => Type == "ok";
+
+        public double Latency => IsOk ? End - Start : double.PositiveInfinity;
+    }
+}

@@ -1,0 +1,120 @@
+using Testbed.Checker;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Tests.Unit.Reports;
+
+/// <summary>Operations without success show in every answer, by one rule.</summary>
+public sealed class FailedOperationTests
+{
+    private const long Ms = 1_000_000;
+
+    [Fact]
+    public void A_kind_of_operation_that_never_succeeds_proves_nothing()
+    {
+        Assert.Null(SuccessRule.WhyNoProof([("read", 9, 1), ("scan", 0, 0)]));
+        Assert.Equal(
+            "no update succeeded (1,475 tried)",
+            SuccessRule.WhyNoProof([("read", 9, 9), ("update", 1475, 0)]));
+        Assert.Equal(new Standing("VALID, NO SUCCESS", Look.Open), Standing.Of(Run(1, refused: 1).Summary));
+    }
+
+    [Fact]
+    public void One_line_names_the_share_that_failed_and_no_latency_of_the_rest() =>
+        Assert.EndsWith("update p99 no answer, 960 of 1,000 updates failed (96 %)",
+            SummaryLine.Of(Run(1, refused: 0.96)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(new[] { 0.0 }, new[] { 0.96 }, FailState.Open, SeriesVerdict.Open)]
+    [InlineData(
+        new[] { 0.0, 0, 0, 0 }, new[] { 0.02, 0.02, 0.02, 0.02 }, FailState.Failed, SeriesVerdict.Worse)]
+    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.0, 0, 0, 0.02 }, FailState.Open, SeriesVerdict.Open)]
+    [InlineData(
+        new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, SeriesVerdict.Open)]
+    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.0, 0, 0, 0 }, FailState.Kept, SeriesVerdict.NotWorse)]
+    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.005, 0, 0, 0 }, FailState.Kept, SeriesVerdict.NotWorse)]
+    public void Failures_count_against_latency_in_rules_and_gates_as_they_do_in_limits(
+        double[] baseline, double[] candidate, FailState rule, SeriesVerdict gate)
+    {
+        ComparisonModel model = Compare(baseline, candidate, "write-p99>+1000%");
+
+        Assert.Equal(rule, Assert.Single(model.Fails).State);
+        Assert.Equal(
+            gate, SeriesRule.Judge(
+                [.. model.Outcomes.Where(o => o.Metric.IsPrimary)], model.Rules, isLast: true));
+        Assert.DoesNotContain(model.Outcomes, o => o.CandidateMedian is double.NaN);
+    }
+
+    [Fact]
+    public void A_rise_from_no_failures_to_some_is_beyond_every_rule() =>
+        Assert.NotEqual(FailState.Kept, Compare([0], [0.5], "not-ok-share>+10%").Fails[0].State);
+
+    [Fact]
+    public void Count_and_p99_of_a_stretch_of_time_are_of_the_same_operations()
+    {
+        OperationTimes times = new();
+        for (int at = 0; at < 6000; at += 10)
+        {
+            times.Add(OperationType.Read, at * Ms, (at is >= 1000 and < 2200 ? 300 : 1) * Ms);
+            times.Add(OperationType.Update, at * Ms, at is >= 3900 and < 4000 ? null : Ms);
+        }
+
+        Assert.Equal(
+            [new SpanFigures("read", 300, 300, 300_000), new SpanFigures("update", 300, 290, null)],
+            times.Within(1000 * Ms, 4000 * Ms));
+    }
+
+    [Fact]
+    public void A_dead_shard_is_as_long_an_outage_as_its_keys_have_and_two_outages_are_not_one()
+    {
+        // Key 0 times out from 1 s to 11 s. Key 3 is asked for only twice: then, and in a later outage.
+        List<HistoryOperation> history = [Read(3, 5_000, false), Read(3, 30_000, false)];
+        for (int at = 0; at < 20_000; at += 100)
+        {
+            history.Add(Read(at / 100 % 2, at, at % 200 > 0 || at is < 1_000 or >= 11_000));
+        }
+
+        Assert.Equal(new KeyOutageFigures(9_950 * Ms, 0), KeyOutages.Longest(history, 0, 60_000 * Ms));
+
+        static HistoryOperation Read(long key, long at, bool isOk) => new(
+            1, HistoryKind.Read, key, 0, at * Ms, (at + (isOk ? 1 : 150)) * Ms,
+            isOk ? Outcome.Ok : Outcome.Failed);
+    }
+
+    [Fact]
+    public void A_write_that_nobody_saw_while_an_older_value_was_read_misses_a_limit_on_lost_writes()
+    {
+        Summary run = Run(1, 0).Summary;
+        Limit[] none = [Limit.Of("lost", "<=", 0, "0%")];
+
+        LimitFinding blind = LimitCheck.Judge(run with { Check = run.Check with { UnreadWrites = 9 } }, none)
+            .Limits[0];
+        Assert.Equal((true, "at least 0 % (0 gone; 9 never read)"), (blind.IsMet, blind.Found));
+        Assert.False(LimitCheck.Judge(run with { Check = run.Check with { SuspectWrites = 1 } }, none)
+            .Limits[0].IsMet);
+    }
+
+    private static ComparisonModel Compare(double[] baseline, double[] candidate, string rule) => new(
+        [.. baseline.Select((share, i) => Run(i, share))], [.. candidate.Select((share, i) => Run(i, share))],
+        new ComparisonRules { FailOn = [FailRule.Parse(rule)!] });
+
+    /// <summary>A share of its 1,000 updates is refused; the others take a millisecond.</summary>
+    private static RunData Run(int seed, double refused)
+    {
+        RunData run = new FakeRun(seed) { Seconds = 3, Kills = 0 }.Build();
+        long failed = (long)(1000 * refused);
+        return run with
+        {
+            Manifest = run.Manifest with { Seed = (ulong)seed },
+            Summary = run.Summary with
+            {
+                Operations = [.. run.Summary.Operations.Select(o => o.Operation != "update" ? o : o with
+                {
+                    Ok = 1000 - failed, Failed = failed, GoodputPerSecond = 100, OfferedP50Us = 1000,
+                    OfferedP99Us = 1000,
+                })],
+            },
+        };
+    }
+}
