@@ -10,16 +10,16 @@ using Testbed.Transport;
 namespace Testbed.Client;
 
 /// <summary>
-/// The certificate of a cluster that speaks TLS: a folder with <c>cert.pem</c> and <c>key.pem</c>. Whoever
+/// The certificate of a cluster that speaks TLS: a directory with <c>cert.pem</c> and <c>key.pem</c>. Whoever
 /// has it belongs to the cluster; nodes, clients and the harness show it to each other and refuse all others.
 /// </summary>
 public static class ClusterCertificate
 {
     private const int ValidYears = 10;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Makes one. Only the user who did can read the folder.</summary>
-    public static void Make(string folder)
+    /// <summary>Makes one. Only the user who did can read the directory.</summary>
+    public static void Make(string directory)
     {
         var now = TimeProvider.System.GetUtcNow();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -35,16 +35,16 @@ public static class ClusterCertificate
         using var made = request.CreateSelfSigned(now.AddDays(-1), now.AddYears(ValidYears));
         if (OperatingSystem.IsWindows())
         {
-            Directory.CreateDirectory(folder);
+            Directory.CreateDirectory(directory);
         }
         else
         {
             Directory.CreateDirectory(
-                folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
 
-        Write(Path.Combine(folder, SharedCertificate.KeyFile), key.ExportPkcs8PrivateKeyPem());
-        Write(Path.Combine(folder, SharedCertificate.CertificateFile), made.ExportCertificatePem());
+        Write(Path.Combine(directory, SharedCertificate.KeyFile), key.ExportPkcs8PrivateKeyPem());
+        Write(Path.Combine(directory, SharedCertificate.CertificateFile), made.ExportCertificatePem());
     }
 
     /// <summary>
@@ -52,11 +52,11 @@ public static class ClusterCertificate
     /// <see cref="IOException"/> or <see cref="AuthenticationException"/> where that fails.
     /// </summary>
     /// <param name="address">host:port.</param>
-    /// <param name="folder">Folder with the cluster's certificate; null: no TLS.</param>
+    /// <param name="directory">Directory with the cluster's certificate; null: no TLS.</param>
     /// <param name="cancel">Gives up.</param>
-    public static async Task<Stream> ConnectAsync(string address, string? folder, CancellationToken cancel)
+    public static async Task<Stream> ConnectAsync(string address, string? directory, CancellationToken cancel)
     {
-        var certificate = SharedCertificate.Load(folder);
+        var certificate = SharedCertificate.Load(directory);
         var socket = await DialAsync(address, cancel).ConfigureAwait(false);
         var plain = new NetworkStream(socket, ownsSocket: true);
         return certificate is null
@@ -65,17 +65,17 @@ public static class ClusterCertificate
 
     /// <summary>
     /// What the side that is connected to shows and wants to see. Throws <see cref="IOException"/> with one
-    /// line where the folder holds no certificate.
+    /// line where the directory holds no certificate.
     /// </summary>
-    public static SslServerAuthenticationOptions ServerOptions(string folder) =>
-        SharedCertificate.Load(folder)!.ToServer();
+    public static SslServerAuthenticationOptions ServerOptions(string directory) =>
+        SharedCertificate.Load(directory)!.ToServer();
 
     /// <summary>
     /// Why a node does not speak with who has this certificate, or none, in one line; null where it does, or
     /// was not reached. For those who got no answer and wonder why.
     /// </summary>
     /// <param name="address">host:port of the node.</param>
-    /// <param name="certificates">The folder; null: in plain text.</param>
+    /// <param name="certificates">The directory; null: in plain text.</param>
     /// <param name="cancel">Gives up.</param>
     public static async Task<string?> RefusalAsync(
         string address, string? certificates, CancellationToken cancel)
@@ -94,7 +94,7 @@ public static class ClusterCertificate
         string address, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(QueryTimeout);
         X509Certificate? shown = null;
         Socket socket;
         try

@@ -40,7 +40,7 @@ public static class KvClients
 
     /// <summary>
     /// The kernel that clients with this <see cref="KvClientOptions.CodecKernel"/> use. Throws
-    /// <see cref="ArgumentException"/> with one line when this processor has none of that name.
+    /// <see cref="ArgumentException"/> with one line when this CPU has none of that name.
     /// </summary>
     public static string CodecKernel(string? name) => Kernel.Named(name).Name;
 

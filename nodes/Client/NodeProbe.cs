@@ -116,7 +116,7 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Has the node collect its garbage, so that its figures of memory say what it holds. False when it does
+    /// Has the node collect its garbage, so that its metrics of memory say what it holds. False when it does
     /// not answer within half a minute.
     /// </summary>
     public async Task<bool> CollectGarbageAsync(CancellationToken cancel)

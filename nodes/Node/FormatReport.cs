@@ -26,7 +26,7 @@ internal static class FormatReport
         using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true, NewLine = "\n" });
         json.WriteStartObject();
         json.WriteString("schema", "testbed.formats/1");
-        json.WriteString("source", StatusFigures.Source);
+        json.WriteString("source", StatusMetrics.Source);
         json.WriteNumber("wire", FrameHello.CurrentVersion);
         json.WriteStartObject("stored");
         foreach (var core in KnownCores.All)

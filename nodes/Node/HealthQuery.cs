@@ -18,19 +18,19 @@ internal static class HealthQuery
 
     // Health checks of containers give up after seconds; the answer of a node that serves takes
     // milliseconds.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks once; 0 when the node serves, 1 with one line when not.</summary>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, TextWriter errors)
     {
-        var folder = args is [_, _, NodeOptions.CertificatesOption, var given] ? given : null;
-        if (args.Count != (folder is null ? 2 : 4) || args[0] != Option || !NodeOptions.IsAddress(args[1]))
+        var directory = args is [_, _, NodeOptions.CertificatesOption, var given] ? given : null;
+        if (args.Count != (directory is null ? 2 : 4) || args[0] != Option || !NodeOptions.IsAddress(args[1]))
         {
             throw new NodeOptionsException(
                 $"{Option} takes host:port and stands alone, but for {NodeOptions.CertificatesOption} DIR behind it");
         }
 
-        var certificate = NodeRuntime.CertificateOf(folder);
+        var certificate = NodeRuntime.CertificateOf(directory);
         var url = SharedCertificate.Url(certificate, args[1]);
         using var channel = GrpcChannel.ForAddress(url, new GrpcChannelOptions
         {
@@ -39,13 +39,13 @@ internal static class HealthQuery
             {
                 UseProxy = false,
                 SslOptions = certificate?.ToClient(),
-                ConnectTimeout = Patience,
+                ConnectTimeout = QueryTimeout,
                 ConnectCallback = CountingStream.ConnectAsync,
             },
         });
         try
         {
-            var deadline = TimeProvider.System.GetUtcNow().UtcDateTime + Patience;
+            var deadline = TimeProvider.System.GetUtcNow().UtcDateTime + QueryTimeout;
             var call = new Health.HealthClient(channel).CheckAsync(
                 new HealthCheckRequest(), deadline: deadline);
             var answer = await call.ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal sealed partial record NodeOptions
           --refuse-damaged-log  end with exit code 74 when the log is damaged; without, it is put aside, and the node
                                 comes back empty, as a new member
         {{HelpOf(isOfCalls: false)}}
-          --seed N              seed of everything the node draws (default 1)
+          --seed N              seed of the node's random choices (default 1)
           --listen HOST         IP address to listen on, * for all (default 127.0.0.1)
           --certificates DIR    TLS for all but the metrics: the folder's cert.pem, with its key.pem, is what this
                                 node shows, and it takes only nodes and clients that show the same
@@ -41,7 +41,7 @@ internal sealed partial record NodeOptions
           --test-lie            answer wrongly now and then; for tests of the checker only
           --test-rot            let a stored element decay now and then; for tests of the repair only
           --test-plant NAME     run with a planted bug; for tests of the checker only
-          --test-slow PERCENT   take so much more processor time; for tests of comparisons only
+          --test-slow PERCENT   take so much more CPU time; for tests of comparisons only
           --test-chatter        raft only: answer each write twice; for tests of comparisons only
           --help                print this
 

@@ -21,8 +21,8 @@ internal sealed partial record NodeOptions
     /// <summary>The option that names the folder of the cluster's certificate.</summary>
     public const string CertificatesOption = "--certificates";
 
-    private const int MostNameChars = 100;
-    private const int MostSlowPercent = 1000;
+    private const int MaxNameChars = 100;
+    private const int MaxSlowPercent = 1000;
 
     /// <summary>This node.</summary>
     public required NodeId Id { get; init; }
@@ -64,7 +64,7 @@ internal sealed partial record NodeOptions
     /// <summary>Name of the cluster; null: it has none, or nobody told.</summary>
     public string? Cluster { get; init; }
 
-    /// <summary>Seed of everything the node draws.</summary>
+    /// <summary>Seed of the node's random choices.</summary>
     public required ulong Seed { get; init; }
 
     /// <summary>Where the gRPC server listens.</summary>
@@ -101,7 +101,7 @@ internal sealed partial record NodeOptions
     /// <summary>What an earlier process of this node noted for one that has lost its memory.</summary>
     public ReadOnlyMemory<byte> FormerNote { get; init; }
 
-    /// <summary>Tells this process of the node from its others; null: drawn.</summary>
+    /// <summary>Tells this process of the node from its others; null: random.</summary>
     public ulong? Nonce { get; init; }
 
     /// <summary>
@@ -112,7 +112,7 @@ internal sealed partial record NodeOptions
     /// <summary>Test only.</summary>
     public bool TestLie { get; init; }
 
-    /// <summary>Test only: so many percent more processor time for all the node does.</summary>
+    /// <summary>Test only: so many percent more CPU time for all the node does.</summary>
     public int TestSlow { get; init; }
 
     /// <summary>Test only: a raft leader answers each write twice.</summary>
@@ -138,7 +138,7 @@ internal sealed partial record NodeOptions
     };
 
     /// <summary>What holds for an option of the core.</summary>
-    public string this[CoreOption option] => OfCore.GetValueOrDefault(option.Name, option.Usual);
+    public string this[CoreOption option] => OfCore.GetValueOrDefault(option.Name, option.Default);
 
     /// <summary>The same of one that is a number.</summary>
     public long Number(CoreOption option) => long.Parse(this[option], CultureInfo.InvariantCulture);
@@ -201,7 +201,7 @@ internal sealed partial record NodeOptions
             AllowsFaults = given.ContainsKey("--allow-faults"),
             TestLie = given.ContainsKey("--test-lie"),
             TestRot = given.ContainsKey("--test-rot"),
-            TestSlow = (int)Number(given, "--test-slow", 0, 0, MostSlowPercent),
+            TestSlow = (int)Number(given, "--test-slow", 0, 0, MaxSlowPercent),
             TestChatter = given.ContainsKey("--test-chatter"),
             TestPlant = given.ContainsKey("--test-plant")
                 ? OneOf(given, "--test-plant", null, [.. core.Plants]) : null,
@@ -263,10 +263,10 @@ internal sealed partial record NodeOptions
             ? value
             : throw new NodeOptionsException($"{name} is missing: see --help");
 
-    private static string OneOf(Dictionary<string, string> given, string name, string? usual,
+    private static string OneOf(Dictionary<string, string> given, string name, string? fallback,
         params string[] words)
     {
-        var value = usual is null ? Required(given, name) : given.GetValueOrDefault(name, usual);
+        var value = fallback is null ? Required(given, name) : given.GetValueOrDefault(name, fallback);
         return words.Contains(value)
             ? value
             : throw new NodeOptionsException($"{name} {value}: must be {string.Join(" or ", words)}");
@@ -277,9 +277,9 @@ internal sealed partial record NodeOptions
         var isGiven = given.TryGetValue("--cluster", out var name);
         name = isGiven ? name : Environment.GetEnvironmentVariable(ClusterVariable);
         return string.IsNullOrEmpty(name) && !isGiven ? null
-            : name is { Length: > 0 and <= MostNameChars } && !name.Any(char.IsControl) ? name
+            : name is { Length: > 0 and <= MaxNameChars } && !name.Any(char.IsControl) ? name
             : throw new NodeOptionsException(
-                $"{(isGiven ? "--cluster" : ClusterVariable)}: a name has 1 to {MostNameChars} characters "
+                $"{(isGiven ? "--cluster" : ClusterVariable)}: a name has 1 to {MaxNameChars} characters "
                 + "on one line");
     }
 
@@ -298,10 +298,10 @@ internal sealed partial record NodeOptions
             }
 
             var value = option.Words.Count > 0
-                ? OneOf(given, option.Name, option.Usual, [.. option.Words])
-                : Number(given, option.Name, 0, option.Least, option.Most)
+                ? OneOf(given, option.Name, option.Default, [.. option.Words])
+                : Number(given, option.Name, 0, option.Min, option.Max)
                     .ToString(CultureInfo.InvariantCulture);
-            values[option.Name] = refusal is null || value == option.Usual
+            values[option.Name] = refusal is null || value == option.Default
                 ? value : throw new NodeOptionsException(refusal);
         }
 
@@ -309,12 +309,12 @@ internal sealed partial record NodeOptions
     }
 
     private static ulong Number(
-        Dictionary<string, string> given, string name, ulong? usual, ulong smallest, ulong largest)
+        Dictionary<string, string> given, string name, ulong? fallback, ulong smallest, ulong largest)
     {
-        var text = usual is null ? Required(given, name) : given.GetValueOrDefault(name);
+        var text = fallback is null ? Required(given, name) : given.GetValueOrDefault(name);
         if (text is null)
         {
-            return usual!.Value;
+            return fallback!.Value;
         }
 
         return ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value)

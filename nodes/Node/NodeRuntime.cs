@@ -61,7 +61,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
     /// <summary>What this node shows and wants to be shown; null: it speaks without TLS.</summary>
     public SharedCertificate? Certificate { get; } = CertificateOf(options.Certificates);
 
-    /// <summary>Name of the cluster, from the options or the data folder; null: none.</summary>
+    /// <summary>Name of the cluster, from the options or the data directory; null: none.</summary>
     public string? Cluster { get; set; } = options.Cluster;
 
     /// <summary>The loop; null while the node recovers its log.</summary>
@@ -86,13 +86,13 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
             : null);
 
     /// <summary>
-    /// The certificate in a folder; throws <see cref="NodeOptionsException"/> where there is none.
+    /// The certificate in a directory; throws <see cref="NodeOptionsException"/> where there is none.
     /// </summary>
-    public static SharedCertificate? CertificateOf(string? folder)
+    public static SharedCertificate? CertificateOf(string? directory)
     {
         try
         {
-            return SharedCertificate.Load(folder);
+            return SharedCertificate.Load(directory);
         }
         catch (IOException wrong)
         {

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Testbed.Node;
 
 /// <summary>
-/// Test only: makes a node take so many percent more processor time for everything it does, as a slower build
+/// Test only: makes a node take so many percent more CPU time for everything it does, as a slower build
 /// would. What is owed for the whole process is spent before the answers of a batch leave.
 /// </summary>
 internal sealed class Slowdown(int percent)
@@ -25,7 +25,7 @@ internal sealed class Slowdown(int percent)
         var turns = (int)((owed < s_most ? owed : s_most) / _turn);
         if (turns > 0)
         {
-            // Counted, not timed: a thread that waits for a processor spends nothing.
+            // Counted, not timed: a thread that waits for a CPU spends nothing.
             Thread.SpinWait(turns * Turns);
             _spent += turns * _turn;
         }

@@ -12,7 +12,7 @@ internal sealed class FrameBuffers
     private const int LargestBytes = SmallestBytes << (2 * (Classes - 1));
 
     // 4 KiB, 16 KiB, 64 KiB, 256 KiB, 1 MiB: at most about 16 MiB lie idle here.
-    private static readonly int[] MostKept = [256, 128, 96, 16, 4];
+    private static readonly int[] MaxKept = [256, 128, 96, 16, 4];
 
     private readonly Stack<byte[]>[] _kept =
         [.. Enumerable.Range(0, Classes).Select(_ => new Stack<byte[]>())];
@@ -62,7 +62,7 @@ internal sealed class FrameBuffers
             var kept = _kept[i];
             lock (kept)
             {
-                if (kept.Count < MostKept[i])
+                if (kept.Count < MaxKept[i])
                 {
                     kept.Push(buffer);
                 }

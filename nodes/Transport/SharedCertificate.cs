@@ -12,7 +12,7 @@ namespace Testbed.Transport;
 /// </summary>
 internal sealed class SharedCertificate
 {
-    /// <summary>The certificate's file in its folder.</summary>
+    /// <summary>The certificate's file in its directory.</summary>
     public const string CertificateFile = "cert.pem";
 
     /// <summary>The file of its key.</summary>
@@ -28,11 +28,11 @@ internal sealed class SharedCertificate
     }
 
     /// <summary>
-    /// The certificate in a folder; null for no folder. Throws <see cref="IOException"/> with one line.
+    /// The certificate in a directory; null for no directory. Throws <see cref="IOException"/> with one line.
     /// </summary>
-    public static SharedCertificate? Load(string? folder)
+    public static SharedCertificate? Load(string? directory)
     {
-        if (folder is null)
+        if (directory is null)
         {
             return null;
         }
@@ -40,7 +40,7 @@ internal sealed class SharedCertificate
         try
         {
             var own = X509Certificate2.CreateFromPemFile(
-                Path.Combine(folder, CertificateFile), Path.Combine(folder, KeyFile));
+                Path.Combine(directory, CertificateFile), Path.Combine(directory, KeyFile));
             if (OperatingSystem.IsWindows())
             {
                 // Windows shows no certificate whose key was never in one of its stores.
@@ -53,7 +53,7 @@ internal sealed class SharedCertificate
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new IOException(
-                $"{folder} needs {CertificateFile} and {KeyFile}, which cannot be read: "
+                $"{directory} needs {CertificateFile} and {KeyFile}, which cannot be read: "
                 + e.Message.ReplaceLineEndings(" "), e);
         }
     }

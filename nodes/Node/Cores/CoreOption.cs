@@ -5,8 +5,8 @@ namespace Testbed.Node.Cores;
 /// number.
 /// </summary>
 /// <param name="Name">On the command line.</param>
-/// <param name="Usual">What holds where it is not given.</param>
-internal sealed record CoreOption(string Name, string Usual)
+/// <param name="Default">What holds where it is not given.</param>
+internal sealed record CoreOption(string Name, string Default)
 {
     /// <summary>Its lines of <c>--help</c>, as they are printed.</summary>
     public required string Help { get; init; }
@@ -15,10 +15,10 @@ internal sealed record CoreOption(string Name, string Usual)
     public IReadOnlyList<string> Words { get; init; } = [];
 
     /// <summary>The smallest number.</summary>
-    public ulong Least { get; init; }
+    public ulong Min { get; init; }
 
     /// <summary>The largest number.</summary>
-    public ulong Most { get; init; } = long.MaxValue;
+    public ulong Max { get; init; } = long.MaxValue;
 
     /// <summary>What a node with another core says; null: it ignores the option.</summary>
     public string? Refusal { get; init; }

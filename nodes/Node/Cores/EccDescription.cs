@@ -25,7 +25,7 @@ internal sealed class EccDescription : CoreDescription
     /// <summary>Least milliseconds before a unary call hedges, 0: as response times say.</summary>
     public static CoreOption HedgeAfter { get; } = new("--hedge-after", "0")
     {
-        Most = 600_000,
+        Max = 600_000,
         IsOfCalls = true,
         Help = """
               --hedge-after MILLIS  least time before a unary call asks further nodes or codes narrower (default: as
@@ -36,7 +36,7 @@ internal sealed class EccDescription : CoreDescription
     /// <summary>Most bytes per second read from others to rebuild what an earlier process held.</summary>
     public static CoreOption RebuildRate { get; } = new("--rebuild-rate", "134217728")
     {
-        Least = 1,
+        Min = 1,
         Refusal = "--rebuild-rate is for ecc: raft sends snapshots",
         Help = """
               --rebuild-rate BYTES  most bytes per second that this node reads from others to rebuild what it lost
@@ -47,8 +47,8 @@ internal sealed class EccDescription : CoreDescription
     /// <summary>Seconds from which a pre-write counts as left behind by its writer.</summary>
     public static CoreOption OrphanAge { get; } = new("--orphan-age", "60")
     {
-        Least = 1,
-        Most = 365 * 24 * 3600,
+        Min = 1,
+        Max = 365 * 24 * 3600,
         Refusal = "--orphan-age is for ecc: raft's clients leave nothing behind",
         Help = """
               --orphan-age SECONDS  age from which a write that was begun and never ended counts as left behind by its client

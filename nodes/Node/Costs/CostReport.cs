@@ -45,7 +45,7 @@ internal static class CostReport
         using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true, NewLine = "\n" });
         json.WriteStartObject();
         json.WriteString("schema", "testbed.costs/1");
-        json.WriteString("source", StatusFigures.Source);
+        json.WriteString("source", StatusMetrics.Source);
         json.WriteNumber("nodes", Nodes);
         json.WriteStartArray("costs");
         foreach (var core in KnownCores.All)

@@ -12,7 +12,7 @@ namespace Testbed.Node.Costs;
 internal sealed class LockstepCluster : IClientOutput
 {
     private const int TickMicros = 5_000;
-    private const int MostTicks = 20_000;
+    private const int MaxTicks = 20_000;
     private const long TimeoutMicros = 60_000_000;
 
     private readonly LockstepNode[] _nodes;
@@ -90,7 +90,7 @@ internal sealed class LockstepCluster : IClientOutput
         Deliver();
         for (var tick = 0; _result is null; tick++)
         {
-            if (tick == MostTicks)
+            if (tick == MaxTicks)
             {
                 throw new InvalidOperationException($"a {kind} of a healthy cluster never ends");
             }

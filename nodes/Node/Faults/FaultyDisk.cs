@@ -17,10 +17,10 @@ internal readonly record struct PowerLoss(long LostBytes, long TornBytes);
 /// <param name="disk">The real one.</param>
 /// <param name="isSynced">False at a level where nothing is ever synced.</param>
 /// <param name="random">Draws where a write is torn.</param>
-/// <param name="patience">
+/// <param name="timeout">
 /// How long a disk without power keeps its user waiting, who is to be killed meanwhile.
 /// </param>
-internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 random, TimeSpan patience)
+internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 random, TimeSpan timeout)
     : ILogDirectory
 {
     private readonly object _gate = new();
@@ -177,7 +177,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
     {
         if (_isOff)
         {
-            Monitor.Wait(_gate, patience);
+            Monitor.Wait(_gate, timeout);
             throw new IOException("the power of its disk was taken away");
         }
     }

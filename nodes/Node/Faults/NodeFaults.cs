@@ -14,10 +14,10 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
 {
     private const uint LongestSyncMicros = 60_000_000;
     private const uint LongestDeathMillis = 60_000;
-    private const int MostPpm = 500_000;
+    private const int MaxPpm = 500_000;
     private const long FarthestMicros = 10L * 365 * 24 * 3600 * 1_000_000;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_syncTimeout = TimeSpan.FromSeconds(10);
 
     private FaultyDisk? _disk;
 
@@ -26,13 +26,13 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
 
     /// <summary>Puts a disk that can be told between the log and its own.</summary>
     public ILogDirectory Over(ILogDirectory disk) =>
-        _disk = new FaultyDisk(disk, isSynced, new SplitMix64(seed), s_patience);
+        _disk = new FaultyDisk(disk, isSynced, new SplitMix64(seed), s_syncTimeout);
 
     /// <summary>Does what is asked for; throws <see cref="RpcException"/> where it cannot.</summary>
     public async Task<HarmReply> HarmAsync(HarmRequest request)
     {
         if (request.SyncMicros > LongestSyncMicros || request.PowerOffMillis > LongestDeathMillis
-            || Math.Abs((long)request.ClockFasterPpm) > MostPpm
+            || Math.Abs((long)request.ClockFasterPpm) > MaxPpm
             || request.WallAheadMicros is < -FarthestMicros or > FarthestMicros)
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument,

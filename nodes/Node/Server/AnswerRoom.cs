@@ -31,7 +31,7 @@ internal sealed class AnswerRoom(TimeProvider time) : IOutboxRoom
     public const long LimitBytes = 256L * 1024 * 1024;
 
     /// <summary>Who reads at all takes something within this time.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<IAnswerReader, bool> _readers = new();
     private readonly Lock _cutting = new();
@@ -66,7 +66,7 @@ internal sealed class AnswerRoom(TimeProvider time) : IOutboxRoom
             while (true)
             {
                 var now = time.GetTimestamp();
-                var (leaving, slowest, longest) = (0L, default(IAnswerReader), Patience);
+                var (leaving, slowest, longest) = (0L, default(IAnswerReader), StallTimeout);
                 foreach (var (reader, _) in _readers)
                 {
                     if (reader.IsCutOff)

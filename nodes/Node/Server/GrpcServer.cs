@@ -100,10 +100,10 @@ internal static class GrpcServer
 
     private static async Task WriteMetricsAsync(NodeRuntime node, HttpContext context)
     {
-        var figures = await StatusFigures.CollectAsync(node, context.RequestAborted).ConfigureAwait(false);
+        var metrics = await StatusMetrics.CollectAsync(node, context.RequestAborted).ConfigureAwait(false);
         context.Response.StatusCode = (int)HttpStatusCode.OK;
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        await context.Response.WriteAsync(figures.ToPrometheus(), context.RequestAborted)
+        await context.Response.WriteAsync(metrics.ToPrometheus(), context.RequestAborted)
             .ConfigureAwait(false);
     }
 }

@@ -11,7 +11,7 @@ namespace Testbed.Node.Server;
 internal sealed class HttpPipes : IDuplexPipe
 {
     // Who does not read the last words within this time goes without them.
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly PipeOptions s_options = new(
         readerScheduler: PipeScheduler.ThreadPool, writerScheduler: PipeScheduler.ThreadPool,
@@ -40,7 +40,7 @@ internal sealed class HttpPipes : IDuplexPipe
         var sending = PumpAsync(written.CopyToAsync(bytes), written.Complete);
         await http(connection).ConfigureAwait(false);
         await pipes.Output.CompleteAsync().ConfigureAwait(false);
-        await sending.WaitAsync(EndPatience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await sending.WaitAsync(EndTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         connection.Abort();
         await pipes.Input.CompleteAsync().ConfigureAwait(false);
         await Task.WhenAll(reading, sending).ConfigureAwait(false);

@@ -169,7 +169,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         var closing = outbox.CloseAsync();
         try
         {
-            await closing.WaitAsync(AnswerRoom.Patience, node.Time).ConfigureAwait(false);
+            await closing.WaitAsync(AnswerRoom.StallTimeout, node.Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -15,9 +15,9 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
 
-        var figures = await StatusFigures.CollectAsync(node, context.CancellationToken).ConfigureAwait(false);
+        var metrics = await StatusMetrics.CollectAsync(node, context.CancellationToken).ConfigureAwait(false);
         var reply = new StatusReply();
-        foreach (var (name, value) in figures.ByName())
+        foreach (var (name, value) in metrics.ByName())
         {
             reply.Values[name] = value;
         }

@@ -13,8 +13,8 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
     /// <summary>The host's own client endpoint; streams count from 1.</summary>
     public const int ClientId = 0;
 
-    private const int MostCalls = 4096;
-    private const long MostBytes = 64 * 1024 * 1024;
+    private const int MaxCalls = 4096;
+    private const long MaxBytes = 64 * 1024 * 1024;
     private const int SmallBytes = 4 * 1024;
 
     // Answers that one worker passes on: each saved worker is a thread less to wake.
@@ -55,12 +55,12 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
     /// node's <see cref="AnswerRoom"/>: see <see cref="CountedBytes"/>. Null, and nothing is done, at the
     /// limit of calls or their bytes.
     /// </summary>
-    public Task<KvReply>? TryAsk(ulong id, TimeSpan patience, ReadOnlyMemory<byte> frame)
+    public Task<KvReply>? TryAsk(ulong id, TimeSpan timeout, ReadOnlyMemory<byte> frame)
     {
-        var deadline = _time.GetTimestamp() + (long)(patience.TotalSeconds * _time.TimestampFrequency);
+        var deadline = _time.GetTimestamp() + (long)(timeout.TotalSeconds * _time.TimestampFrequency);
         var call = new Call(deadline, frame.Length);
-        var isFull = Interlocked.Increment(ref _count) > MostCalls
-            | Interlocked.Add(ref _bytes, frame.Length) > MostBytes;
+        var isFull = Interlocked.Increment(ref _count) > MaxCalls
+            | Interlocked.Add(ref _bytes, frame.Length) > MaxBytes;
         _calls[id] = call;
         if (isFull)
         {

@@ -28,8 +28,8 @@ internal readonly record struct Call(KvKind Kind, ReadOnlyMemory<byte> Key)
 /// </summary>
 internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
 {
-    private static readonly TimeSpan UsualPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LongestPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Has the core carry out one operation; throws <see cref="RpcException"/> unless it has a definite
@@ -40,14 +40,14 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         Check(call);
         try
         {
-            var (id, patience) = (outstanding.NextId(), Patience(context));
+            var (id, timeout) = (outstanding.NextId(), TimeoutOf(context));
             var request = new KvRequest(
-                id, call.Kind, call.Key, call.Value, call.ScanLimit, (uint)patience.TotalMicroseconds)
+                id, call.Kind, call.Key, call.Value, call.ScanLimit, (uint)timeout.TotalMicroseconds)
             {
                 ExpectsValue = call.ExpectsValue,
                 Expected = call.Expected,
             };
-            var reply = await AskAsync(id, patience, Frame(request)).ConfigureAwait(false);
+            var reply = await AskAsync(id, timeout, Frame(request)).ConfigureAwait(false);
             UnaryAnswer.Watch(node.Answers, context, OutstandingCalls.CountedBytes(reply), node.Time);
             return Checked(call.Kind, reply);
         }
@@ -80,7 +80,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
 
         try
         {
-            var reply = await AskAsync(id, Patience(context), frame).ConfigureAwait(false);
+            var reply = await AskAsync(id, TimeoutOf(context), frame).ConfigureAwait(false);
             var text = Encoding.UTF8.GetString(reply.Value.Span);
             return reply.Status switch
             {
@@ -110,7 +110,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         {
             var id = outstanding.NextId();
             var frame = node.Options.Core.AskReset(id, incarnation);
-            var reply = await AskAsync(id, Patience(context), frame).ConfigureAwait(false);
+            var reply = await AskAsync(id, TimeoutOf(context), frame).ConfigureAwait(false);
             if (reply.Status != KvStatus.Ok)
             {
                 throw Refused(StatusCode.FailedPrecondition, Encoding.UTF8.GetString(reply.Value.Span));
@@ -128,16 +128,16 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
     }
 
     // Nobody notices a caller that goes away: its answer comes by the deadline, and the server drops it.
-    private Task<KvReply> AskAsync(ulong id, TimeSpan patience, ReadOnlyMemory<byte> frame) =>
-        outstanding.TryAsk(id, patience, frame)
+    private Task<KvReply> AskAsync(ulong id, TimeSpan timeout, ReadOnlyMemory<byte> frame) =>
+        outstanding.TryAsk(id, timeout, frame)
         ?? throw Refused(StatusCode.ResourceExhausted, "too many unary calls at once; nothing was done");
 
-    private TimeSpan Patience(ServerCallContext context)
+    private TimeSpan TimeoutOf(ServerCallContext context)
     {
-        var patience = context.Deadline == DateTime.MaxValue
-            ? UsualPatience
+        var timeout = context.Deadline == DateTime.MaxValue
+            ? DefaultTimeout
             : context.Deadline.ToUniversalTime() - node.Time.GetUtcNow().UtcDateTime;
-        return TimeSpan.FromTicks(Math.Clamp(patience.Ticks, 1, LongestPatience.Ticks));
+        return TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, 1, MaxTimeout.Ticks));
     }
 
     private static void Check(in Call call)

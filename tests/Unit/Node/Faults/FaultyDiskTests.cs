@@ -126,7 +126,7 @@ public sealed class FaultyDiskTests
     }
 
     private static FaultyDisk Disk(MemoryLogDirectory real, bool isSynced = true, ulong seed = 1) =>
-        new(real, isSynced, new SplitMix64(seed), patience: TimeSpan.Zero);
+        new(real, isSynced, new SplitMix64(seed), timeout: TimeSpan.Zero);
 
     private static TimeSpan TimeOf(Action act, int times)
     {

@@ -8,9 +8,9 @@ using Testbed.Wire;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// A node's figures at one moment: the core's, and the host's own about process, network and log.
+/// A node's metrics at one moment: the core's, and the host's own about process, network and log.
 /// </summary>
-internal sealed class StatusFigures : IStatusSink
+internal sealed class StatusMetrics : IStatusSink
 {
     private readonly SortedDictionary<string, (long Value, bool IsCounter)> _numbers =
         new(StringComparer.Ordinal);
@@ -20,60 +20,60 @@ internal sealed class StatusFigures : IStatusSink
 
     /// <summary>The commit this node was built from, marked when the source differed from it.</summary>
     public static readonly string Source =
-        typeof(StatusFigures).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+        typeof(StatusMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion.Split('+') is [_, var commit] ? commit : "unknown";
 
-    // Built ahead of time, in advance for .NET, or by .NET at run time.
+    // Native AOT, ReadyToRun or JIT.
     private static readonly string s_build =
         !RuntimeFeature.IsDynamicCodeSupported ? "aot" : IsReadyToRun() ? "readytorun" : "jit";
 
     /// <summary>
-    /// Asks host and core. While the node recovers its log there are the host's figures only.
+    /// Asks host and core. While the node recovers its log there are the host's metrics only.
     /// </summary>
-    public static async Task<StatusFigures> CollectAsync(NodeRuntime node, CancellationToken cancel)
+    public static async Task<StatusMetrics> CollectAsync(NodeRuntime node, CancellationToken cancel)
     {
-        var figures = new StatusFigures();
+        var metrics = new StatusMetrics();
         var options = node.Options;
-        figures.Text("node", options.Id.ToString());
-        figures.Text("strategy", options.Core.Name);
-        figures.Text("durability", options.Durability);
-        figures.Text("transport", options.UsesGrpc ? "grpc" : "raw");
-        figures.Text("build", s_build);
-        figures.Text("source", Source);
-        figures.Gauge("nodes", options.Nodes.Count);
-        figures.Gauge("founders", options.Founders);
-        figures.Gauge("data_elements", options.DataElements);
-        figures.Counter("network_rx_bytes", node.Network.Received);
-        figures.Counter("network_tx_bytes", node.Network.Sent);
-        figures.Counter("peer_frames_rx_bytes", node.PeerTraffic.Received);
-        figures.Counter("peer_frames_tx_bytes", node.PeerTraffic.Sent);
-        figures.Counter("client_frames_rx_bytes", node.ClientTraffic.Received);
-        figures.Counter("client_frames_tx_bytes", node.ClientTraffic.Sent);
-        figures.Counter("cpu_micros", (long)CpuTime().TotalMicroseconds);
-        figures.Counter("uptime_micros", (long)node.Uptime.TotalMicroseconds);
+        metrics.Text("node", options.Id.ToString());
+        metrics.Text("strategy", options.Core.Name);
+        metrics.Text("durability", options.Durability);
+        metrics.Text("transport", options.UsesGrpc ? "grpc" : "raw");
+        metrics.Text("build", s_build);
+        metrics.Text("source", Source);
+        metrics.Gauge("nodes", options.Nodes.Count);
+        metrics.Gauge("founders", options.Founders);
+        metrics.Gauge("data_elements", options.DataElements);
+        metrics.Counter("network_rx_bytes", node.Network.Received);
+        metrics.Counter("network_tx_bytes", node.Network.Sent);
+        metrics.Counter("peer_frames_rx_bytes", node.PeerTraffic.Received);
+        metrics.Counter("peer_frames_tx_bytes", node.PeerTraffic.Sent);
+        metrics.Counter("client_frames_rx_bytes", node.ClientTraffic.Received);
+        metrics.Counter("client_frames_tx_bytes", node.ClientTraffic.Sent);
+        metrics.Counter("cpu_micros", (long)CpuTime().TotalMicroseconds);
+        metrics.Counter("uptime_micros", (long)node.Uptime.TotalMicroseconds);
         var use = ProcessUse.Read();
-        figures.Gauge("rss_bytes", use.ResidentBytes ?? Environment.WorkingSet);
-        figures.IfKnown("working_set_bytes", use.WorkingSetBytes, isCounter: false);
-        figures.IfKnown("disk_read_bytes", use.DiskReadBytes, isCounter: true);
-        figures.IfKnown("disk_write_bytes", use.DiskWriteBytes, isCounter: true);
-        figures.Gauge("gc_heap_bytes", GC.GetTotalMemory(forceFullCollection: false));
-        figures.Counter("gc_pause_micros", (long)GC.GetTotalPauseDuration().TotalMicroseconds);
-        figures.Gauge("unread_answer_bytes", node.Answers.Waiting.Bytes);
-        figures.Gauge("unfinished_frame_bytes", node.ClientFrames.Bytes + node.PeerFrames.Bytes);
-        figures.Gauge("log_bytes", node.Log?.LogBytes ?? 0);
+        metrics.Gauge("rss_bytes", use.ResidentBytes ?? Environment.WorkingSet);
+        metrics.IfKnown("working_set_bytes", use.WorkingSetBytes, isCounter: false);
+        metrics.IfKnown("disk_read_bytes", use.DiskReadBytes, isCounter: true);
+        metrics.IfKnown("disk_write_bytes", use.DiskWriteBytes, isCounter: true);
+        metrics.Gauge("gc_heap_bytes", GC.GetTotalMemory(forceFullCollection: false));
+        metrics.Counter("gc_pause_micros", (long)GC.GetTotalPauseDuration().TotalMicroseconds);
+        metrics.Gauge("unread_answer_bytes", node.Answers.Waiting.Bytes);
+        metrics.Gauge("unfinished_frame_bytes", node.ClientFrames.Bytes + node.PeerFrames.Bytes);
+        metrics.Gauge("log_bytes", node.Log?.LogBytes ?? 0);
         if (node.Log is { } log)
         {
-            figures.Counter("log_written_records", log.Durable.Value);
-            figures.Times("log_write_micros", log.WriteTimes);
+            metrics.Counter("log_written_records", log.Durable.Value);
+            metrics.Times("log_write_micros", log.WriteTimes);
         }
 
         if (node.Loop is { } loop)
         {
-            figures.Times("loop_batch_micros", loop.BatchTimes);
-            await loop.ReportAsync(figures).WaitAsync(cancel).ConfigureAwait(false);
+            metrics.Times("loop_batch_micros", loop.BatchTimes);
+            await loop.ReportAsync(metrics).WaitAsync(cancel).ConfigureAwait(false);
         }
 
-        return figures;
+        return metrics;
     }
 
     public void Gauge(string name, long value) => _numbers[name] = (value, false);
