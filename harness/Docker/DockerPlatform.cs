@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>Runs nodes in containers of a Docker engine.</summary>
-public sealed class DockerPlatform : IPlatform
+internal sealed class DockerPlatform : IPlatform
 {
     /// <inheritdoc/>
     public Task CheckAsync(ClusterOptions options, CancellationToken cancel) =>

@@ -3,7 +3,7 @@ using Testbed.Results;
 namespace Testbed.Harness;
 
 /// <summary>What the process's exit code says; part of the interface.</summary>
-public static class ExitCodes
+internal static class ExitCodes
 {
     /// <summary>All is well.</summary>
     public const int Ok = 0;

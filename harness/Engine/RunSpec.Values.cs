@@ -3,7 +3,7 @@ using Testbed.Harness.Runs.Specs;
 namespace Testbed.Harness;
 
 // The values of options, each with its origin, in the order in which they were said.
-internal sealed partial record RunSpec
+public sealed partial record RunSpec
 {
     internal RunSpec()
     {

@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>Runs nodes in Pods of a Kubernetes.</summary>
-public sealed class KubernetesPlatform : IPlatform
+internal sealed class KubernetesPlatform : IPlatform
 {
     /// <inheritdoc/>
     public Task CheckAsync(ClusterOptions options, CancellationToken cancel) =>

@@ -3,7 +3,7 @@ using Testbed.Results;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>Samples of whole clusters.</summary>
-public static class ClusterSamples
+internal static class ClusterSamples
 {
     /// <summary>One sample of every node, all at once.</summary>
     public static async Task<IReadOnlyList<NodeRow>> SampleAsync(

@@ -1,4 +1,4 @@
 namespace Testbed.Harness.Clusters;
 
 /// <summary>The cluster, or one node of it, did not come up. The message is one line for a person.</summary>
-public sealed class ClusterStartException(string message) : Exception(message);
+internal sealed class ClusterStartException(string message) : Exception(message);

@@ -8,7 +8,7 @@ namespace Testbed.Harness.Clusters;
 /// <summary>
 /// A running cluster, of processes, containers or Pods. Disposing stops every node and leaves nothing behind.
 /// </summary>
-public interface ICluster : INodeControl, IAsyncDisposable
+internal interface ICluster : INodeControl, IAsyncDisposable
 {
     /// <summary>
     /// host:port where clients reach every node's gRPC, in node order; fixed for the cluster's life. With
@@ -83,7 +83,7 @@ public interface ICluster : INodeControl, IAsyncDisposable
 }
 
 /// <summary>What a cluster shall look like.</summary>
-public sealed record ClusterOptions
+internal sealed record ClusterOptions
 {
     /// <summary>Name of the system, see <see cref="KnownSystems"/>.</summary>
     public required string Strategy { get; init; }

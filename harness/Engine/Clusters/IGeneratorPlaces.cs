@@ -4,7 +4,7 @@ namespace Testbed.Harness.Clusters;
 /// Where load generators run. Each is a harness of its own, started as
 /// <c>harness generator --listen HOST:PORT</c>, that ends with the connection which gave it its work.
 /// </summary>
-public interface IGeneratorPlaces : IAsyncDisposable
+internal interface IGeneratorPlaces : IAsyncDisposable
 {
     /// <summary>The variable that gives a generator its key.</summary>
     const string KeyVariable = "TESTBED_GENERATOR_KEY";
@@ -21,7 +21,7 @@ public interface IGeneratorPlaces : IAsyncDisposable
 
 /// <summary>A generator that was started.</summary>
 /// <param name="Address">host:port at which it is reached from here.</param>
-public sealed record GeneratorPlace(string Address)
+internal sealed record GeneratorPlace(string Address)
 {
     /// <summary>
     /// host:port of every node as it is reached from there; null: as <see cref="ICluster.Addresses"/> say.

@@ -3,7 +3,7 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>Where on Kubernetes a cluster is started, and from which image.</summary>
-public sealed record KubePlace
+internal sealed record KubePlace
 {
     /// <summary>Context of the kubeconfig; null: the current one.</summary>
     public string? Context { get; init; }

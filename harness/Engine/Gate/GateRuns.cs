@@ -93,7 +93,7 @@ internal sealed class GateRuns(
     /// A run whose figures do not count: while the harness compiles itself, nodes beside it seem to work
     /// otherwise. Wrong answers are wrong all the same.
     /// </summary>
-    private async Task<RunResult> WarmUpAsync(CancellationToken cancel)
+    private async Task<FinishedRun> WarmUpAsync(CancellationToken cancel)
     {
         view.Note("a first run, which does not count");
         var result = await RunCommand.MakeAsync(RunOf(FirstTurn) with
@@ -122,7 +122,7 @@ internal sealed class GateRuns(
     }
 
     /// <summary>One run that counts, or the last of those that do not.</summary>
-    private async Task<RunResult> MakeAsync(int turn, CancellationToken cancel)
+    private async Task<FinishedRun> MakeAsync(int turn, CancellationToken cancel)
     {
         while (true)
         {

@@ -17,6 +17,9 @@ internal sealed record GeneratorJob
     /// <summary>The system under test: its name, or the file that describes it.</summary>
     public required string SystemName { get; init; }
 
+    /// <summary>What that file says for this run, whatever it says by now; null: it is read.</summary>
+    public string? Description { get; init; }
+
     /// <summary>What was said for the options that systems have of their own, by their keys.</summary>
     public required IReadOnlyDictionary<string, string> Settings { get; init; }
 

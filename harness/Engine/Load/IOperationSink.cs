@@ -8,7 +8,7 @@ namespace Testbed.Harness.Load;
 /// the one before it), so an implementation needs no locks. It must not block: the next operation waits for
 /// it, and so may all sockets of the process.
 /// </summary>
-public interface IOperationSink
+internal interface IOperationSink
 {
     /// <summary>True while the load is to stand still, since too much of what it reported waits.</summary>
     bool IsFull => false;

@@ -3,7 +3,7 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>How a <see cref="LoadGenerator"/> works.</summary>
-public sealed record LoadOptions
+internal sealed record LoadOptions
 {
     /// <summary>Offered operations per second of the open loop; null: closed loop.</summary>
     public double? RatePerSecond { get; init; }

@@ -3,7 +3,7 @@ using Testbed.Client;
 namespace Testbed.Harness.Load;
 
 /// <summary>What one phase of load did. Times are nanoseconds since the run's start.</summary>
-public sealed record LoadReport
+internal sealed record LoadReport
 {
     /// <summary>Operations the schedule wanted (closed loop: those attempted).</summary>
     public required long Offered { get; init; }

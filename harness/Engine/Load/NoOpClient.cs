@@ -12,7 +12,7 @@ namespace Testbed.Harness.Load;
 /// </summary>
 /// <param name="valueBytes">Length of the records gets find: 0, or at least <see
 /// cref="RecordValue.HeaderBytes"/>.</param>
-public sealed class NoOpClient(int valueBytes = 0) : IKvClient
+internal sealed class NoOpClient(int valueBytes = 0) : IKvClient
 {
     private static readonly ulong FoundIdentity = RecordValue.Identity(RecordValue.MaxWriter, 1);
     private static readonly IReadOnlyDictionary<string, long> Nothing = new Dictionary<string, long>();

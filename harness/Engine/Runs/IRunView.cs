@@ -6,7 +6,7 @@ namespace Testbed.Harness.Runs;
 /// <summary>
 /// What a person watches while a run goes on. Calls come from one thread at a time and never block for long.
 /// </summary>
-public interface IRunView : IAsyncDisposable
+internal interface IRunView : IAsyncDisposable
 {
     /// <summary>Columns that a summary may have.</summary>
     int Width => 100;
@@ -41,7 +41,7 @@ public interface IRunView : IAsyncDisposable
 }
 
 /// <summary>Where a run stands.</summary>
-public sealed record LiveStatus
+internal sealed record LiveStatus
 {
     /// <summary>
     /// Seconds since the measured time began, as in the summary: below 0 in the warm-up; null before it.
@@ -89,4 +89,4 @@ public sealed record LiveStatus
 }
 
 /// <summary>When a fault was applied and undone, on the clock of <see cref="LiveStatus.Seconds"/>.</summary>
-public sealed record LiveFault(double Seconds, double? UndoneSeconds);
+internal sealed record LiveFault(double Seconds, double? UndoneSeconds);

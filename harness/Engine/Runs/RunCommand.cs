@@ -24,7 +24,7 @@ internal static class RunCommand
     }
 
     /// <summary>Makes one run with its report.</summary>
-    internal static async Task<RunResult> MakeAsync(
+    internal static async Task<FinishedRun> MakeAsync(
         RunOptions options, IRunView view, CancellationToken cancel)
     {
         var run = await PreparedRun.OfAsync(options, cancel).ConfigureAwait(false);
@@ -60,7 +60,7 @@ internal static class RunCommand
     /// Keeps the summary with pictures and text. Where the disk is full or the folder gone, the text still
     /// reaches the terminal.
     /// </summary>
-    private static RunResult Report(
+    private static FinishedRun Report(
         RunOptions options, Manifest manifest, Summary summary, RunFolder folder, IRunView view)
     {
         var kept = new RunFindings();
@@ -84,7 +84,7 @@ internal static class RunCommand
             ? ["the report is not whole: " + why, .. summary.Notes] : summary.Notes;
         run = run with { Summary = summary with { Notes = notes } };
         kept.Keep(() => folder.WriteSummaryText(SummaryText.Render(run)));
-        return new RunResult(
+        return new FinishedRun(
             folder.FullPath, summary, SummaryForms.Render(run, options.Form, view.Width), SummaryLine.Of(run),
             run);
     }
@@ -102,4 +102,4 @@ internal static class RunCommand
 }
 
 /// <summary>How a run ended; the line says in short what the text says.</summary>
-internal sealed record RunResult(string Folder, Summary Summary, string Text, string Line, RunData Run);
+internal sealed record FinishedRun(string Folder, Summary Summary, string Text, string Line, RunData Run);

@@ -30,6 +30,8 @@ internal static class RunGenerators
         return new GeneratorJob
         {
             SystemName = options.System.SourceFile is { } file ? Path.GetFullPath(file) : options.Strategy,
+            Description = options.System is { SourceFile: not null, HasSecrets: false } described
+                ? described.SourceText : null,
             Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
                 .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
             Client = client,

@@ -3,7 +3,7 @@ namespace Testbed.Harness.Systems;
 /// <summary>
 /// How a cluster asks a node how it is; apart from the cluster so that tests need no real node.
 /// </summary>
-public interface INodeProbe
+internal interface INodeProbe
 {
     /// <summary>
     /// True when the node answers its health check with "serving"; false when it does not answer or says

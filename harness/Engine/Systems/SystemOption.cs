@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Systems;
 
 /// <summary>What becomes of an option where the cluster runs already.</summary>
-public enum AttachRule
+internal enum AttachRule
 {
     /// <summary>Refused: it is for nodes that are to be started.</summary>
     Refused,
@@ -17,7 +17,7 @@ public enum AttachRule
 /// An option that one system has and others do not. Declared once, with its system: command line, state file,
 /// arguments of nodes, manifest and the check of a cluster that runs pass it on as data.
 /// </summary>
-public sealed record SystemOption
+internal sealed record SystemOption
 {
     /// <summary>Its name on the command line, of the harness and of the nodes.</summary>
     public required string Name { get; init; }

@@ -6,7 +6,7 @@ namespace Testbed.Harness.Systems;
 /// What was said for the options that systems have of their own. Passed on whole by those who do not need to
 /// know any of them.
 /// </summary>
-public sealed class SystemSettings : IEquatable<SystemSettings>
+internal sealed class SystemSettings : IEquatable<SystemSettings>
 {
     private readonly ImmutableSortedDictionary<string, string> _said;
 

@@ -108,6 +108,22 @@ public sealed class ProjectReferenceTests
                 .Any(used => used.Value.StartsWith(package, StringComparison.Ordinal)))
             .Select(project => project.Key));
 
+    [Fact]
+    public void The_library_depends_on_the_packages_that_the_engine_needs_and_draws_no_charts()
+    {
+        var projects = ProductProjects();
+        var library = Packages(XDocument.Load(Path.Combine(Root, "harness", "Library", "Testbed.csproj")));
+        Assert.Equal(Needs("Engine").Distinct().Order(), library.Order());
+        Assert.Empty(library.Intersect(Packages(projects["Reports.Png"])));
+
+        IEnumerable<string> Needs(string name) =>
+            Packages(projects[name]).Concat(References(projects[name]).SelectMany(Needs));
+
+        static IEnumerable<string> Packages(XDocument project) => project.Descendants("PackageReference")
+            .Where(package => package.Attribute("PrivateAssets") is null)
+            .Select(package => (string)package.Attribute("Include")!);
+    }
+
     /// <summary>
     /// References the compiler sees; build-order-only references (the node program beside the harness) do not
     /// count.

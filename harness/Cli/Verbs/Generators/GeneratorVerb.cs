@@ -4,6 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.Foreign;
 
 namespace Testbed.Harness.Cli.Verbs.Generators;
 
@@ -38,7 +39,9 @@ internal static class GeneratorVerb
     private static IKvClient Connect(GeneratorJob job, CliContext context)
     {
         job.RequireKey(context.Variables.GetValueOrDefault(IGeneratorPlaces.KeyVariable));
-        return ((SystemDescription)Flags.Strategy.Read(job.SystemName, context.Folder)).Connect(
+        var system = job.Description is { } text ? ForeignSystems.Restore(job.SystemName, text)
+            : (SystemDescription)Flags.Strategy.Read(job.SystemName, context.Folder);
+        return system.Connect(
             job.Client,
             KnownSystems.Options.Aggregate(
                 SystemSettings.None,

@@ -21,7 +21,7 @@ internal static class FindRateCommand
     /// <summary>The same with another way to make a run, for tests.</summary>
     internal static async Task<int> ExecuteAsync(
         RunOptions options, IRunView view,
-        Func<RunOptions, IRunView, CancellationToken, Task<RunResult>> make, CancellationToken cancel)
+        Func<RunOptions, IRunView, CancellationToken, Task<FinishedRun>> make, CancellationToken cancel)
     {
         var folder = Path.Combine(options.ResultsRoot, string.Create(
             CultureInfo.InvariantCulture, $"find-rate-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}"));

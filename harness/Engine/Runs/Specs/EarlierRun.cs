@@ -125,10 +125,7 @@ internal sealed class EarlierRun
 
         var text = File.ReadAllText(kept);
         return IsUnchanged(path, () => ForeignSystems.Load(path).SourceText == text) ? null
-            : new ForeignSystem(SystemFile.Read(Path.GetFileName(path), text, ForeignSystems.TextOf) with
-            {
-                Path = path, Here = Path.GetDirectoryName(path)!,
-            });
+            : ForeignSystems.Restore(path, text);
     }
 
     /// <summary>Random faults are taken from the plan: another version would pick others.</summary>

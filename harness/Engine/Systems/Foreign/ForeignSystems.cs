@@ -34,6 +34,13 @@ internal static class ForeignSystems
         return new(file with { Here = here ?? file.Here });
     }
 
+    /// <summary>The one that a file described when it had this text.</summary>
+    public static ForeignSystem Restore(string path, string text) => new(
+        SystemFile.Read(Path.GetFileName(path), text, TextOf) with
+        {
+            Path = path, Here = Path.GetDirectoryName(path)!,
+        });
+
     /// <summary>
     /// A store without nodes to start: its client is all there is, or reaches it by itself.
     /// </summary>

@@ -148,7 +148,7 @@ public sealed class FindRateTests : IDisposable
             Options with { ResultsRoot = root ?? _temporary.FullPath }, new QuietView(_said),
             (run, _, _) => Task.FromResult(Make(run, change ?? (r => r))), Cancel);
 
-    private RunResult Make(RunOptions run, Func<Summary, Summary> change)
+    private FinishedRun Make(RunOptions run, Func<Summary, Summary> change)
     {
         _made.Add(run);
         var micros = run.RatePerSecond <= Highest ? 2_000 : 50_000;
@@ -158,6 +158,6 @@ public sealed class FindRateTests : IDisposable
             Sample.Summary($"r{_made.Count}", complete: true) with { Limits = [], Operations = [reads] },
             run.Thresholds.All));
         var data = new RunData { Manifest = Sample.Manifest(summary.RunId), Summary = summary };
-        return new RunResult(run.ResultsRoot, summary, "", "", data);
+        return new FinishedRun(run.ResultsRoot, summary, "", "", data);
     }
 }

@@ -1,0 +1,39 @@
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.Foreign;
+
+namespace Testbed.Harness;
+
+/// <summary>A store to put under test. Each way to name one throws <see cref="UsageException"/>.</summary>
+public sealed class StoreSpec
+{
+    internal StoreSpec(SystemDescription description) => Description = description;
+
+    /// <summary>How results name it.</summary>
+    public string Name => Description.Name;
+
+    internal SystemDescription Description { get; }
+
+    /// <summary>
+    /// One that Testbed knows, such as <c>raft</c>, <c>ecc</c>, <c>etcd</c> or <c>redis</c>.
+    /// </summary>
+    public static StoreSpec Named(string name) => new(KnownSystems.Find(name.ToLowerInvariant())
+        ?? throw new UsageException($"there is no store '{name}', only {string.Join(", ", Forms.StoreNames)}; "
+            + $"describe yours for {nameof(FromFile)}"));
+
+    /// <summary>The one that a JSON file describes.</summary>
+    public static StoreSpec FromFile(string path) => new(ForeignSystems.Load(path));
+
+    /// <summary>The same with a class as its client, so that the file needs none.</summary>
+    /// <param name="path">The description.</param>
+    /// <param name="connect">Makes a client from the addresses of the nodes, each host:port.</param>
+    public static StoreSpec FromFile(string path, Func<IReadOnlyList<string>, IStoreClient> connect) =>
+        new(ForeignSystems.Load(path, connect));
+
+    /// <summary>
+    /// One that promises linearizability and is reached by its client alone: no nodes are started, so no
+    /// faults can be injected.
+    /// </summary>
+    public static StoreSpec FromClient(string name, Func<IStoreClient> connect) =>
+        new(ForeignSystems.OfClient(name, isLinearizable: true, _ => connect()));
+}
