@@ -98,7 +98,11 @@ internal sealed class Cluster : ICluster
     public static async Task<Cluster> StartAsync(
         ClusterOptions options, Func<ClusterOptions, INodeHost> host, CancellationToken cancel)
     {
-        options = options with { LogFolder = Path.GetFullPath(options.LogFolder) };
+        var (tell, system) = (options.Tell, options.System);
+        options = options with
+        {
+            LogFolder = Path.GetFullPath(options.LogFolder), Tell = text => tell(system.Redact(text)),
+        };
         for (var attempt = 1; ; attempt++)
         {
             var cluster = new Cluster(options, host(options));
@@ -188,6 +192,7 @@ internal sealed class Cluster : ICluster
     {
         if (!Closing.IsCancellationRequested)
         {
+            what = Options.System.Redact(what);
             _crashes.Enqueue(what);
             UnexpectedExit?.Invoke(node, what);
         }
@@ -258,7 +263,9 @@ internal sealed class Cluster : ICluster
         var changesMembers = Options.System.ChangesMembers;
         var inner = new InnerFaults(
             this, node => Site.Nodes[node].Address,
-            (node, cause, cancel) => Worded(this[node].EndByAsync(cause, cancel)),
+            async (node, cause, cancel) => this[node].Running?.Where is var where
+                && await this[node].EndByAsync(cause, cancel).ConfigureAwait(false) is { } end
+                ? new NodeKilled(end, where ?? "").ToString() : "",
             (node, what) => ReportCrash(what, node), Options.Certificates);
         return
         [

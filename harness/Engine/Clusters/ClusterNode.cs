@@ -155,7 +155,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         {
             await NodeReadiness.WaitAsync(
                 cluster.Probe, cluster.Site.Nodes[index].Address, Name, () => LastExit?.ToString(),
-                life.LastLogLineAsync, cancel, Time).ConfigureAwait(false);
+                LastLogLineAsync, cancel, Time).ConfigureAwait(false);
         }
         catch (ClusterStartException e) when (LastExit is null && life.Trouble is { } why)
         {
@@ -165,8 +165,11 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         if (!TryBecome(NodeState.Up))
         {
             throw new ClusterStartException($"{Name} came up and ended again: {LastExit}; "
-                + $"its log ends with: {await life.LastLogLineAsync().ConfigureAwait(false)}");
+                + $"its log ends with: {await LastLogLineAsync().ConfigureAwait(false)}");
         }
+
+        async Task<string> LastLogLineAsync() =>
+            cluster.Options.System.Redact(await life.LastLogLineAsync().ConfigureAwait(false));
     }
 
     /// <summary>

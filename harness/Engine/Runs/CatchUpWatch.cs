@@ -50,8 +50,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     /// <summary>Begins to watch a node after its fault was healed.</summary>
     public void Begin(int faultId, int node, CancellationToken cancel)
     {
-        var newest = TookAway(faultId) ? faultId : _newest.GetValueOrDefault(node);
-        _newest[node] = newest;
+        int? newest = TookAway(faultId) ? _newest[node] = faultId : null;
         _caughtUpNanos.TryAdd((faultId, node), null);
         _watches.Add(Task.Run(() => WatchAsync(faultId, node, newest, cancel), CancellationToken.None));
     }
@@ -87,12 +86,12 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         }
     }
 
-    private async Task WatchAsync(int faultId, int node, int newest, CancellationToken cancel)
+    private async Task WatchAsync(int faultId, int node, int? newest, CancellationToken cancel)
     {
         try
         {
             // A node that was away again since then never caught up after this one.
-            while (_newest[node] == newest)
+            while (newest is null || _newest[node] == newest)
             {
                 var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
                 var rebuild = RebuildStatus.Of(status);

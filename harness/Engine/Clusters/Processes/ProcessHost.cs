@@ -285,7 +285,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var info = NodeProgram.StartInfo(words, logFile, options.TieToParent, options.ClusterName, mark);
         if (node is not null)
         {
-            options.Tell($"{node.Name}: {string.Join(' ', words.Select(ShellWord.Quote))}");
+            options.Tell($"{node.Name}: {string.Join(' ', words.Select(options.System.Redact).Select(ShellWord.Quote))}");
             if (Needs is not null)
             {
                 info.WorkingDirectory = node.Start.DataFolder;

@@ -53,13 +53,16 @@ public sealed class LossTests : IDisposable
         Assert.Null(_watch.Rebuild(1));
     }
 
-    [Fact]
-    public async Task A_node_that_answered_under_the_next_fault_goes_on_catching_up()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_node_catches_up_after_both_of_two_faults_if_it_answered_under_one(int answered)
     {
-        var watch = new CatchUpWatch(_cluster, new RunClock()) { TookAway = fault => fault != 2 };
+        var watch = new CatchUpWatch(_cluster, new RunClock()) { TookAway = fault => fault != answered };
         _nodes.Say(2, "recovering", slotsReady: 9);
         watch.Begin(1, 2, Cancel);
         watch.Begin(2, 2, Cancel);
+        await _nodes.AskedAsync(2);
         await _nodes.AskedAsync(2);
         _nodes.Say(2, "ready", slotsReady: 256, caughtUp: true);
         await watch.WaitAsync();
