@@ -80,6 +80,11 @@ public sealed class ClientSecurity
         try
         {
             var server = new Uri("tcp://" + address);
+            if (UsesTls && await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
+            {
+                return $"{address} does not speak TLS; take the tls settings out of client.settings";
+            }
+
             using var socket = new TcpClient();
             await socket.ConnectAsync(server.IdnHost, server.Port, timeout.Token).ConfigureAwait(false);
             using var stream = new SslStream(socket.GetStream());
@@ -114,6 +119,27 @@ public sealed class ClientSecurity
                     $"{address} rejected the TLS client: {cause}; check tls_cert and tls_key in client.settings",
                 _ => null,
             };
+        }
+    }
+
+    /// <summary>
+    /// Servers without TLS meet a handshake with silence, which proves nothing. They do answer this line:
+    /// Redis with an error, etcd with a 404. Go's servers with TLS answer it, too, but with a 400.
+    /// </summary>
+    private static async Task<bool> AnswersPlainTextAsync(Uri server, CancellationToken cancel)
+    {
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(server.IdnHost, server.Port, cancel).ConfigureAwait(false);
+        var (stream, answer) = (socket.GetStream(), new byte[12]);
+        try
+        {
+            await stream.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray(), cancel).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(answer, cancel).ConfigureAwait(false);
+            return answer[0] is (byte)'-' or (byte)'H' && !answer.AsSpan().EndsWith(" 400"u8);
+        }
+        catch (IOException)
+        {
+            return false;
         }
     }
 

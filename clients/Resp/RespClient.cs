@@ -26,10 +26,8 @@ internal sealed class RespClient : ExternalClient
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often the Sentinels are asked: a failover looks up to this much longer.</summary>
-    private static readonly TimeSpan SentinelPause = TimeSpan.FromMilliseconds(50);
-
     private readonly ClientSecurity _security;
+    private readonly Sentinels? _sentinels;
     private readonly int _replicas;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _background;
@@ -37,7 +35,6 @@ internal sealed class RespClient : ExternalClient
     // Both are replaced by the background task alone, at each change of the primary.
     private volatile TaskCompletionSource<RespStore> _store = NewStore();
     private volatile ConnectionMultiplexer[] _connections = [];
-    private volatile string _whyNoStore = "no connection";
     private int _looking;
     private long _repeats;
 
@@ -56,17 +53,13 @@ internal sealed class RespClient : ExternalClient
 
         // The list is empty where the nodes are attached, and nobody knows the ports of their sidecars.
         var sentinels = (listed ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
-        var first = Configuration(EndPoints(sentinels.Length > 0 ? sentinels : options.Nodes));
-        if (sentinels.Length > 0)
-        {
-            (first.User, first.Password) =
-                (null, options.Settings.GetValueOrDefault(SentinelPasswordSetting));
-            first.CommandMap = CommandMap.Sentinel;
-        }
-
+        var first = EndPoints(sentinels.Length > 0 ? sentinels : options.Nodes);
+        _sentinels = sentinels.Length == 0 ? null : new Sentinels(
+            service!, options.Settings.GetValueOrDefault(SentinelPasswordSetting), _security,
+            reply => ReportFault($"a Sentinel answers {reply}; check {SentinelPasswordSetting} in client.settings"));
         _background = Task.WhenAll(
             WatchTlsAsync(_security, [.. options.Nodes, .. sentinels], _stop.Token),
-            sentinels.Length > 0 ? FollowSentinelsAsync(first, service!) : ConnectToNodesAsync(first));
+            _sentinels is null ? ConnectToNodesAsync(first) : FollowAsync(_sentinels, first));
     }
 
     /// <summary>The names of its settings; docs/CLIENTS.md explains them.</summary>
@@ -138,7 +131,9 @@ internal sealed class RespClient : ExternalClient
             }
             catch (TimeoutException)
             {
-                fault = new RespFault(_whyNoStore, NothingDone: true, IsPassing: false);
+                fault = new RespFault(
+                    _sentinels is { Primary: null } ? _sentinels.WhyNone : "no connection",
+                    NothingDone: true, IsPassing: false);
             }
             catch (OperationCanceledException)
             {
@@ -162,7 +157,7 @@ internal sealed class RespClient : ExternalClient
         }
     }
 
-    private async Task ConnectToNodesAsync(ConfigurationOptions nodes)
+    private async Task ConnectToNodesAsync(EndPointCollection nodes)
     {
         while (!_stop.IsCancellationRequested && !await TryServeFromAsync(nodes).ConfigureAwait(false))
         {
@@ -171,33 +166,25 @@ internal sealed class RespClient : ExternalClient
     }
 
     /// <summary>Stays connected to the one node that the Sentinels name, and to no other.</summary>
-    private async Task FollowSentinelsAsync(ConfigurationOptions configuration, string service)
+    private async Task FollowAsync(Sentinels sentinels, EndPointCollection addresses)
     {
-        ConnectionMultiplexer? connection = null;
-        Sentinels? sentinels = null;
+        var watching = Task.WhenAll(addresses.Select(address => sentinels.WatchAsync(address, _stop.Token)));
         EndPoint? serving = null;
         while (!_stop.IsCancellationRequested)
         {
-            connection ??= await TryConnectAsync(configuration, SentinelPasswordSetting)
-                .ConfigureAwait(false);
-            sentinels ??= connection is null ? null : new Sentinels(connection, service);
-            var named = sentinels is null ? null : await sentinels.PrimaryAsync().ConfigureAwait(false);
-            _whyNoStore = sentinels is null ? "no connection to a Sentinel"
-                : named is null ? "no Sentinel knows the service" : "no connection";
-            if (named is not null && !named.Equals(serving))
+            if (sentinels.Primary is { } named && !named.Equals(serving))
             {
-                serving = await TryServeFromAsync(Configuration([named])).ConfigureAwait(false)
-                    ? named : null;
+                serving = await TryServeFromAsync([named]).ConfigureAwait(false) ? named : null;
             }
 
-            await Task.Delay(SentinelPause, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(Pause, CancellationToken.None).ConfigureAwait(false);
         }
 
-        await DisconnectAsync([connection]).ConfigureAwait(false);
+        await watching.ConfigureAwait(false);
     }
 
     /// <summary>Leaves the present servers for these. Operations wait until that has succeeded.</summary>
-    private async Task<bool> TryServeFromAsync(ConfigurationOptions servers)
+    private async Task<bool> TryServeFromAsync(EndPointCollection servers)
     {
         if (_store.Task.IsCompleted)
         {
@@ -206,7 +193,7 @@ internal sealed class RespClient : ExternalClient
 
         (var former, _connections) = (_connections, []);
         var made = await Task.WhenAll(Enumerable.Range(0, _replicas > 0 ? 2 : 1)
-            .Select(_ => TryConnectAsync(servers, "user and password"))).ConfigureAwait(false);
+            .Select(_ => TryConnectAsync(servers))).ConfigureAwait(false);
         var isCluster = made[0]?.GetServers().Any(server => server.ServerType == ServerType.Cluster) == true;
         if (isCluster && _replicas > 0)
         {
@@ -224,18 +211,18 @@ internal sealed class RespClient : ExternalClient
         return _store.Task.IsCompleted;
     }
 
-    private async Task<ConnectionMultiplexer?> TryConnectAsync(ConfigurationOptions servers, string settings)
+    private async Task<ConnectionMultiplexer?> TryConnectAsync(EndPointCollection servers)
     {
         try
         {
-            return await ConnectionMultiplexer.ConnectAsync(servers.Clone()).ConfigureAwait(false);
+            return await ConnectionMultiplexer.ConnectAsync(Configuration(servers)).ConfigureAwait(false);
         }
         catch (RedisConnectionException e) when (
             e is { FailureType: ConnectionFailureType.AuthenticationFailure, InnerException: RedisException })
         {
-            ReportFault(string.IsNullOrEmpty(servers.Password)
-                ? $"the server asks for a password (NOAUTH); give {settings} in client.settings"
-                : $"the server rejected the password (WRONGPASS); check {settings} in client.settings");
+            ReportFault(_security.Password is null
+                ? "the server asks for a password (NOAUTH); give password in client.settings"
+                : "the server rejected the password (WRONGPASS); check user and password in client.settings");
             return null;
         }
         catch (Exception unreachable) when (unreachable is not OutOfMemoryException)
@@ -282,7 +269,7 @@ internal sealed class RespClient : ExternalClient
 
     private ConfigurationOptions Configuration(EndPointCollection servers) => new()
     {
-        EndPoints = servers,
+        EndPoints = [.. servers],
         User = _security.User,
         Password = _security.Password,
         Ssl = _security.UsesTls,

@@ -17,7 +17,7 @@ public sealed class SecuredStoreTests : IDisposable
     private static readonly byte[] Key = "k"u8.ToArray();
 
     private readonly TemporaryFolder _files = new();
-    private readonly string[] _addresses = StartedNode.FreeAddresses(2);
+    private readonly string[] _addresses = StartedNode.FreeAddresses(3);
 
     public SecuredStoreTests()
     {
@@ -33,7 +33,8 @@ public sealed class SecuredStoreTests : IDisposable
     public async Task Redis_takes_user_password_and_certificate()
     {
         RealStore.Require("redis-server", "redis-server");
-        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", "0", "--save", "",
+        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--save", "",
+            "--port", _addresses[1].Split(':')[1],
             "--tls-port", _addresses[0].Split(':')[1], "--tls-cert-file", In("server.crt"),
             "--tls-key-file", In("server.key"), "--tls-ca-cert-file", In("server.crt"), "--requirepass", "all",
             "--user", "ann", "on", ">hers", "~*", "&*", "+@all", "--user", "bob", "on", ">his", "~*", "+@all", "-set");
@@ -42,8 +43,26 @@ public sealed class SecuredStoreTests : IDisposable
             await ClientContract.HoldsAsync(client, canScan: false);
         }
 
+        var sentinels = $"{Tls} password=all service=main sentinels={_addresses[2]}";
+        await File.WriteAllLinesAsync(In("sentinel.conf"),
+        [
+            "bind 127.0.0.1", "port 0", $"tls-port {_addresses[2].Split(':')[1]}", "requirepass theirs",
+            $"tls-cert-file \"{In("server.crt")}\"", $"tls-key-file \"{In("server.key")}\"",
+            $"tls-ca-cert-file \"{In("server.crt")}\"", "tls-replication yes",
+            $"sentinel monitor main {_addresses[0].Replace(':', ' ')} 1", "sentinel auth-pass main all",
+        ], Cancel);
+        using var sentinel = new RealStore("redis-server", In("sentinel.conf"), "--sentinel");
+        await using (var client = Connect(ClientKind.Resp, sentinels + " sentinel_password=theirs"))
+        {
+            Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, Timeout)).Outcome);
+        }
+
         await AllAreNamedAsync(ClientKind.Resp,
-            (Tls, "NOAUTH"), ($"{Tls} password=hers", "WRONGPASS"), ($"{Tls} user=bob password=his", "NOPERM"));
+            (Tls, "NOAUTH"), ($"{Tls} password=hers", "WRONGPASS"), ($"{Tls} user=bob password=his", "NOPERM"),
+            (sentinels, "sentinel_password"));
+        Assert.Contains("does not speak TLS",
+            await new ClientSecurity(Options(Tls)).TlsMismatchAsync(_addresses[1], Cancel),
+                StringComparison.Ordinal);
     }
 
     [Fact]
@@ -96,21 +115,18 @@ public sealed class SecuredStoreTests : IDisposable
                 Assert.Contains(mistake.Cause, client.Fault, StringComparison.Ordinal);
             }));
 
-    private IKvClient Connect(ClientKind kind, string settings) => kind.Connect(new ExternalClientOptions
+    private IKvClient Connect(ClientKind kind, string settings) => kind.Connect(Options(settings));
+
+    private ExternalClientOptions Options(string settings) => new()
     {
         Nodes = [_addresses[0]], Seed = 1, Directory = _files.Path,
         Settings = settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('='))
             .ToDictionary(pair => pair[0], pair => pair[1]),
-    });
+    };
 
     private async Task<string> PostAsync(string url, string json, string? token = null)
     {
-        var security = new ClientSecurity(new ExternalClientOptions
-        {
-            Nodes = [], Seed = 1, Directory = _files.Path,
-            Settings =
-                Tls.Split(' ').Select(pair => pair.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]),
-        });
+        var security = new ClientSecurity(Options(Tls));
         using var http =
             new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = security.Tls() });
         if (token is not null)

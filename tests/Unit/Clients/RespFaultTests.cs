@@ -52,9 +52,8 @@ public sealed class RespFaultTests
     {
         var (former, next) =
             (new Sentinels.Opinion(0, new IPEndPoint(1, 1)), new Sentinels.Opinion(1, new IPEndPoint(1, 2)));
-        Assert.Null(Sentinels.Newest(null, [null]));
-        Assert.Equal(next, Sentinels.Newest(former, [former, null, next, former]));
-        Assert.Equal(next, Sentinels.Newest(next, [former, former with { Epoch = 1 }]));
+        Sentinels.Opinion[] heard = [former, next, former, former, former with { Epoch = 1 }];
+        Assert.Equal(next, heard.Aggregate((Sentinels.Opinion?)null, Sentinels.Newest));
     }
 
     [Fact]

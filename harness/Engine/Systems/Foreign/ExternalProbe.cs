@@ -22,12 +22,19 @@ internal sealed class ExternalProbe(
             return false;
         }
 
+        // Waiting mends no TLS mismatch. The client meets the same one, and names it.
+        async Task<bool> MismatchesAsync(bool usesTls) => !_hasAnswered && security?.UsesTls == usesTls
+            && await security.TlsMismatchAsync(address, cancel).ConfigureAwait(false) is not null;
+
+        // A probe with TLS would wait for ever for a server without; the other way round it fails at once.
+        if (await MismatchesAsync(usesTls: true).ConfigureAwait(false))
+        {
+            return true;
+        }
+
         var result = await ready.AskAsync(_transport, node, cancel).ConfigureAwait(false);
         _hasAnswered |= !string.IsNullOrEmpty(result.Text);
-
-        // Waiting mends no TLS mismatch. The client meets the same one, and names it.
-        return result.IsYes || (!_hasAnswered && security is not null
-            && await security.TlsMismatchAsync(address, cancel).ConfigureAwait(false) is not null);
+        return result.IsYes || await MismatchesAsync(usesTls: false).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
