@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Results;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
@@ -7,7 +8,7 @@ namespace Testbed.Harness.Runs;
 /// <summary>Finds the workload that options mean.</summary>
 internal static class WorkloadChoice
 {
-    private const int MaxFileBytes = 16 << 20;
+    private const int MaxFileKibibytes = 16 * 1024;
     private static readonly string[] LengthNames = ["fieldcount", "fieldlength", "valuesize", "minvaluesize"];
 
     /// <summary>Options that are short for a property of the workload.</summary>
@@ -58,18 +59,9 @@ internal static class WorkloadChoice
     {
         try
         {
-            using var file = File.OpenRead(Path.GetFullPath(path, folder));
-            if (!file.CanSeek)
-            {
-                // It is read again when the run begins, and whenever somebody repeats the run.
-                throw new UsageException($"--workload: {path} is a pipe, which can be read only once; save it as a file");
-            }
-
-            var bytes = new byte[MaxFileBytes + 1];
-            var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return length <= MaxFileBytes
-                ? WorkloadFile.Decode(bytes.AsSpan(0, length))
-                : throw new UsageException($"{path}: this is no workload file: it has more than 16 MiB");
+            // It is read again when the run begins, and whenever somebody repeats the run.
+            return SavedText.ReadShort(Path.GetFullPath(path, folder), MaxFileKibibytes,
+                why => new UsageException($"--workload: {path} {why}"), takesPipes: false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -1,12 +1,12 @@
 using System.Globalization;
-using Testbed.Workloads;
+using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>Reads short files that people write by hand, however they were saved.</summary>
 internal static class TypedFile
 {
-    private const int MostBytes = 1 << 20;
+    private const int MaxKibibytes = 1024;
     private static readonly string[] Comments = ["#", "!", ";", "//"];
 
     /// <summary>The text; throws <see cref="UsageException"/> with one line.</summary>
@@ -22,14 +22,7 @@ internal static class TypedFile
 
         try
         {
-            using var file = File.OpenRead(Path.GetFullPath(path, folder));
-            var bytes = new byte[MostBytes + 1];
-            var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return length == 0 && !file.CanSeek
-                ? throw Wrong("is a pipe, which can be read only once; save it as a file")
-                : length <= MostBytes
-                ? WorkloadFile.Decode(bytes.AsSpan(0, length))
-                : throw Wrong("is another kind of file: it has more than 1 MiB");
+            return SavedText.ReadShort(Path.GetFullPath(path, folder), MaxKibibytes, Wrong);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Testbed.Clients;
 using Testbed.Operations;
-using Testbed.Workloads;
+using Testbed.Results;
 
 namespace Testbed.Harness.Systems.Foreign;
 
@@ -12,7 +12,7 @@ namespace Testbed.Harness.Systems.Foreign;
 /// </summary>
 internal sealed record SystemFile
 {
-    private const int MaxBytes = 64 * 1024;
+    private const int MaxKibibytes = 64;
     private const int MaxNodesOfAll = 32;
     private static readonly string[] KnownLevels = [.. Enum.GetValues<Durability>().Select(l => l.Word())];
 
@@ -110,18 +110,12 @@ internal sealed record SystemFile
         var name = System.IO.Path.GetFileName(path);
         try
         {
-            using var file = File.OpenRead(path);
-            var bytes = new byte[MaxBytes + 1];
-            var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return length == 0 && !file.CanSeek
-                ? throw new UsageException($"{name} is a pipe, which can be read only once; save it as a file")
-                : length > MaxBytes
-                ? throw new UsageException($"{name}: this describes no system: it has more than 64 KiB")
-                : Read(name, WorkloadFile.Decode(bytes.AsSpan(0, length)), shipped, client) with
-                {
-                    Path = System.IO.Path.GetFullPath(path),
-                    Here = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path))!,
-                };
+            var text = SavedText.ReadShort(path, MaxKibibytes, why => new UsageException($"{name} {why}"));
+            var whole = System.IO.Path.GetFullPath(path);
+            return Read(name, text, shipped, client) with
+            {
+                Path = whole, Here = System.IO.Path.GetDirectoryName(whole)!,
+            };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

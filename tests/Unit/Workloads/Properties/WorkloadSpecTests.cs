@@ -1,4 +1,5 @@
 using System.Text;
+using Testbed.Results;
 using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Workloads;
@@ -275,8 +276,8 @@ public sealed class WorkloadSpecTests
             .. new[] { Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32 }
                 .Select(e => (byte[])[.. e.GetPreamble(), .. e.GetBytes(text)]),
         ];
-        Assert.All(saved, bytes => Assert.Equal(text, WorkloadFile.Decode(bytes)));
-        Assert.Equal("# 5–6 €", WorkloadFile.Decode([.. "# 5"u8, 0x96, .. "6 "u8, 0x80]));
+        Assert.All(saved, bytes => Assert.Equal(text, SavedText.Decode(bytes)));
+        Assert.Equal("# 5–6 €", SavedText.Decode([.. "# 5"u8, 0x96, .. "6 "u8, 0x80]));
     }
 
     [Theory]
