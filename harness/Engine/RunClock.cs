@@ -10,11 +10,14 @@ internal class RunClock
     public RunClock(TimeProvider? time = null)
     {
         Time = time ?? TimeProvider.System;
+        StartedUtc = Time.GetUtcNow();
         _origin = Time.GetTimestamp();
         _nanosPerTick = 1e9 / Time.TimestampFrequency;
     }
 
     public TimeProvider Time { get; }
+
+    public DateTimeOffset StartedUtc { get; }
 
     public virtual long NowNanos => (long)((Time.GetTimestamp() - _origin) * _nanosPerTick);
 

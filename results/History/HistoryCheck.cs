@@ -42,10 +42,6 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         _ => VerdictKind.Unknown,
     };
 
-    /// <summary>Checks the history of a run folder.</summary>
-    public static HistoryCheck Run(RunFolder folder, long corruptReads = 0, CheckOptions? options = null) =>
-        RunFile(folder.HistoryPath, corruptReads, options);
-
     /// <summary>Checks a history file, compressed or not.</summary>
     public static HistoryCheck RunFile(
         string path, long corruptReads = 0, CheckOptions? options = null, HistoryReading? reading = null) =>
@@ -121,17 +117,15 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         };
     }
 
-    /// <summary>
-    /// Whether answers that this history had before that time were wrong already, whatever came later.
-    /// </summary>
-    public bool IsWrongBefore(History history, long nanos)
+    /// <summary>The history of the offending keys as it stood at a time, whatever came later.</summary>
+    public History Before(History history, long nanos)
     {
         var keys = Result.Violations.Select(violation => violation.Key).ToHashSet();
         List<HistoryOperation> before = [.. history.Operations
             .Where(o => keys.Contains(o.Key) && o.InvokeNanos < nanos
                 && (o.CompleteNanos < nanos || o.Kind != HistoryKind.Read))
             .Select(o => o.CompleteNanos < nanos ? o : o with { Outcome = Outcome.Unknown })];
-        return Run(history with { Operations = before }).Result.Verdict == Checker.Verdict.Invalid;
+        return history with { Operations = before };
     }
 
     /// <summary>The figures for the summary.</summary>

@@ -27,6 +27,20 @@ public sealed record History(IReadOnlyList<HistoryOperation> Operations, bool Tr
 
     /// <summary>Events of a nemesis, which are no operations.</summary>
     public long PassedOver { get; init; }
+
+    /// <summary>Why it proves nothing even if it is linearizable; null: it does.</summary>
+    public string? WhyNoProof()
+    {
+        var kinds = Enum.GetValues<HistoryKind>()
+            .Select(kind => (Name: HistoryNames.Of(kind), Tried: 0L, Succeeded: 0L)).ToArray();
+        foreach (var operation in Operations)
+        {
+            kinds[(int)operation.Kind].Tried++;
+            kinds[(int)operation.Kind].Succeeded += operation.Outcome == Outcome.Ok ? 1 : 0;
+        }
+
+        return SuccessRule.WhyNoProof(kinds);
+    }
 }
 
 /// <summary>How a history is to be understood.</summary>

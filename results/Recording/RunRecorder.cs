@@ -81,6 +81,16 @@ public sealed class RunRecorder : IDisposable
         return worker;
     }
 
+    /// <summary>Operations that have succeeded up to now; <see cref="Live"/> is a little behind.</summary>
+    public long CountSuccesses()
+    {
+        lock (_gate)
+        {
+            Drain(_nowNanos());
+            return _live.Ok;
+        }
+    }
+
     /// <summary>Starts the collector thread.</summary>
     public void Start()
     {

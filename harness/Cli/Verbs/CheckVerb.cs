@@ -83,23 +83,15 @@ internal static class CheckVerb
 
     private static HistoryCheck Run(CliContext context, string typed, HistoryReading reading)
     {
-        if (typed == "-")
-        {
-            return HistoryCheck.Run(
-                HistoryReader.Read(context.In(), "standard input", reading), reading: reading);
-        }
+        var path = typed == "-" ? null : RunChoice.Resolve(typed, context);
+        var run = Directory.Exists(path) || Path.GetFileName(path) == RunFolder.LatestName
+            ? RunFolder.Open(path!) : null;
+        var history = path is null ? HistoryReader.Read(context.In(), "standard input", reading)
+            : HistoryReader.Read(run?.HistoryPath ?? path, reading);
 
-        var path = RunChoice.Resolve(typed, context);
-        var isRun = Directory.Exists(path) || Path.GetFileName(path) == RunFolder.LatestName;
-        if (!isRun)
-        {
-            return HistoryCheck.RunFile(path, reading: reading);
-        }
-
-        var folder = RunFolder.Open(path);
         // Corrupt reads are not part of a history: their value has no identity. The run counted them.
-        return HistoryCheck.RunFile(
-            folder.HistoryPath, folder.ReadSummary()?.Check.CorruptReads ?? 0, reading: reading);
+        var check = HistoryCheck.Run(history, run?.ReadSummary()?.Check.CorruptReads ?? 0, reading: reading);
+        return check.Verdict == VerdictKind.Valid ? check with { Missing = history.WhyNoProof() } : check;
     }
 
     private static void Draw(HistoryCheck check, string title, string page)
@@ -125,7 +117,7 @@ internal static class CheckVerb
             + string.Create(CultureInfo.InvariantCulture, $"checked in {check.Seconds:F2} s"));
         if (check.Missing is { } missing)
         {
-            context.Out.WriteLine($"not valid as a whole: {missing}");
+            context.Out.WriteLine($"not proven: {missing}");
         }
 
         context.Out.WriteLine($"read as {check.Form}"

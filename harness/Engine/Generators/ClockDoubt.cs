@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Checker;
+using Testbed.Harness.Load;
 using Testbed.Results;
 
 namespace Testbed.Harness.Generators;
@@ -18,16 +19,18 @@ internal static class ClockDoubt
     /// <param name="check">The verdict by the times as they were measured.</param>
     /// <param name="errorNanos">What the clocks may be off at most.</param>
     /// <param name="generators">How many generators there were.</param>
-    /// <param name="read">Reads the history; asked only if the verdict is in doubt.</param>
+    /// <param name="history">What was checked.</param>
+    /// <param name="workload">Whose checker did it.</param>
     public static HistoryCheck Settle(
-        HistoryCheck check, long errorNanos, int generators, Func<IReadOnlyList<HistoryOperation>> read)
+        HistoryCheck check, long errorNanos, int generators, History history, IWorkload workload)
     {
         if (check.Verdict != VerdictKind.Invalid || check.CorruptReads > 0 || errorNanos == 0)
         {
             return check;
         }
 
-        var widened = HistoryCheck.Run(Widen(read(), errorNanos, generators));
+        var widened = workload.Check(
+            history with { Operations = Widen(history.Operations, errorNanos, generators) });
         return widened.Verdict == VerdictKind.Invalid ? check : widened with
         {
             Missing = string.Create(CultureInfo.InvariantCulture,

@@ -46,6 +46,9 @@ internal sealed class LoadGenerator
     /// <summary>Most operations this generator has in flight at once.</summary>
     public int MostInFlight => Math.Max(_loadConcurrency, IsOpenLoop ? _maxInFlight : _clients);
 
+    /// <summary>Records that are loaded before the first operation.</summary>
+    public long InitialRecords => _spec.InsertCount;
+
     /// <summary>Keys it has tried to write so far; read it between phases.</summary>
     public long WrittenKeys => _engine.Written.Count;
 
@@ -91,6 +94,13 @@ internal sealed class LoadGenerator
             ? RunPhaseAsync(() => CreateOpenPhase(nanos, budget, startNanos), cancel)
             : RunPhaseAsync(() => CreateClosedPhase(nanos, budget), cancel))
             .ConfigureAwait(false);
+        if (IsOpenLoop && !budget.IsSpent)
+        {
+            // It lasts its time, however early the last arrival came: goodput is counted over all of it.
+            await _engine.Clock.DelayUntilAsync((startNanos ?? report.StartNanos) + nanos, cancel)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         return report with { CountReached = budget.IsSpent };
     }
 

@@ -82,7 +82,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
                 return isCaughtUp;
             }
 
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, clock.Time, cancel).ConfigureAwait(false);
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
                     return;
                 }
 
-                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+                await Task.Delay(Poll, clock.Time, cancel).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)

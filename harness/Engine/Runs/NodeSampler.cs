@@ -62,7 +62,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// </summary>
     public async Task RunAsync(Action afterEach, CancellationToken cancel)
     {
-        using var timer = new PeriodicTimer(Interval);
+        using var timer = new PeriodicTimer(Interval, clock.Time);
         try
         {
             do
@@ -83,7 +83,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     private Task SampleAsync(TimeSpan over, CancellationToken cancel) =>
         Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(async node =>
         {
-            await Task.Delay(over * node / cluster.Count, cancel).ConfigureAwait(false);
+            await Task.Delay(over * node / cluster.Count, clock.Time, cancel).ConfigureAwait(false);
             await SampleNodeAsync(node, cancel).ConfigureAwait(false);
         }));
 

@@ -14,8 +14,7 @@ internal static class RunBytes
         var logical = found.FinalRead?.ReadBytes ?? 0;
         var (payload, total) = options.System.IsOwn ? Stored(found) : ((long?)null, (long?)null);
         var operations = figures.Attempted;
-        var usage = Enumerable.Range(0, options.Nodes)
-            .Select(i => found.Sampler?.Of(i)).OfType<NodeSampler.Usage>().ToList();
+        var usage = found.Usage.ToList();
         var sent = Sum(NodeFigure.Sent);
         double? cpuSeconds = usage.Exists(u => u.Known(NodeFigure.Cpu) is not null)
             ? usage.Sum(u => u[NodeFigure.Cpu]) : null;

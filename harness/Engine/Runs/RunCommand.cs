@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Workloads;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -24,8 +26,14 @@ internal static class RunCommand
     }
 
     /// <summary>Makes one run with its report.</summary>
+    internal static Task<FinishedRun> MakeAsync(
+        RunOptions options, IRunView view, CancellationToken cancel) =>
+        MakeAsync(options, view, TimeProvider.System, host: null, cancel);
+
+    /// <summary>The same on any clock and node host; null: the host that the options name.</summary>
     internal static async Task<FinishedRun> MakeAsync(
-        RunOptions options, IRunView view, CancellationToken cancel)
+        RunOptions options, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
+        CancellationToken cancel)
     {
         var run = await PreparedRun.OfAsync(options, cancel).ConfigureAwait(false);
         (options, var workload, var plan) = (run.Options, run.Workload, run.Plan);
@@ -50,7 +58,8 @@ internal static class RunCommand
         options.System.SaveSource(folder.In(RunManifest.DescriptionName));
         view.Note(FormattableString.Invariant($"run {folder.RunId}, seed {options.Seed}"));
 
-        var session = new RunSession(options, workload, plan, folder, manifest, started, view);
+        var session = new RunSession(
+            options, KnownWorkloads.Of(workload), plan, folder, manifest, view, new RunClock(time), host);
         var summary = await session.RunAsync(cancel).ConfigureAwait(false);
         options.System.RedactLogs(folder.In("logs"));
         return Report(options, manifest, summary, folder, view);
@@ -63,9 +72,9 @@ internal static class RunCommand
     private static FinishedRun Report(
         RunOptions options, Manifest manifest, Summary summary, RunFolder folder, IRunView view)
     {
-        var kept = new RunFindings();
-        kept.Keep(() => folder.Write(summary));
-        var problem = kept.DiskProblem;
+        var kept = new DiskGuard();
+        kept.Try(() => folder.Write(summary));
+        var problem = kept.Problem;
         if (problem is not null)
         {
             summary = RunVerdict.NotKept(summary, problem);
@@ -73,17 +82,17 @@ internal static class RunCommand
         else if (options.Report)
         {
             view.Phase("report");
-            kept.Keep(() => RunReport.Write(folder.FullPath, view.Painter));
+            kept.Try(() => RunReport.Write(folder.FullPath, view.Painter));
         }
 
-        var run = kept.Keep(() => RunData.Load(folder.FullPath)) ?? new RunData
+        var run = kept.Try(() => RunData.Load(folder.FullPath)) ?? new RunData
         {
             Manifest = manifest, Summary = summary,
         };
-        IReadOnlyList<string> notes = kept.DiskProblem is { } why && problem is null
+        IReadOnlyList<string> notes = kept.Problem is { } why && problem is null
             ? ["the report is not whole: " + why, .. summary.Notes] : summary.Notes;
         run = run with { Summary = summary with { Notes = notes } };
-        kept.Keep(() => folder.WriteSummaryText(SummaryText.Render(run)));
+        kept.Try(() => folder.WriteSummaryText(SummaryText.Render(run)));
         return new FinishedRun(
             folder.FullPath, summary, SummaryForms.Render(run, options.Form, view.Width), SummaryLine.Of(run),
             run);

@@ -1,125 +1,115 @@
 using System.Globalization;
 using Testbed.Checker;
-using Testbed.Harness.Generators;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
-using Testbed.Harness.Runs.Budgets;
-using Testbed.Harness.Runs.Upgrades;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>
-/// What a run has found so far; filled from phase to phase, so that a run cut short has what came before.
-/// </summary>
-internal sealed class RunFindings
+/// <summary>What a run has found. One that was cut short lacks the values of later phases.</summary>
+internal sealed record RunFindings
 {
     /// <summary>Reasons why the run proves nothing; empty when it does.</summary>
-    public List<string> VoidReasons { get; } = [];
+    public IReadOnlyList<string> VoidReasons { get; init; } = [];
 
     /// <summary>Why files of the run are not whole; null when they are.</summary>
-    public string? DiskProblem { get; private set; }
-
-    /// <summary>
-    /// Writes or reads a file of the run. One that fails must not end the run: the first reason is kept, and
-    /// the rest of what was measured too.
-    /// </summary>
-    public T? Keep<T>(Func<T> file)
-    {
-        try
-        {
-            return file();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ResultsException)
-        {
-            DiskProblem ??= ResultsException.Reason(e);
-            return default;
-        }
-    }
-
-    /// <summary>The same without a result.</summary>
-    public void Keep(Action file) => Keep(() =>
-    {
-        file();
-        return true;
-    });
+    public string? DiskProblem { get; init; }
 
     /// <summary>True after Ctrl-C.</summary>
-    public bool Interrupted { get; set; }
+    public bool Interrupted { get; init; }
 
     /// <summary>When the measured time began; null when it never did.</summary>
-    public long? MeasuredFromNanos { get; set; }
+    public long? MeasuredFromNanos { get; init; }
 
-    /// <summary>Figures of the recorder.</summary>
-    public RunFigures? Figures { get; set; }
+    public RunFigures? Figures { get; init; }
 
     /// <summary>The violation at which <c>--fail-fast</c> stopped the run; null for none.</summary>
-    public StreamingViolation? StoppedBy { get; set; }
+    public StreamingViolation? StoppedBy { get; init; }
 
-    /// <summary>The verdict on the history.</summary>
-    public HistoryCheck? Check { get; set; }
+    public HistoryCheck? Check { get; init; }
 
     /// <summary>
     /// True when answers were wrong already before a fault came that the level does not promise to survive.
     /// </summary>
-    public bool WrongBeforeLoss { get; set; }
-
-    /// <summary>The report of warm-up and measured time.</summary>
-    public LoadReport? Load { get; set; }
+    public bool WrongBeforeLoss { get; init; }
 
     /// <summary>The report of the read of every key; null when it was not reached.</summary>
-    public LoadReport? FinalRead { get; set; }
+    public LoadReport? FinalRead { get; init; }
 
     /// <summary>The nodes before the first record; an attached cluster may hold data of others.</summary>
-    public IReadOnlyList<NodeRow> SampleBefore { get; set; } = [];
-
-    /// <summary>What was sent during phases of one operation alone.</summary>
-    public List<TrafficFigures> Traffic { get; } = [];
-
-    /// <summary>What the cluster has to say of where its nodes ran.</summary>
-    public IReadOnlyList<string> ClusterNotes { get; set; } = [];
-
-    /// <summary>Nodes that went away with their machines though no fault took them.</summary>
-    public IReadOnlyList<string> Losses { get; set; } = [];
-
-    /// <summary>True when the nodes of both samples had collected their garbage.</summary>
-    public bool GarbageCollected { get; set; }
+    public IReadOnlyList<NodeRow> SampleBefore { get; init; } = [];
 
     /// <summary>The nodes after the final read.</summary>
-    public IReadOnlyList<NodeRow> FinalSample { get; set; } = [];
+    public IReadOnlyList<NodeRow> FinalSample { get; init; } = [];
 
-    /// <summary>Per node: whether it said at the end that it lacks nothing.</summary>
-    public SortedDictionary<int, bool> CaughtUp { get; } = [];
+    /// <summary>True when the nodes of both samples had collected their garbage.</summary>
+    public bool GarbageCollected { get; init; }
 
-    /// <summary>Counters of the client.</summary>
-    public IReadOnlyDictionary<string, long> ClientCounters { get; set; } = new Dictionary<string, long>();
+    /// <summary>What was sent during phases of one operation alone.</summary>
+    public IReadOnlyList<TrafficFigures> Traffic { get; init; } = [];
 
-    /// <summary>Those that shared the load; null: it came from the harness itself.</summary>
-    public GeneratorGroup? Generators { get; set; }
+    /// <summary>What the cluster has to say of where its nodes ran.</summary>
+    public IReadOnlyList<string> ClusterNotes { get; init; } = [];
 
-    /// <summary>Bytes the client sent during the measured time; null when it never ended.</summary>
-    public long? ClientSentBytes { get; set; }
+    /// <summary>Nodes that went away with their machines though no fault took them.</summary>
+    public IReadOnlyList<string> Losses { get; init; } = [];
 
-    /// <summary>Who had this machine's processors; null: not known, as of nodes that run elsewhere.</summary>
-    public ProcessorUse? Processors { get; set; }
+    /// <summary>By node: whether it said at the end that it lacks nothing.</summary>
+    public IReadOnlyList<bool> CaughtUp { get; init; } = [];
+
+    /// <summary>By node: what it used in the measured time.</summary>
+    public IReadOnlyList<NodeSampler.Usage> Usage { get; init; } = [];
+
+    public IReadOnlyDictionary<string, long> ClientCounters { get; init; } = new Dictionary<string, long>();
+
+    /// <summary>Bytes the clients sent during the measured time; null when it never ended.</summary>
+    public long? ClientSentBytes { get; init; }
+
+    /// <summary>What the clocks of generators that shared the load may have been off.</summary>
+    public long ClockErrorNanos { get; init; }
+
+    public string? GeneratorNote { get; init; }
+
+    /// <summary>Who had this machine's CPUs; null: not known, as of nodes that run elsewhere.</summary>
+    public ProcessorUse? Processors { get; init; }
 
     /// <summary>True when links ran through the link proxy.</summary>
-    public bool LinkProxy { get; set; }
+    public bool LinkProxy { get; init; }
 
-    /// <summary>Resource sums.</summary>
-    public NodeSampler? Sampler { get; set; }
+    /// <summary>What became of the faults that began.</summary>
+    public IReadOnlyList<FaultRecord> Faults { get; init; } = [];
 
-    /// <summary>Faults.</summary>
-    public PhaseTracker? Tracker { get; set; }
+    /// <summary>The rows of <c>faults.csv</c>; null when the measured time never began.</summary>
+    public IReadOnlyList<FaultRow>? FaultRows { get; init; }
 
-    /// <summary>Catching up.</summary>
-    public CatchUpWatch? Watch { get; set; }
+    /// <summary>By the id of a fault: how its nodes caught up afterwards.</summary>
+    public IReadOnlyDictionary<int, CatchUp> CatchUps { get; init; } = new Dictionary<int, CatchUp>();
 
-    /// <summary>How many nodes may still fail.</summary>
-    public BudgetWatch? Budget { get; set; }
+    /// <summary>True when all nodes were back and one said that the cluster is LOST.</summary>
+    public bool IsLost { get; init; }
+
+    /// <summary>How many nodes might still have failed, from sample to sample.</summary>
+    public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
     /// <summary>The restarts with another build; null: there were none.</summary>
-    public RollingUpgrade? Upgrade { get; set; }
+    public UpgradeFigures? Upgrade { get; init; }
+
+    /// <summary>With further reasons why the run proves nothing; null is none.</summary>
+    public RunFindings Void(params IEnumerable<string?> reasons) =>
+        this with { VoidReasons = [.. VoidReasons, .. reasons.OfType<string>()] };
+
+    public RunFindings WithFaults(IReadOnlyList<FaultRecord> faults, CatchUpWatch watch) => this with
+    {
+        Faults = faults,
+        CatchUps = faults.Select(record => record.Fault.Id).ToDictionary(
+            id => id, id => new CatchUp(watch.CaughtUpNanos(id), watch.IsBySnapshot(id), watch.Rebuild(id))),
+        IsLost = watch.IsLost,
+    };
 }
+
+/// <summary>What <see cref="CatchUpWatch"/> saw after one fault.</summary>
+internal readonly record struct CatchUp(long? AtNanos, bool BySnapshot, RebuildStatus? Rebuild);
 
 /// <summary>How many of a machine's processors were busy with what, over the measured time.</summary>
 /// <param name="All">Processors there are.</param>

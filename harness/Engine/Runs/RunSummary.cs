@@ -10,21 +10,21 @@ namespace Testbed.Harness.Runs;
 internal static class RunSummary
 {
     /// <summary>The summary; the same for complete runs and for those cut short.</summary>
-    public static Summary Build(RunOptions options, RunFolder folder, RunFindings found)
+    public static Summary Build(RunOptions options, RunFolder folder, RunFindings found, DiskGuard disk)
     {
         var figures = found.Figures ?? throw new InvalidOperationException("the recorder was not finished");
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
-        var rows = found.MeasuredFromNanos is { } origin ? found.Tracker?.Rows(origin) : null;
-        var faults = rows is null ? [] : Faults(folder, found, rows);
-        rows ??= [];
-        var keyOutage = KeyOutage(folder, found, figures, rows);
-        var budget = Budget(folder, found, figures);
+        var rows = found.FaultRows ?? [];
+        var faults = found.FaultRows is null ? [] : Faults(folder, disk, found, rows);
+        var keyOutage = KeyOutage(folder, disk, found, figures, rows);
+        var budget = Budget(folder, disk, found, figures);
         var notes = Notes(options, found, figures);
         var loss = Loss(options, found, check);
-        var (verdict, reason, exitCode) = RunVerdict.Of(options, found, figures, check, loss);
+        var (verdict, reason, exitCode) =
+            RunVerdict.Of(options, found with { DiskProblem = disk.Problem }, figures, check, loss);
         if (check.Counterexamples.Count > 0)
         {
-            found.Keep(() => CounterexampleReport.Write(
+            disk.Try(() => CounterexampleReport.Write(
                 folder.RunId, verdict, check.Counterexamples, folder.TimelinePath,
                 found.MeasuredFromNanos ?? 0));
         }
@@ -52,7 +52,7 @@ internal static class RunSummary
             Faults = faults,
             KeyOutage = keyOutage,
             Budget = budget,
-            Upgrade = found.Upgrade?.Figures,
+            Upgrade = found.Upgrade,
             Rebuilds = Rebuilds(found),
             DeclaredLost = loss,
             Nodes = Nodes(options, found),
@@ -68,40 +68,42 @@ internal static class RunSummary
 
     /// <summary>Only the history has keys; it is read again where there is something to find.</summary>
     private static KeyOutageFigures? KeyOutage(
-        RunFolder folder, RunFindings found, RunFigures figures, IReadOnlyList<FaultRow> faults) =>
+        RunFolder folder, DiskGuard disk, RunFindings found, RunFigures figures,
+        IReadOnlyList<FaultRow> faults) =>
         faults.Min(fault => fault.AppliedNs) is { } first && found.MeasuredFromNanos is { } from
         && SuccessRule.Failures(figures.Operations) is not null
-            ? found.Keep(() => KeyOutages.Longest(
+            ? disk.Try(() => KeyOutages.Longest(
                 HistoryReader.Read(folder.HistoryPath).Operations, Math.Max(first, from),
                 from + figures.MeasuredNs))
             : null;
 
     private static List<FaultFigures> Faults(
-        RunFolder folder, RunFindings found, IReadOnlyList<FaultRow> rows)
+        RunFolder folder, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
     {
-        found.Keep(() => CsvRows.Write(folder.FaultsPath, rows));
+        disk.Try(() => CsvRows.Write(folder.FaultsPath, rows));
         return [.. Availability.Compute(
-            found.Keep(folder.ReadWindows) ?? [], rows,
+            disk.Try(folder.ReadWindows) ?? [], rows,
             row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Figures?.Times)
             .Select(f => f with
             {
-                CaughtUpNs = found.Watch?.CaughtUpNanos(f.Id),
+                CaughtUpNs = found.CatchUps.GetValueOrDefault(f.Id).AtNanos,
 
                 // What lived on through its fault may have taken its snapshot before.
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
-                    && found.Watch?.IsBySnapshot(f.Id) == true,
+                    && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
             })];
     }
 
     /// <summary>Null: the nodes do not say what they hold, or nothing was measured.</summary>
-    private static BudgetFigures? Budget(RunFolder folder, RunFindings found, RunFigures figures)
+    private static BudgetFigures? Budget(
+        RunFolder folder, DiskGuard disk, RunFindings found, RunFigures figures)
     {
-        if (found.Budget?.Finish() is not { Count: > 0 } budget)
+        if (found.Budget is not { Count: > 0 } budget)
         {
             return null;
         }
 
-        found.Keep(() => CsvRows.Write(folder.BudgetPath, budget));
+        disk.Try(() => CsvRows.Write(folder.BudgetPath, budget));
         return found.MeasuredFromNanos is { } from
             ? BudgetFigures.Of(budget, from, from + figures.MeasuredNs) : null;
     }
@@ -109,9 +111,9 @@ internal static class RunSummary
     private static List<RebuildFigures> Rebuilds(RunFindings found)
     {
         var list = new List<RebuildFigures>();
-        foreach (var record in (found.Tracker?.Records ?? []).Where(r => r.Fault.Kind.EndsNode))
+        foreach (var record in found.Faults.Where(r => r.Fault.Kind.EndsNode))
         {
-            if (record.Node is { } node && found.Watch?.Rebuild(record.Fault.Id) is { } rebuild)
+            if (record.Node is { } node && found.CatchUps[record.Fault.Id].Rebuild is { } rebuild)
             {
                 list.Add(new RebuildFigures(
                     record.Fault.Id, string.Create(CultureInfo.InvariantCulture, $"n{node}"),
@@ -130,7 +132,7 @@ internal static class RunSummary
     /// Null: nothing was declared. The tolerance is that of data, whatever writes need to go on.
     /// </summary>
     private static LossFigures? Loss(RunOptions options, RunFindings found, HistoryCheck check) =>
-        found is { Watch.IsLost: true, FinalRead: { } final }
+        found is { IsLost: true, FinalRead: { } final }
             ? new LossFigures(
                 found.FinalSample.Count(r => r.Standing is not ("ready" or "")),
                 options.System.Survives(options.Nodes, options.DataElements),
@@ -143,14 +145,14 @@ internal static class RunSummary
         var list = new List<NodeFigures>();
         for (var i = 0; i < options.Nodes; i++)
         {
-            var usage = found.Sampler?.Of(i);
-            var restarts = (found.Tracker?.Records ?? []).Count(r =>
+            var usage = found.Usage.ElementAtOrDefault(i);
+            var restarts = found.Faults.Count(r =>
                 r.Node == i && r.Fault.Kind.EndsNode && r.State == FaultState.Healed);
             list.Add(new NodeFigures(
                 string.Create(CultureInfo.InvariantCulture, $"n{i}"), usage?.Known(NodeFigure.Cpu),
                 (long?)usage?.Known(NodeFigure.Rss), (long?)usage?.Known(NodeFigure.Received),
                 (long?)usage?.Known(NodeFigure.Sent), (long?)usage?.Known(NodeFigure.DiskWritten), restarts,
-                found.CaughtUp.GetValueOrDefault(i),
+                found.CaughtUp.ElementAtOrDefault(i),
                 found.FinalSample.Count > i ? found.FinalSample[i].State : "unknown")
             {
                 More = usage?.More,
@@ -186,7 +188,7 @@ internal static class RunSummary
                     + "compare them with an open loop");
         }
 
-        notes.AddRange(found.Generators is { ClockErrorNanos: > 0 } group ? [group.Note] : []);
+        notes.AddRange(found.GeneratorNote is { } generators ? [generators] : []);
         if (found.LinkProxy)
         {
             notes.Add(
@@ -195,9 +197,9 @@ internal static class RunSummary
 
         notes.AddRange(found.Losses);
         notes.AddRange(found.ClusterNotes);
-        notes.AddRange(FaultEffects.Note(found.Tracker?.Records ?? []) is { } faults ? [faults] : []);
-        var late = found.CaughtUp.Where(p => !p.Value)
-            .Select(p => string.Create(CultureInfo.InvariantCulture, $"n{p.Key}"));
+        notes.AddRange(FaultEffects.Note(found.Faults) is { } faults ? [faults] : []);
+        var late = found.CaughtUp.Index().Where(p => !p.Item)
+            .Select(p => string.Create(CultureInfo.InvariantCulture, $"n{p.Index}"));
         if (string.Join(", ", late) is { Length: > 0 } names)
         {
             notes.Add("not caught up when the run ended: " + names);

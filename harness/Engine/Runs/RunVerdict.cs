@@ -38,10 +38,9 @@ internal static class RunVerdict
                 + check.Verdict.Word(), ExitCodes.Interrupted);
         }
 
-        AddVoidReasons(options, found, figures, isFound);
-        if (found.VoidReasons.Count > 0)
+        if (VoidReasons(options, found, figures, isFound) is { Count: > 0 } reasons)
         {
-            return (VerdictKind.Void, string.Join("; ", found.VoidReasons), ExitCodes.Void);
+            return (VerdictKind.Void, string.Join("; ", reasons), ExitCodes.Void);
         }
 
         var failures = SuccessRule.Failures(figures.Operations) is { } failed ? "; " + failed : "";
@@ -103,30 +102,33 @@ internal static class RunVerdict
     /// The first fault that the run's level of durability does not promise to survive; null: none.
     /// </summary>
     public static FaultRecord? BeyondLevel(RunOptions options, RunFindings found) =>
-        (found.Tracker?.Records ?? []).Where(record => record.TookEffect
+        found.Faults.Where(record => record.TookEffect
             && !record.Fault.Kind.IsSurvivedAt(options.Durability)).MinBy(record => record.AppliedNanos);
 
-    /// <summary>Adds what only the whole run shows to the reasons that were found on the way.</summary>
-    private static void AddVoidReasons(
+    /// <summary>The reasons that were found on the way, and what only the whole run shows.</summary>
+    private static List<string> VoidReasons(
         RunOptions options, RunFindings found, RunFigures figures, bool isWrongExpected)
     {
+        List<string> reasons = [.. found.VoidReasons];
         if (found.StoppedBy is { } wrong && !isWrongExpected)
         {
-            found.VoidReasons.Add(
+            reasons.Add(
                 "--fail-fast stopped the run, but the check of the whole history found nothing wrong: "
                 + "one of the two is mistaken; " + FailFast.Describe(wrong));
         }
 
         if ((found.DiskProblem ?? figures.Problem) is { } problem)
         {
-            found.VoidReasons.Add("the run's files are not whole: " + problem);
+            reasons.Add("the run's files are not whole: " + problem);
         }
 
-        found.VoidReasons.AddRange(FaultEffects.Missing(found.Tracker?.Records ?? []));
+        reasons.AddRange(FaultEffects.Missing(found.Faults));
         if (options.RatePerSecond is not null)
         {
-            found.VoidReasons.AddRange(LoadLimits(options, found.Processors, figures));
+            reasons.AddRange(LoadLimits(options, found.Processors, figures));
         }
+
+        return reasons;
     }
 
     /// <summary>What the cluster said it had lost, in words that stand in a sentence.</summary>

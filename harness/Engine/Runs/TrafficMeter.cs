@@ -8,10 +8,12 @@ namespace Testbed.Harness.Runs;
 /// Counts what clients and nodes send while a phase does nothing but one kind of operation. The nodes'
 /// answers to samples are in it, some 10 kB per node and second.
 /// </summary>
-internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client, List<TrafficFigures> into)
+internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
 {
     private long _clientBytes;
     private long? _nodeBytes;
+
+    public List<TrafficFigures> Phases { get; } = [];
 
     /// <summary>The phase begins.</summary>
     public async Task BeginAsync(CancellationToken cancel)
@@ -29,7 +31,7 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client, List<T
         var nodeBytes = await NodeBytesAsync(cancel).ConfigureAwait(false) - _nodeBytes;
         if (nodeBytes >= 0 && report.Attempted > 0)
         {
-            into.Add(new TrafficFigures(phase, operation, report.Attempted, clientBytes, nodeBytes.Value));
+            Phases.Add(new TrafficFigures(phase, operation, report.Attempted, clientBytes, nodeBytes.Value));
         }
     }
 

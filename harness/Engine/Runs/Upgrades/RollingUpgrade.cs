@@ -14,8 +14,10 @@ namespace Testbed.Harness.Runs.Upgrades;
 /// <param name="tracker">Is told of each restart.</param>
 /// <param name="watch">Knows which nodes hold their share again.</param>
 /// <param name="nowNanos">The run's clock.</param>
+/// <param name="time">What delays wait on; null for the system's.</param>
 internal sealed class RollingUpgrade(
-    RunOptions options, ICluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos)
+    RunOptions options, ICluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
+    TimeProvider? time = null)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -130,7 +132,7 @@ internal sealed class RollingUpgrade(
     {
         while (nowNanos() < nanos && !isEnough())
         {
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            await Task.Delay(Poll, time ?? TimeProvider.System, cancel).ConfigureAwait(false);
         }
     }
 }

@@ -238,6 +238,21 @@ public sealed class CommandTests
         Assert.Equal(64, await cli.Run("check", "none.jsonl"));
     }
 
+    [Theory]
+    [InlineData("info", "fail", 3, "no operation succeeded (2 tried)")]
+    [InlineData("info", "ok", 3, "no write succeeded (1 tried)")]
+    [InlineData("ok", "fail", 3, "no read succeeded (1 tried)")]
+    [InlineData("ok", "ok", 0, null)]
+    public async Task A_history_in_which_a_kind_of_operation_never_succeeds_proves_nothing(
+        string write, string read, int exitCode, string? missing)
+    {
+        using var cli = new CliRun();
+        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "history.txt"),
+            $"0 :invoke :write 1\n0 :{write} :write 1\n1 :invoke :read nil\n1 :{read} :read 1\n", Cancel);
+        Assert.Equal(exitCode, await cli.Run("check", "history.txt", "--json"));
+        Assert.Equal(missing, (string?)System.Text.Json.Nodes.JsonNode.Parse(cli.Out)!["missing"]);
+    }
+
     [Fact]
     public async Task An_empty_results_folder_lists_nothing_and_says_what_to_do()
     {

@@ -1,8 +1,10 @@
 using CsCheck;
 using Testbed.Checker;
 using Testbed.Harness.Generators;
+using Testbed.Harness.Workloads;
 using Testbed.Operations;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Generators;
 
@@ -93,7 +95,8 @@ public sealed class ClockTests
         ];
 
         var check = ClockDoubt.Settle(
-            HistoryCheck.Run(history), errorMillis * Milli, Generators, () => history);
+            HistoryCheck.Run(history), errorMillis * Milli, Generators, new History(history, false, 0),
+            KnownWorkloads.Of(WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!));
 
         Assert.Equal(verdict, check.Verdict);
         Assert.Equal(verdict == VerdictKind.Unknown, check.Missing is not null);

@@ -75,7 +75,7 @@ public sealed class GeneratorGroupTests
         Assert.Equal(0, final.Unfinished + final.Corrupt);
         var check = ClockDoubt.Settle(
             HistoryCheck.RunFile(folder.HistoryPath), group.ClockErrorNanos, Generators,
-            () => HistoryReader.Read(folder.HistoryPath).Operations);
+            HistoryReader.Read(folder.HistoryPath), new YcsbWorkload(spec));
         Assert.True(
             check.Verdict == VerdictKind.Valid
                 || (isSetLater && check is { Verdict: VerdictKind.Unknown, Missing: not null }),

@@ -1,7 +1,6 @@
 using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Systems.Foreign;
@@ -47,22 +46,19 @@ public sealed class FoundTests
     public void What_a_loss_of_power_took_is_held_against_the_level_of_durability(
         string level, bool wrongBefore, VerdictKind verdict, string reason)
     {
-        using var folder = new Results.TemporaryFolder();
         var options = new RunOptions
         {
             Durability = level, Faults = new FaultRequest { Faults = ["power-off:1@1s"] },
         };
         var plan = options.CompilePlan();
-        var tracker = new PhaseTracker(
-            plan, new QuietView(TextWriter.Null), (_, _) => { },
-            RunFolder.Create(folder.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "faults1"), _ => { }, () => 0);
-        tracker.Updated(new FaultRecord
+        var found = Findings() with
         {
-            Fault = plan.Faults[0], Node = 1, State = FaultState.Healed, RequestedNanos = 0,
-        });
-        var found = Findings();
-        found.Tracker = tracker;
-        found.WrongBeforeLoss = wrongBefore;
+            Faults =
+            [
+                new() { Fault = plan.Faults[0], Node = 1, State = FaultState.Healed, RequestedNanos = 0 },
+            ],
+            WrongBeforeLoss = wrongBefore,
+        };
         var judged = Judge(options, LostWrite, found);
         Assert.Equal((verdict, reason), (judged.Verdict, judged.Reason));
     }
@@ -70,8 +66,7 @@ public sealed class FoundTests
     [Fact]
     public void A_fault_without_effect_and_corrupt_values_count_as_ever()
     {
-        var found = Findings();
-        found.VoidReasons.Add("the fault had no effect");
+        var found = Findings().Void("the fault had no effect");
         Assert.Equal(ExitCodes.Void, Judge("nothing", LostWrite, found).ExitCode);
         Assert.Equal(ExitCodes.Invalid, Judge("nothing", LostWrite, corrupt: 1).ExitCode);
     }

@@ -171,22 +171,22 @@ public sealed class LossTests : IDisposable
         _nodes.Say(4, "ready", slotsReady: 256, empty: false);
         return Build(options, new RunFindings
         {
-            FinalRead = Read(990, 10), Watch = _watch, Tracker = tracker,
+            FinalRead = Read(990, 10),
             FinalSample = [.. Enumerable.Range(0, 5).Select(Row)],
-        });
+        }.WithFaults(tracker.Records, _watch));
     }
 
     private Summary Build(RunOptions options, RunFindings found)
     {
-        found.Check = HistoryCheck.Run([]);
-        found.Figures = new RunFigures
+        var figures = new RunFigures
         {
             Phases = [], MeasuredNs = 1, Operations = [], ScheduleLagP99Ns = null, Attempted = 0, Offered = 0,
             Corrupt = 0,
             Reasons = [], Clamped = 0, Problem = null,
         };
         var folder = RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
-        return RunSummary.Build(options, folder, found);
+        return RunSummary.Build(
+            options, folder, found with { Check = HistoryCheck.Run([]), Figures = figures }, new DiskGuard());
     }
 
     private static LoadReport Read(long unfinished, long ok) => new()

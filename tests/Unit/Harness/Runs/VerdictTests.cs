@@ -130,10 +130,10 @@ public sealed class VerdictTests : IDisposable
     [Fact]
     public void Files_that_could_not_be_written_make_the_run_void_and_its_figures_are_kept()
     {
-        var found = new RunFindings { FinalRead = Final };
-        found.Keep(() => throw new IOException("No space left on device"));
-        found.Keep(() => throw new IOException("a second one"));
-        var summary = Summarise(new RunOptions(), Reads(100, 0, 100), found);
+        var disk = new DiskGuard();
+        disk.Try(() => throw new IOException("No space left on device"));
+        disk.Try(() => throw new IOException("a second one"));
+        var summary = Summarise(new RunOptions(), Reads(100, 0, 100), disk: disk);
         Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
         Assert.Equal("the run's files are not whole: No space left on device", summary.VerdictReason);
         Assert.Equal(100, summary.Operations[0].Ok);
@@ -212,18 +212,17 @@ public sealed class VerdictTests : IDisposable
 
     private Summary Summarise(
         RunOptions options, OperationFigures? measured, RunFindings? found = null,
-        Func<RunFigures, RunFigures>? change = null)
+        Func<RunFigures, RunFigures>? change = null, DiskGuard? disk = null)
     {
         found ??= new RunFindings { FinalRead = Final };
-        found.Check = HistoryCheck.Run([]);
         var figures = new RunFigures
         {
             Phases = [], MeasuredNs = Second, Operations = measured is null ? [] : [measured],
             ScheduleLagP99Ns = null, Attempted = measured?.Offered ?? 0, Offered = measured?.Offered ?? 0,
             Corrupt = 0, Reasons = [], Clamped = 0, Problem = null,
         };
-        found.Figures = change is null ? figures : change(figures);
-        return RunSummary.Build(options, Folder(), found);
+        found = found with { Check = HistoryCheck.Run([]), Figures = change?.Invoke(figures) ?? figures };
+        return RunSummary.Build(options, Folder(), found, disk ?? new DiskGuard());
     }
 
     private RunFolder Folder() =>

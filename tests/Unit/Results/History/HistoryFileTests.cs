@@ -336,7 +336,8 @@ public sealed class HistoryFileTests
         ];
         var check = HistoryCheck.Run(operations);
         Assert.Equal(VerdictKind.Invalid, check.Verdict);
-        Assert.Equal(isWrong, check.IsWrongBefore(new History(operations, Truncated: false, Open: 0), nanos));
+        var before = check.Before(new History(operations, Truncated: false, Open: 0), nanos);
+        Assert.Equal(isWrong, HistoryCheck.Run(before).Verdict == VerdictKind.Invalid);
     }
 
     [Fact]

@@ -1,0 +1,135 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Budgets;
+using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.Upgrades;
+using Testbed.Injectors;
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// What goes on beside the load of a run: faults and their phases, samples of the nodes, who has caught up,
+/// how many may still fail. Tells the view a few times per second.
+/// </summary>
+internal sealed class ClusterWatch : IDisposable
+{
+    private readonly RunOptions _options;
+    private readonly RunRecording _recording;
+    private readonly IRunView _view;
+    private readonly BudgetWatch _budget;
+    private readonly CancellationTokenSource _catchUpEnd;
+    private readonly CancellationTokenSource _samplingEnd = new();
+    private Task _sampling = Task.CompletedTask;
+
+    public ClusterWatch(
+        RunOptions options, FaultPlan plan, ICluster cluster, RunRecording recording, IRunView view)
+    {
+        (_options, _recording, _view) = (options, recording, view);
+        var (clock, recorder) = (recording.Clock, recording.Recorder);
+        _catchUpEnd = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock.Time);
+        CatchUp = new CatchUpWatch(cluster, clock)
+        {
+            TookAway = id => plan.Faults.FirstOrDefault(fault => fault.Id == id)?.Kind.TakesAway != false,
+        };
+        Tracker = new PhaseTracker(
+            options.UpgradeTo is null ? plan : RollingUpgrade.PlanOf(options), view, recorder.SetPhase,
+            recording.Folder,
+            record => record.Away(options.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
+            recorder.CountSuccesses);
+        _budget = new BudgetWatch(options, () => cluster.LastStatuses, () => Tracker.Records);
+        Sampler = new NodeSampler(cluster, clock, rows =>
+        {
+            _budget.Add(rows);
+            recording.Add(rows);
+        });
+        var guard = options.AllowOutage ? null : new ToleranceGuard(
+            options.Tolerance, options.Level == Durability.Memory,
+            id => CatchUp.CaughtUpNanos(id) is not null);
+        Faults = new PhaseFaults(plan, cluster, () => clock.NowNanos, Tracker, guard, Healed, clock.Time);
+        Upgrade = options.UpgradeTo is null ? null
+            : new RollingUpgrade(options, cluster, Tracker, CatchUp, () => clock.NowNanos, clock.Time);
+    }
+
+    public CatchUpWatch CatchUp { get; }
+
+    public PhaseTracker Tracker { get; }
+
+    public NodeSampler Sampler { get; }
+
+    public PhaseFaults Faults { get; }
+
+    /// <summary>The restarts with another build, in place of faults; null: there are none.</summary>
+    public RollingUpgrade? Upgrade { get; }
+
+    /// <summary>When the measured time begins; null as long as that is open.</summary>
+    public long? MeasuredFromNanos { get; set; }
+
+    public void Start(LoadSource load) =>
+        _sampling = Sampler.RunAsync(() => Tick(load.InFlight), _samplingEnd.Token);
+
+    /// <summary>Waits until nodes that were away have caught up; then nobody is watched any more.</summary>
+    public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)
+    {
+        _catchUpEnd.CancelAfter(timeout);
+        return CatchUp.WaitAsync().WaitAsync(cancel);
+    }
+
+    /// <summary>Ends, and adds what it has seen.</summary>
+    public async Task<RunFindings> StopAsync(RunFindings found)
+    {
+        await _catchUpEnd.CancelAsync().ConfigureAwait(false);
+        await CatchUp.WaitAsync().ConfigureAwait(false);
+        await _samplingEnd.CancelAsync().ConfigureAwait(false);
+        await _sampling.ConfigureAwait(false);
+        return found.WithFaults(Tracker.Records, CatchUp) with
+        {
+            MeasuredFromNanos = MeasuredFromNanos,
+            FaultRows = MeasuredFromNanos is { } origin ? Tracker.Rows(origin) : null,
+            Usage = [.. Enumerable.Range(0, _options.Nodes).Select(Sampler.Of)],
+            Budget = _budget.Finish(),
+            Upgrade = Upgrade?.Figures,
+        };
+    }
+
+    public void Dispose()
+    {
+        _catchUpEnd.Dispose();
+        _samplingEnd.Dispose();
+    }
+
+    private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);
+
+    private void Tick(int inFlight)
+    {
+        var now = _recording.Clock.NowNanos;
+        Tracker.Tick(now);
+        var live = _recording.Recorder.Live;
+        var origin = live.Phase == PhaseNames.Load ? null : MeasuredFromNanos;
+        _view.Status(new LiveStatus
+        {
+            Seconds = (now - origin) / 1e9,
+            TotalSeconds = _options.DurationNanos / 1e9,
+            WarmupSeconds = _options.WarmupNanos / 1e9,
+            Phase = live.Phase,
+            OkPerSecond = live.GoodputPerSecond,
+            Ok = live.Ok,
+            OfferedPerSecond = !PhaseNames.IsShown(live.Phase) ? null : _options.RatePerSecond,
+            ReadP99Micros = live.ReadP99Us,
+            WriteP99Micros = live.WriteP99Us,
+            Failures = live.Failures + live.Shed,
+            InFlight = inFlight,
+            NodeStates = [.. Sampler.Last.Select(r => r.State)],
+            Budget = origin is null ? null : _budget.Last,
+            Faults = [.. Tracker.Records.Where(fault => fault.TookEffect).Select(Live)],
+        });
+    }
+
+    private static LiveFault Live(FaultRecord fault)
+    {
+        var origin = fault.RequestedNanos - fault.Fault.AtNanos;
+        var applied = fault.AppliedNanos ?? fault.RequestedNanos;
+        return new LiveFault((applied - origin) / 1e9, (fault.HealedNanos - origin) / 1e9);
+    }
+}

@@ -1,0 +1,178 @@
+using Testbed.Client;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Generators;
+using Testbed.Harness.Load;
+using Testbed.Harness.Systems;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// Where the load of a run comes from: the harness itself, or generators that share it. The harness's own
+/// client loads the records and reads them back in either case.
+/// </summary>
+internal class LoadSource : IAsyncDisposable
+{
+    // Records loaded or read back at once: as many as hide the round trip, fewer of large ones, which would
+    // overload a small machine and have ECC take nodes for slow.
+    private const long LoadedAtOnceBytes = 4L << 20;
+    private const long MinLoadedAtOnce = 4;
+    private const long MaxLoadedAtOnce = 64;
+
+    private readonly RunClock _clock;
+
+    private LoadSource(Connections client, LoadGenerator own, RunClock clock) =>
+        (Client, Own, _clock) = (client, own, clock);
+
+    public Connections Client { get; }
+
+    public LoadGenerator Own { get; }
+
+    public virtual int InFlight => Own.InFlight;
+
+    /// <summary>Bytes that all clients have sent; null: they do not count them.</summary>
+    public virtual long? SentBytes =>
+        Client.Counters().TryGetValue("network_tx_bytes", out var bytes) ? bytes : null;
+
+    public static LoadSource Of(
+        RunOptions options, IWorkload workload, ICluster cluster, string? certificates,
+        RunRecording recording)
+    {
+        var clientOptions = ClientOptionsOf(options, cluster, certificates);
+        var load = LoadOptionsOf(options, workload);
+        var (clock, recorder) = (recording.Clock, recording.Recorder);
+        var client = new Connections(options.Connections, clientOptions,
+            one => options.System.Connect(one, options.Settings, cluster.FurtherAddresses));
+        var sink = new RecorderSink(recorder.CreateWorker(), recording.History);
+        if (options.Generators == 0)
+        {
+            return new LoadSource(client, new LoadGenerator(client, workload, load, sink, clock), clock);
+        }
+
+        var places = cluster.Generators
+            ?? new GeneratorProcesses(options.Generators, recording.Folder.LogFolder, certificates);
+        var group = new GeneratorGroup(
+            options.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History);
+        var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
+        group.Written = own.MarkWritten;
+        var job = JobOf(options, workload.Spec, cluster, clientOptions, load);
+        return new Shared(client, own, clock, group, job);
+    }
+
+    /// <summary>Why it did not start; null: it did.</summary>
+    public virtual Task<string?> StartAsync(IRunView view, CancellationToken cancel) =>
+        Task.FromResult<string?>(null);
+
+    /// <summary>When the load can begin; null: never, and <see cref="Report"/> says why.</summary>
+    public virtual Task<long?> AgreeAsync(CancellationToken cancel) =>
+        Task.FromResult<long?>(_clock.NowNanos);
+
+    /// <summary>Runs warm-up and measured time, and waits for what is in flight.</summary>
+    public virtual Task<LoadReport> RunAsync(
+        long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel) =>
+        Own.RunAsync(TimeSpan.FromMicroseconds(durationNanos / 1000), countFromNanos, null, cancel);
+
+    /// <summary>Adds what it has to say once the load is over.</summary>
+    public virtual RunFindings Report(RunFindings found) =>
+        found.Void(Client.Fault) with { ClientCounters = Client.Counters() };
+
+    public virtual ValueTask DisposeAsync() => Client.DisposeAsync();
+
+    private static KvClientOptions ClientOptionsOf(
+        RunOptions options, ICluster cluster, string? certificates) => new()
+    {
+        CodecKernel = CodecKernel.Forced,
+        Strategy = options.Strategy,
+        Nodes = cluster.Addresses,
+        Founders = options.Founders,
+        DataElements = options.DataElements,
+        Certificates = certificates,
+
+        // Nodes that outlive the run remember its client: another with the same identity would break what
+        // versions promise. What is offered depends on the run's seed all the same.
+        Seed = options.Kind == ClusterKind.Attach ? (ulong)Random.Shared.NextInt64() : options.Seed,
+        TestPlant = options.Plant,
+    };
+
+    private static LoadOptions LoadOptionsOf(RunOptions options, IWorkload workload) => new()
+    {
+        RatePerSecond = options.RatePerSecond,
+        OperationCount = options.OperationCount,
+        Arrival = options.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
+        Clients = options.Clients,
+        TimeoutMicros = options.TimeoutNanos / 1000,
+        LoadConcurrency = (int)Math.Clamp(
+            LoadedAtOnceBytes / workload.Spec.MaxValueBytes, MinLoadedAtOnce, MaxLoadedAtOnce),
+        Seed = options.Seed,
+    };
+
+    /// <summary>What all generators are told.</summary>
+    private static GeneratorJob JobOf(
+        RunOptions options, WorkloadSpec workload, ICluster cluster, KvClientOptions client,
+        LoadOptions load)
+    {
+        var histogram = workload.Length.Distribution != LengthDistribution.Histogram ? null
+            : workload.Properties.First(property => property.Key == "fieldlengthhistogram").Value;
+        return new GeneratorJob
+        {
+            SystemName = options.System.SourceFile is { } file ? Path.GetFullPath(file) : options.Strategy,
+            Description = options.System is { SourceFile: not null, HasSecrets: false } described
+                ? described.SourceText : null,
+            Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
+                .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
+            Client = client,
+            Connections = options.Connections,
+            Further = cluster.FurtherAddresses,
+            Workload = workload.Name,
+            Properties = GeneratorJob.PropertiesOf(workload),
+            Histogram = histogram is null ? null
+                : WorkloadChoice.ReadText(histogram, Environment.CurrentDirectory),
+            KeyPrefix = workload.KeyPrefix,
+            Load = load,
+        };
+    }
+
+    private sealed class Shared(
+        Connections client, LoadGenerator own, RunClock clock, GeneratorGroup group, GeneratorJob job)
+        : LoadSource(client, own, clock)
+    {
+        public override int InFlight => base.InFlight + group.InFlight;
+
+        public override long? SentBytes => base.SentBytes + group.SentBytes;
+
+        public override async Task<string?> StartAsync(IRunView view, CancellationToken cancel)
+        {
+            view.Detail(FormattableString.Invariant($"{group.Count} generators start"));
+            try
+            {
+                await group.StartAsync(job, cancel).ConfigureAwait(false);
+                return null;
+            }
+            catch (ClusterStartException e)
+            {
+                return e.Message;
+            }
+        }
+
+        public override Task<long?> AgreeAsync(CancellationToken cancel) => group.AgreeAsync(cancel);
+
+        public override Task<LoadReport> RunAsync(
+            long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel) =>
+            group.RunAsync(startNanos, durationNanos, countFromNanos, cancel);
+
+        public override RunFindings Report(RunFindings found) =>
+            base.Report(found.Void(group.Problems)) with
+            {
+                ClientCounters = group.WithCounters(Client.Counters()),
+                ClockErrorNanos = group.ClockErrorNanos,
+                GeneratorNote = group.ClockErrorNanos > 0 ? group.Note : null,
+            };
+
+        public override async ValueTask DisposeAsync()
+        {
+            await base.DisposeAsync().ConfigureAwait(false);
+            await group.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,246 @@
+using Testbed.Client;
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Load;
+using Testbed.Harness.Runs.Chaos;
+using Testbed.Injectors;
+using Testbed.Operations;
+using Testbed.Results;
+using static System.FormattableString;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>The phases of a run on its cluster: load, warm-up, measured time with faults, drain.</summary>
+internal sealed class RunPhases(
+    RunOptions options, ICluster cluster, LoadSource load, ClusterWatch watch, RunRecording recording,
+    NodeCrashes crashes, IRunView view)
+{
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(15);
+
+    private readonly RunClock _clock = recording.Clock;
+    private readonly CancellationToken _violation = recording.FailFast?.Stop ?? CancellationToken.None;
+    private readonly TrafficMeter _traffic = new(watch.Sampler, load.Client);
+    private long _measuredFrom;
+    private long _sentBefore;
+    private TimeSpan _cpuBefore;
+
+    /// <summary>What the phases so far have found, so that a run cut short has what came before.</summary>
+    public RunFindings Found { get; private set; } = new();
+
+    private long MeasuredUntil => _measuredFrom + options.DurationNanos;
+
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        Found = Found with
+        {
+            GarbageCollected = await cluster.CollectGarbageAsync(cancel).ConfigureAwait(false),
+            SampleBefore = await watch.Sampler.SampleAllAsync(cancel).ConfigureAwait(false),
+        };
+        watch.Start(load);
+        try
+        {
+            if (await ConnectAsync(cancel).ConfigureAwait(false)
+                && await LoadRecordsAsync(cancel).ConfigureAwait(false)
+                && await load.AgreeAsync(cancel).ConfigureAwait(false) is { } warmupFrom
+                && await MeasureAsync(warmupFrom, cancel).ConfigureAwait(false))
+            {
+                await DrainAsync(cancel).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            Found = load.Report(await watch.StopAsync(Found).ConfigureAwait(false)) with
+            {
+                Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
+            };
+        }
+    }
+
+    /// <summary>Starts the load's source and waits for the first answer. False: the run ends here.</summary>
+    private async Task<bool> ConnectAsync(CancellationToken cancel)
+    {
+        if (await load.StartAsync(view, cancel).ConfigureAwait(false) is { } problem)
+        {
+            return Void(problem);
+        }
+
+        view.Phase(PhaseNames.Load);
+        var deadline = _clock.NowNanos + (long)FirstAnswerTimeout.TotalNanoseconds;
+        while (load.Client.Fault is null && !crashes.TooMany.IsCancellationRequested)
+        {
+            cancel.ThrowIfCancellationRequested();
+            var result = await load.Client.GetAsync("readiness"u8.ToArray()).ConfigureAwait(false);
+            if (result.Outcome is Outcome.Ok or Outcome.NotFound)
+            {
+                return true;
+            }
+
+            if (_clock.NowNanos >= deadline && load.Client.Fault is null)
+            {
+                return Void(
+                    Invariant($"the cluster started but answered no read within {FirstAnswerTimeout.TotalSeconds} s")
+                    + (result.Reason is { } why ? ": " + why : ""));
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>False: the run ends here.</summary>
+    private async Task<bool> LoadRecordsAsync(CancellationToken cancel)
+    {
+        var records = load.Own.InitialRecords;
+        view.Detail(Invariant($"the cluster answers; {records:N0} records are loaded"));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany, _violation);
+        await _traffic.BeginAsync(cancel).ConfigureAwait(false);
+        var report = await watch.Faults.LoadAsync(() => load.Own.LoadRecordsAsync(end.Token), cancel)
+            .ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        if (!watch.Faults.AreIn(FaultPhase.Load))
+        {
+            await _traffic.EndAsync(PhaseNames.Load, "put", report, cancel).ConfigureAwait(false);
+        }
+
+        return !end.IsCancellationRequested && (report.Unfinished == 0
+            || Void(Invariant($"{records - report.Ok} of {records} records could not be loaded")));
+    }
+
+    /// <summary>Warm-up and measured time with their faults. False: <c>--fail-fast</c> ended it.</summary>
+    private async Task<bool> MeasureAsync(long warmupFrom, CancellationToken cancel)
+    {
+        recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
+        view.Phase(PhaseNames.WarmUp);
+        watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
+        var executor = watch.Faults.Measured(_measuredFrom);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
+        using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
+        using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
+        var faults = Task.WhenAll(
+            watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
+            BeginMeasuringAsync(executor, faultsEnd.Token));
+        var running = load.RunAsync(warmupFrom, MeasuredUntil - warmupFrom, _measuredFrom, end.Token);
+        await EndMeasuringAsync(running).ConfigureAwait(false);
+        LoadReport? report = null;
+        try
+        {
+            report = await running.ConfigureAwait(false);
+        }
+        finally
+        {
+            // Every planned time is within the measured time, so this ends as soon as the last node answers
+            // again.
+            restarts.CancelAfter(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
+            await faults.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (!faults.IsCanceled)
+        {
+            await faults.ConfigureAwait(false);
+        }
+
+        if (report.CountReached && watch.Faults.IsOneMissing(executor.Records))
+        {
+            Void(Invariant($"the run ended after {options.OperationCount} operations, before every fault had come; ")
+                + "give more of them, or -p operationcount=0 to let the time end it");
+        }
+
+        Void(watch.Upgrade?.Unfinished);
+        view.Phase(PhaseNames.Drain);
+
+        // After Ctrl-C what is still in force ends with the cluster.
+        cancel.ThrowIfCancellationRequested();
+        await executor.HealAllAsync(cancel).ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        return !_violation.IsCancellationRequested;
+    }
+
+    private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)
+    {
+        await _clock.DelayUntilAsync(_measuredFrom, cancel).ConfigureAwait(false);
+        watch.Tracker.Begin(_measuredFrom, MeasuredUntil);
+        await watch.Sampler.SampleAsync(cancel).ConfigureAwait(false);
+        watch.Sampler.Measuring = true;
+        (_sentBefore, _cpuBefore) = (load.SentBytes ?? 0, Environment.CpuUsage.TotalTime);
+        await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel))
+            .ConfigureAwait(false);
+    }
+
+    private async Task EndMeasuringAsync(Task<LoadReport> running)
+    {
+        // What is still in flight when the measured time ends counts for its operation, not for the time.
+        await Task.WhenAny(running, _clock.DelayUntilAsync(MeasuredUntil, CancellationToken.None))
+            .ConfigureAwait(false);
+
+        // Generators compare their clocks after the last operation, which is no time of the load.
+        var report = running.IsCompletedSuccessfully ? await running.ConfigureAwait(false) : null;
+        var endNanos = report is { CountReached: true } ? report.EndNanos : _clock.NowNanos;
+        watch.Tracker.End(
+            running.IsCompleted ? Math.Clamp(endNanos, _measuredFrom, MeasuredUntil) : MeasuredUntil);
+        await watch.Sampler.SampleAsync(CancellationToken.None).ConfigureAwait(false);
+        watch.Sampler.Measuring = false;
+        Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Processors = CpuUse() };
+    }
+
+    /// <summary>Quiet period, catching up, and a read of every key.</summary>
+    private async Task DrainAsync(CancellationToken cancel)
+    {
+        var final = await watch.Faults.DrainAsync(_measuredFrom, () => ReadBackAsync(cancel), cancel)
+            .ConfigureAwait(false);
+        Found = Found with { FinalRead = final };
+        var caughtUp = await Task.WhenAll(Enumerable.Range(0, cluster.Count)
+            .Select(node => watch.CatchUp.IsCaughtUpSoonAsync(node, cancel))).ConfigureAwait(false);
+        Found = Found with
+        {
+            CaughtUp = caughtUp,
+            GarbageCollected = await cluster.CollectGarbageAsync(cancel).ConfigureAwait(false)
+                && Found.GarbageCollected,
+            FinalSample = await watch.Sampler.SampleAllAsync(cancel).ConfigureAwait(false),
+        };
+    }
+
+    private async Task<LoadReport> ReadBackAsync(CancellationToken cancel)
+    {
+        view.Detail(Invariant(
+            $"waits until nodes that were away have caught up, at most {CatchUpTimeout.TotalSeconds} s"));
+        await _clock.DelayUntilAsync(_clock.NowNanos + options.QuietNanos, cancel).ConfigureAwait(false);
+        await watch.WaitForCatchUpAsync(CatchUpTimeout, cancel).ConfigureAwait(false);
+        view.Detail("every key is read, so that no lost write can hide");
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
+        await _traffic.BeginAsync(cancel).ConfigureAwait(false);
+
+        // A cluster that is LOST refuses for good, and one with too many nodes that ended by themselves gives
+        // no answer: asking again and again would only take time.
+        var isInVain = watch.CatchUp.IsLost || crashes.TooMany.IsCancellationRequested;
+        var final = await load.Own.ReadAllAsync(isInVain ? 1 : null, end.Token).ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        if (!watch.Faults.AreIn(FaultPhase.Drain))
+        {
+            await _traffic.EndAsync("final-read", "get", final, cancel).ConfigureAwait(false);
+        }
+
+        return final;
+    }
+
+    /// <summary>Over the measured time. What generators in other processes take is not known.</summary>
+    private ProcessorUse? CpuUse()
+    {
+        var own = (Environment.CpuUsage.TotalTime - _cpuBefore).TotalSeconds;
+        var seconds = (_clock.NowNanos - _measuredFrom) / 1e9;
+        var nodes = Enumerable.Range(0, options.Nodes)
+            .Select(node => watch.Sampler.Of(node).Known(NodeFigure.Cpu)).OfType<double>().ToList();
+        var areHere = options.Generators == 0 && (options.Kind == ClusterKind.Process
+            || (options.Kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere));
+        return areHere && seconds > 0 && nodes.Count > 0 && nodes.Count == options.Nodes
+            ? new ProcessorUse(Environment.ProcessorCount, nodes.Sum() / seconds, own / seconds) : null;
+    }
+
+    /// <summary>Notes why the run proves nothing. Returns false, as a phase does that ends the run.</summary>
+    private bool Void(string? reason)
+    {
+        Found = Found.Void(reason);
+        return false;
+    }
+}

@@ -1,0 +1,62 @@
+using Testbed.Faults;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>What a run writes while it goes on: metrics, history, samples of the nodes.</summary>
+internal sealed class RunRecording : IDisposable
+{
+    private readonly CsvAppender<NodeRow> _nodes;
+    private readonly DiskGuard _disk;
+
+    public RunRecording(RunOptions options, FaultPlan plan, RunFolder folder, RunClock clock, DiskGuard disk)
+    {
+        (Folder, Clock, _disk) = (folder, clock, disk);
+        FailFast = options.FailFast ? new FailFast() : null;
+        Recorder = new RunRecorder(folder, clock.StartedUtc, () => clock.NowNanos)
+        {
+            KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
+        };
+        History = new HistoryWriter(folder.HistoryPath, FailFast);
+        _nodes = new CsvAppender<NodeRow>(folder.NodesPath);
+        Recorder.SetPhase(PhaseNames.Load, 0);
+        Recorder.Start();
+    }
+
+    public RunFolder Folder { get; }
+
+    public RunClock Clock { get; }
+
+    public RunRecorder Recorder { get; }
+
+    public HistoryWriter History { get; }
+
+    /// <summary>Judges the history as it is written; null without <c>--fail-fast</c>.</summary>
+    public FailFast? FailFast { get; }
+
+    public void Add(IReadOnlyList<NodeRow> sample) => _disk.Try(() =>
+    {
+        foreach (var row in sample)
+        {
+            _nodes.Append(row);
+        }
+
+        _nodes.Flush();
+    });
+
+    /// <summary>Completes the files, once the load has ended.</summary>
+    public RunFigures Finish()
+    {
+        _disk.Try(_nodes.Complete);
+        _disk.Try(History.Complete);
+        return Recorder.Finish(Clock.NowNanos);
+    }
+
+    public void Dispose()
+    {
+        _nodes.Dispose();
+        History.Dispose();
+        Recorder.Dispose();
+        FailFast?.Dispose();
+    }
+}

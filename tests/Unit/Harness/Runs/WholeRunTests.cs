@@ -1,0 +1,251 @@
+using Microsoft.Extensions.Time.Testing;
+using Testbed.Client;
+using Testbed.Faults;
+using Testbed.Harness;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Tests.Unit.Clusters;
+using Testbed.Tests.Unit.Results;
+using Testbed.Tests.Unit.Support;
+
+namespace Testbed.Tests.Unit.Runs;
+
+/// <summary>Runs from start to summary, on a fake host in virtual time.</summary>
+[Collection(nameof(VirtualTime))]
+public sealed class WholeRunTests : IDisposable
+{
+    private const long Milli = 1_000_000;
+    private const long Second = 1_000 * Milli;
+    private const int Records = 50;
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly TemporaryFolder _results = new();
+    private readonly CancellationTokenSource _ctrlC = new();
+    private readonly PhaseView _view = new();
+    private readonly FakeHost _host;
+    private readonly MemoryStore _store;
+
+    public WholeRunTests()
+    {
+        _host = new FakeHost(_time) { StartTime = TimeSpan.FromMilliseconds(300) };
+        _store = new MemoryStore(_host, _time);
+    }
+
+    private RunOptions Options => new()
+    {
+        Spec = RunSpec.Empty.With(Flags.ValueSize, 64).With(Flags.Arrival, "constant"),
+        Strategy = _store.Name, Described = _store, Nodes = 3, Workload = "a", Records = Records,
+        RatePerSecond = 100, WarmupNanos = Second, DurationNanos = 8 * Second, Seed = 7,
+        ResultsRoot = _results.FullPath, Report = false,
+    };
+
+    public void Dispose()
+    {
+        _ctrlC.Dispose();
+        _results.Dispose();
+    }
+
+    [Fact]
+    public void A_healthy_run_is_valid_and_counts_every_operation()
+    {
+        var (summary, folder) = Run(Options);
+
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
+        Assert.Equal(["start", "load", PhaseNames.WarmUp, "steady", "drain", "check"], _view.Phases);
+        Assert.Equal(8 * Second, summary.MeasuredNs);
+        Assert.Equal((800, 800), Measured(summary));
+        Assert.Equal(new ReadBackFigures(Records, 0), summary.ReadBack);
+
+        // All that the store was asked is in the history, but for the read that waits for its first answer.
+        Assert.Equal(_store.Data.Submitted.Count - 1, summary.Check.Operations);
+        Assert.All(summary.Nodes, node => Assert.Equal(0.8, node.CpuSeconds!.Value, 0.01));
+        Assert.InRange(folder.ReadNodes().Count / 3, 4 * 10, 4 * 13);
+        Assert.True(_host.IsDisposed);
+    }
+
+    [Fact]
+    public void A_closed_loop_ends_with_its_count_of_operations()
+    {
+        var (summary, _) = Run(Options with
+        {
+            RatePerSecond = null, Clients = 2, WarmupNanos = 0, OperationCount = 500,
+        });
+
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
+        Assert.InRange(summary.MeasuredNs, 249 * Milli, 252 * Milli);
+        Assert.Equal((500, 500), Measured(summary));
+    }
+
+    [Fact]
+    public void A_kill_takes_the_run_through_fault_and_recovery()
+    {
+        var (summary, folder) = Run(With("kill:n0@2s for 3s"));
+
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
+        Assert.Equal(["steady", "fault", "degraded", "recovery", "recovered", "drain"], _view.Phases[3..^1]);
+
+        // Away for 3 s, and for the 300 ms in which it starts.
+        var fault = Assert.Single(folder.ReadFaults());
+        Assert.InRange(fault.HealedNs!.Value - fault.AppliedNs!.Value, 3_300 * Milli, 3_400 * Milli);
+        Assert.InRange(Measured(summary).Ok, 800 - 331, 800 - 329);
+        Assert.NotNull(Assert.Single(summary.Faults).CaughtUpNs);
+        Assert.Equal([1, 0, 0], summary.Nodes.Select(node => node.Restarts));
+    }
+
+    [Fact]
+    public void A_node_that_does_not_come_back_is_named_as_not_caught_up()
+    {
+        After(PhaseNames.Fault, 1, () => _host.FailingLaunches = int.MaxValue);
+        var (summary, _) = Run(With("kill:n1@2s for 1s"));
+
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
+        Assert.Null(Assert.Single(summary.Faults).HealedNs);
+        Assert.Equal([true, false, true], summary.Nodes.Select(node => node.CaughtUp));
+    }
+
+    [Theory]
+    [InlineData(true, VerdictKind.Invalid, ExitCodes.Invalid)]
+    [InlineData(false, VerdictKind.Found, ExitCodes.Ok)]
+    public void A_write_that_is_gone_in_the_end_is_held_against_what_the_store_promised(
+        bool isLinearizable, VerdictKind verdict, int exitCode)
+    {
+        _store.IsLinearizable = isLinearizable;
+        After(PhaseNames.Drain, 500, () => _store.Data.Records.Remove(_store.Data.Records.Keys.First()));
+        var (summary, folder) = Run(Options);
+
+        Assert.Equal((verdict, exitCode, true), Ending(summary));
+        Assert.Equal(1, summary.Check.LostWrites);
+        Assert.True(File.Exists(folder.TimelinePath));
+
+        // The final read, a second after the measured time, on the clock of the charts.
+        Assert.Contains("read absent from 9.", summary.Check.Counterexample, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Every_write_that_a_store_drops_is_lost_or_suspect_or_unread()
+    {
+        var (puts, dropped) = (0, 0);
+        _store.Data.Script = operation =>
+        {
+            var drops = operation.Kind == RequestKind.Put && ++puts > Records && puts % 10 == 0;
+            dropped += drops ? 1 : 0;
+            return drops ? Outcome.Ok : null;
+        };
+        var check = Run(Options).Summary.Check;
+
+        Assert.InRange(check.SuspectWrites, 1, dropped - check.LostWrites);
+        Assert.InRange(dropped, 1, check.LostWrites + check.SuspectWrites + check.UnreadWrites);
+    }
+
+    [Fact]
+    public void A_node_that_crashes_makes_the_run_void()
+    {
+        After(PhaseNames.Steady, 2_000, () => _host.Crash(2));
+        var (summary, _) = Run(Options);
+
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void, true), Ending(summary));
+        Assert.StartsWith("n2 ", summary.VerdictReason, StringComparison.Ordinal);
+        Assert.Equal((800, 800), Measured(summary));
+    }
+
+    [Fact]
+    public void A_node_that_never_starts_makes_the_run_void()
+    {
+        _host.StartTime = TimeSpan.MaxValue;
+        var (summary, _) = Run(Options);
+
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void, false), Ending(summary));
+        Assert.Equal(["start", "check"], _view.Phases);
+        Assert.True(_host.IsDisposed);
+    }
+
+    [Theory]
+    [InlineData(RequestKind.Get)]
+    [InlineData(RequestKind.Put)]
+    public void A_store_that_refuses_from_the_beginning_is_never_measured(RequestKind refused)
+    {
+        _store.Data.Script = operation => operation.Kind == refused ? Outcome.Failed : null;
+        var (summary, _) = Run(Options);
+
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void, false), Ending(summary));
+        Assert.Equal(["start", "load", "check"], _view.Phases);
+    }
+
+    [Theory]
+    [InlineData("start", 0)]
+    [InlineData(PhaseNames.Load, 0)]
+    [InlineData(PhaseNames.WarmUp, 0)]
+    [InlineData(PhaseNames.Fault, 200)]
+    [InlineData(PhaseNames.Drain, 800)]
+    public void Ctrl_C_keeps_what_was_measured_and_ends_the_cluster(string phase, int measured)
+    {
+        After(phase, 1, _ctrlC.Cancel);
+        var (summary, folder) = Run(With("kill:n1@2s for 3s"));
+
+        Assert.Equal((VerdictKind.Unchecked, ExitCodes.Interrupted, false), Ending(summary));
+        Assert.Equal(phase, _view.Phases[..^1].Last(name => name == phase || name != PhaseNames.Drain));
+        Assert.InRange(Measured(summary).Ok, measured, measured + 1);
+        Assert.False(HistoryReader.Read(folder.HistoryPath).Truncated);
+        Assert.True(_host.IsDisposed);
+    }
+
+    private static (VerdictKind, int, bool) Ending(Summary summary) =>
+        (summary.Verdict, summary.ExitCode, summary.Complete);
+
+    private static (long Offered, long Ok) Measured(Summary summary)
+    {
+        var measured = summary.Operations.Where(o => o.Phase == PhaseNames.Measured).ToList();
+        return (measured.Sum(o => o.Offered), measured.Sum(o => o.Ok));
+    }
+
+    private RunOptions With(string fault) => Options with { Faults = new FaultRequest { Faults = [fault] } };
+
+    private void After(string phase, int millis, Action act) => _view.Began += name =>
+    {
+        if (name == phase)
+        {
+            _ = Task.Delay(TimeSpan.FromMilliseconds(millis), _time)
+                .ContinueWith(_ => act(), TaskScheduler.Default);
+        }
+    };
+
+    private (Summary Summary, RunFolder Folder) Run(RunOptions options)
+    {
+        var result = _time.Run(() => RunCommand.MakeAsync(options, _view, _time, _ => _host, _ctrlC.Token));
+        TestContext.Current.TestOutputHelper?.WriteLine(result.Text);
+        return (result.Summary, RunFolder.Open(result.Folder));
+    }
+
+    private sealed class PhaseView : IRunView
+    {
+        public event Action<string>? Began;
+
+        public List<string> Phases { get; } = [];
+
+        public void Phase(string name)
+        {
+            Phases.Add(name);
+            Began?.Invoke(name);
+        }
+
+        public void Status(LiveStatus status)
+        {
+        }
+
+        public void FaultEvent(double seconds, string text)
+        {
+        }
+
+        public void Note(string text)
+        {
+        }
+
+        public void Done(string summary, string? path, string? line = null)
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
