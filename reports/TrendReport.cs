@@ -30,10 +30,10 @@ public static class TrendReport
             return $"not added: {row.Run} is in {file} already";
         }
 
-        if (TrendSetup.Conflict([row.Setup, .. rows.Select(r => r.Setup)]) is (_, var other))
+        if (TrendSetup.Conflict([row.Setup, .. rows.Select(r => r.Setup)]) is var (added, other))
         {
             throw new ResultsException(
-                $"{file} follows runs of '{other}', and {row.Run} is one of '{row.Setup}': keep it in "
+                $"{file} follows runs of '{other}', and {row.Run} is one of '{added}': keep it in "
                 + "another file, see --file");
         }
 

@@ -40,18 +40,26 @@ internal static class TrendSetup
             [.. Given(Properties, m.WorkloadProperties), .. Given(Options, m.Options), "faults=" + Faults(run)]);
     }
 
-    /// <summary>The first two setups that do not belong to one series; null: all do.</summary>
+    /// <summary>
+    /// What tells the first two setups apart that do not belong to one series; null: all of them do.
+    /// </summary>
     public static (string One, string Other)? Conflict(IEnumerable<string> setups)
     {
         List<string> distinct = [.. setups.Select(setup => setup.Trim()).Distinct(StringComparer.Ordinal)];
-        string fullest = Fullest(distinct);
-        return distinct.Find(setup => setup != fullest && !fullest.StartsWith(setup + ";", StringComparison.Ordinal))
-            is { } other ? (fullest, other) : null;
+        string one = Fullest(distinct);
+        string? other = distinct.Find(setup =>
+            setup != one && !one.StartsWith(setup + ";", StringComparison.Ordinal));
+        return other is null ? null : (Only(one, other), Only(other, one));
     }
 
     /// <summary>The first setup with details, if one has them.</summary>
     public static string Fullest(IEnumerable<string> setups) =>
         setups.OrderByDescending(setup => setup.Contains(';', StringComparison.Ordinal)).First().Trim();
+
+    /// <summary>The first part if that differs, else the details that the other lacks.</summary>
+    private static string Only(string setup, string other) =>
+        setup.Split(';')[0] is var head && head != other.Split(';')[0] ? head
+        : string.Join(' ', setup.Split(' ').Except(other.Split(' ')).DefaultIfEmpty("defaults"));
 
     private static IEnumerable<string> Given(
         (string Key, string Default)[] keys, IReadOnlyDictionary<string, string> values) =>
