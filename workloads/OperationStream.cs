@@ -31,8 +31,8 @@ public sealed class OperationStream : IOperationStream
     private readonly Distribution _scanLength;
     private readonly RecordLength _recordLength;
     private readonly bool _distanceFromNewest;
-    private readonly AcknowledgedCounter _records;
-    private readonly Queue<(long DueAt, long Key)> _unacknowledged = new(AcknowledgementLag + 1);
+    private readonly RecordCounter _records;
+    private readonly Queue<long> _acknowledgedAt = new(AcknowledgementLag + 1);
     private long _sequence;
 
     /// <summary>The stream of a spec and seed.</summary>
@@ -44,7 +44,7 @@ public sealed class OperationStream : IOperationStream
         _keys = SeededRandom.For(seed, 2);
         _lengths = SeededRandom.For(seed, 3);
         _scans = SeededRandom.For(seed, 4);
-        _records = new AcknowledgedCounter(spec.RecordCount);
+        _records = new RecordCounter(spec.RecordCount);
         _key = KeyDistribution(spec, _records);
         _distanceFromNewest = spec.RequestDistribution == RequestDistribution.Exponential;
         _scanLength = RecordLength.Draw(spec.ScanLength);
@@ -58,9 +58,10 @@ public sealed class OperationStream : IOperationStream
     /// <summary>The next operation.</summary>
     public WorkloadOperation Next()
     {
-        while (_unacknowledged.TryPeek(out var oldest) && oldest.DueAt <= _sequence)
+        while (_acknowledgedAt.TryPeek(out var oldest) && oldest <= _sequence)
         {
-            _records.Acknowledge(_unacknowledged.Dequeue().Key);
+            _acknowledgedAt.Dequeue();
+            _records.AcknowledgeOldest();
         }
 
         var type = DrawType();
@@ -102,10 +103,8 @@ public sealed class OperationStream : IOperationStream
 
     private long TakeInsertKey()
     {
-        // Never refused: at most AcknowledgementLag inserts wait, far fewer than the counter's window.
-        _records.TryTake(out var key);
-        _unacknowledged.Enqueue((_sequence + AcknowledgementLag, key));
-        return key;
+        _acknowledgedAt.Enqueue(_sequence + AcknowledgementLag);
+        return _records.Take();
     }
 
     private long DrawKey()
@@ -124,7 +123,7 @@ public sealed class OperationStream : IOperationStream
         return _keys.Below(newest + 1);
     }
 
-    private static Distribution KeyDistribution(WorkloadSpec spec, AcknowledgedCounter records)
+    private static Distribution KeyDistribution(WorkloadSpec spec, RecordCounter records)
     {
         var first = spec.InsertStart;
         var last = spec.InsertStart + spec.InsertCount - 1;
@@ -150,7 +149,7 @@ public sealed class OperationStream : IOperationStream
     /// redrawn, which leaves no record popular: beyond as many as were loaded the range grows with the
     /// records instead, and so it does without a count.
     /// </summary>
-    private static ScrambledZipfianDistribution Zipfian(WorkloadSpec spec, AcknowledgedCounter records)
+    private static ScrambledZipfianDistribution Zipfian(WorkloadSpec spec, RecordCounter records)
     {
         // The upper bound is included, one more than there are records: YCSB's own rule; the extra one is
         // redrawn.

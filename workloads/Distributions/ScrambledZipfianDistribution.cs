@@ -10,7 +10,7 @@ namespace Testbed.Workloads.Distributions;
 /// The records there are, when they may outgrow max: each time they do, the range doubles, and a number whose
 /// record is still to come stands for the one it had in half the range (linear hashing). Null: it stays.
 /// </param>
-internal sealed class ScrambledZipfianDistribution(long min, long max, AcknowledgedCounter? growing = null)
+internal sealed class ScrambledZipfianDistribution(long min, long max, RecordCounter? growing = null)
     : Distribution
 {
     /// <summary>YCSB's range of ranks is 0 to this number, both included.</summary>

@@ -1,7 +1,7 @@
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>YCSB's "latest": zipfian distances from the newest acknowledged record.</summary>
-internal sealed class SkewedLatestDistribution(AcknowledgedCounter records) : Distribution
+internal sealed class SkewedLatestDistribution(RecordCounter records) : Distribution
 {
     private readonly ZipfianDistribution _distance = new(0, Math.Max(records.Limit - 1, 0));
 

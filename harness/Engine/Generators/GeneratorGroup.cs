@@ -153,7 +153,7 @@ internal sealed class GeneratorGroup(
         _broken.Dispose();
     }
 
-    /// <summary>What several did as if one had done it; of lags, which have no sum, the worst.</summary>
+    /// <summary>What several did as if one had done it.</summary>
     internal static LoadReport Merge(IReadOnlyList<LoadReport> reports, long nowNanos) => new()
     {
         Offered = reports.Sum(r => r.Offered),
@@ -169,9 +169,6 @@ internal sealed class GeneratorGroup(
         ReadBytes = reports.Sum(r => r.ReadBytes),
         TinyReadBytes = reports.Sum(r => r.TinyReadBytes),
         MaxInFlight = reports.Sum(r => r.MaxInFlight),
-        LagP50Nanos = reports.Max(r => r.LagP50Nanos),
-        LagP99Nanos = reports.Max(r => r.LagP99Nanos),
-        LagMaxNanos = reports.Max(r => r.LagMaxNanos),
         StartNanos = reports.Select(r => r.StartNanos).DefaultIfEmpty(nowNanos).Min(),
         EndNanos = reports.Select(r => r.EndNanos).DefaultIfEmpty(nowNanos).Max(),
         CountReached = reports.Count > 0 && reports.All(r => r.CountReached),

@@ -7,8 +7,6 @@ internal sealed class LoadCounters
 {
     public readonly long[] ByOutcome = new long[OutcomeNames.Count];
 
-    public LagHistogram Lag { get; } = new();
-
     public long Offered { get; set; }
 
     public long Attempted { get; set; }
@@ -27,8 +25,7 @@ internal sealed class LoadCounters
 
     public long EndNanos { get; set; }
 
-    /// <summary>The report; a phase without a schedule has no lag.</summary>
-    public LoadReport ToReport(bool interrupted, bool hasSchedule) => new()
+    public LoadReport ToReport(bool interrupted) => new()
     {
         Offered = Offered,
         Attempted = Attempted,
@@ -43,9 +40,6 @@ internal sealed class LoadCounters
         ReadBytes = ReadBytes,
         TinyReadBytes = TinyReadBytes,
         MaxInFlight = MaxInFlight,
-        LagP50Nanos = hasSchedule ? Lag.Percentile(50) : null,
-        LagP99Nanos = hasSchedule ? Lag.Percentile(99) : null,
-        LagMaxNanos = hasSchedule ? Lag.Max : null,
         StartNanos = StartNanos,
         EndNanos = EndNanos,
         Interrupted = interrupted,

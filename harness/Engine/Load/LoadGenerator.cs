@@ -59,7 +59,7 @@ internal sealed class LoadGenerator
     /// </summary>
     public void MarkWritten(long key) => _engine.Written.Mark(key);
 
-    private bool IsOpenLoop => _options.RatePerSecond is not null || _options.Arrival == ArrivalKind.Steps;
+    private bool IsOpenLoop => _options.RatePerSecond is not null;
 
     /// <summary>
     /// Inserts all records of the load phase; those that never succeeded are counted as unfinished.
@@ -153,8 +153,7 @@ internal sealed class LoadGenerator
             // The pacer sleeps on the machine's clock. On any other, the ticks of the pump send what is due.
             if (phase is OpenLoopPhase open && _engine.Clock.Time == TimeProvider.System)
             {
-                var rate = _options.RatePerSecond ?? _options.Steps.Max(step => step.RatePerSecond);
-                var pacer = new OpenLoopPacer(_engine, open, rate / _options.Parts);
+                var pacer = new OpenLoopPacer(_engine, open, _options.RatePerSecond!.Value / _options.Parts);
                 pacer.Start();
                 await PumpAsync(phase, PacedTick).ConfigureAwait(false);
                 pacer.Join();
@@ -165,7 +164,7 @@ internal sealed class LoadGenerator
             }
 
             _engine.ThrowIfFailed();
-            return _engine.Counters.ToReport(phase.IsStopping, hasSchedule: phase is OpenLoopPhase);
+            return _engine.Counters.ToReport(phase.IsStopping);
         }
         finally
         {
@@ -201,7 +200,7 @@ internal sealed class LoadGenerator
         ArgumentOutOfRangeException.ThrowIfLessThan(options.TimeoutMicros, 1);
         ArgumentOutOfRangeException.ThrowIfZero(options.Writer);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Writer, RecordValue.MaxWriter);
-        if (options.RatePerSecond is not null || options.Arrival == ArrivalKind.Steps)
+        if (options.RatePerSecond is not null)
         {
             // Throws for a rate that is none before anything is sent.
             options.CreateSchedule();

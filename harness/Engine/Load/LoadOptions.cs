@@ -20,9 +20,6 @@ internal sealed record LoadOptions
     /// <summary>Arrivals of the open loop.</summary>
     public ArrivalKind Arrival { get; init; } = ArrivalKind.Poisson;
 
-    /// <summary>Rates and times for <see cref="ArrivalKind.Steps"/>; the last rate stays.</summary>
-    public IReadOnlyList<RateStep> Steps { get; init; } = [];
-
     /// <summary>Clients of the closed loop, each with one operation outstanding.</summary>
     public int Clients { get; init; } = 64;
 
@@ -64,11 +61,7 @@ internal sealed record LoadOptions
     public long MaxBufferBytes { get; init; } = 1L << 30;
 
     /// <summary>The schedule of the open loop; throws when there is none.</summary>
-    internal ArrivalSchedule CreateSchedule() => Arrival switch
-    {
-        ArrivalKind.Constant => ArrivalSchedule.Constant(RatePerSecond!.Value),
-        ArrivalKind.Poisson => ArrivalSchedule.Poisson(RatePerSecond!.Value, Seed),
-        ArrivalKind.Steps => ArrivalSchedule.Steps(Steps, Seed),
-        _ => throw new ArgumentOutOfRangeException(nameof(Arrival)),
-    };
+    internal ArrivalSchedule CreateSchedule() => Arrival == ArrivalKind.Constant
+        ? ArrivalSchedule.Constant(RatePerSecond!.Value)
+        : ArrivalSchedule.Poisson(RatePerSecond!.Value, Seed);
 }

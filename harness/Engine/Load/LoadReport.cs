@@ -48,15 +48,6 @@ internal sealed record LoadReport
     /// <summary>Most operations in flight at once.</summary>
     public required int MaxInFlight { get; init; }
 
-    /// <summary>Median of the schedule lag; null for a closed loop.</summary>
-    public required long? LagP50Nanos { get; init; }
-
-    /// <summary>99th percentile of the schedule lag; null for a closed loop.</summary>
-    public required long? LagP99Nanos { get; init; }
-
-    /// <summary>Largest schedule lag; null for a closed loop.</summary>
-    public required long? LagMaxNanos { get; init; }
-
     /// <summary>When it began.</summary>
     public required long StartNanos { get; init; }
 
@@ -68,9 +59,6 @@ internal sealed record LoadReport
 
     /// <summary>True when it was cancelled before its end.</summary>
     public required bool Interrupted { get; init; }
-
-    /// <summary>Time it took.</summary>
-    public double Seconds => (EndNanos - StartNanos) / 1e9;
 
     /// <summary>Attempted over offered; 1 when nothing was offered.</summary>
     public double AttemptedShare => Offered == 0 ? 1 : (double)Attempted / Offered;

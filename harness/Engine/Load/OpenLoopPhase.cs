@@ -62,7 +62,6 @@ internal sealed class OpenLoopPhase : LoadPhase
 
             var operation = _stream.Next();
             Engine.Counters.Offered++;
-            Engine.Counters.Lag.Record(now - intended);
             if (_budget.Spend(intended))
             {
                 Volatile.Write(ref _nextNanos, long.MaxValue);

@@ -19,12 +19,13 @@ internal sealed class FailFast : IHistoryWatch, IDisposable
     /// <summary>What was found; null for nothing. Read it once the history is complete.</summary>
     public StreamingViolation? Found => _checker.First;
 
-    /// <summary>A violation for people.</summary>
-    public static string Describe(StreamingViolation violation)
+    /// <summary>A violation for people, on the clock of the charts.</summary>
+    public static string Describe(StreamingViolation violation, long? measuredFromNanos)
     {
         var entry = OperationEntry.From(violation.Operation);
+        var seconds = (entry.CompleteNs - (measuredFromNanos ?? 0)) / 1e9;
         return string.Create(CultureInfo.InvariantCulture,
-            $"key {entry.Key}, {entry.CompleteNs / 1e9:F3} s: process {entry.Process} {entry.F} "
+            $"key {entry.Key}, {seconds:F3} s: process {entry.Process} {entry.F} "
             + $"{entry.Value ?? "absent"} ({entry.Type}): {violation.Reason}");
     }
 

@@ -167,7 +167,7 @@ internal static class RunSummary
         var notes = new List<string>();
         if (found.StoppedBy is { } violation)
         {
-            notes.Add("stopped by --fail-fast: " + FailFast.Describe(violation));
+            notes.Add("stopped by --fail-fast: " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
 
         if (figures.Problem is { } problem)

@@ -114,7 +114,7 @@ internal static class RunVerdict
         {
             reasons.Add(
                 "--fail-fast stopped the run, but the check of the whole history found nothing wrong: "
-                + "one of the two is mistaken; " + FailFast.Describe(wrong));
+                + "one of the two is mistaken; " + FailFast.Describe(wrong, found.MeasuredFromNanos));
         }
 
         if ((found.DiskProblem ?? figures.Problem) is { } problem)

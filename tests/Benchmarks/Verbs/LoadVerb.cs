@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HdrHistogram;
 using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Client;
@@ -27,7 +28,8 @@ internal static class LoadVerb
     /// <summary>
     /// What a load took: time until its last operation ended, all else until all of it was recorded.
     /// </summary>
-    private sealed record Taken(LoadReport Report, double Seconds, double CpuNanos, double AllocatedBytes);
+    private sealed record Taken(
+        LoadReport Report, double Seconds, double CpuNanos, double AllocatedBytes, LongHistogram? Lag);
 
     public static async Task RunAsync(TextWriter output, TimeSpan warmup, TimeSpan measured,
         CancellationToken cancel)
@@ -59,8 +61,8 @@ internal static class LoadVerb
             isRecorded ? "all" : "counts",
             FigureTable.Number(report.Attempted / taken.Seconds),
             FigureTable.Number(taken.CpuNanos / operations),
-            FigureTable.Number(taken.AllocatedBytes / operations, 1), Micros(report.LagP50Nanos),
-            Micros(report.LagP99Nanos), FigureTable.Number(report.Shed));
+            FigureTable.Number(taken.AllocatedBytes / operations, 1), Micros(taken.Lag, 50),
+            Micros(taken.Lag, 99), FigureTable.Number(report.Shed));
     }
 
     private static async Task<Taken> MeasureAsync(
@@ -76,6 +78,7 @@ internal static class LoadVerb
             record?.Sink ?? counts, record?.Clock ?? new RunClock());
         await generator.LoadRecordsAsync(cancel).ConfigureAwait(false);
 
+        counts.Lag = rate is null ? null : new LongHistogram(1, 3_600_000_000_000, 3);
         var cpu = Environment.CpuUsage.TotalTime;
         var allocated = GC.GetTotalAllocatedBytes();
         var begun = Stopwatch.GetTimestamp();
@@ -89,7 +92,7 @@ internal static class LoadVerb
 
         return new Taken(
             report, seconds, (Environment.CpuUsage.TotalTime - cpu).TotalNanoseconds,
-            GC.GetTotalAllocatedBytes() - allocated);
+            GC.GetTotalAllocatedBytes() - allocated, counts.Lag);
     }
 
     /// <summary>What the client takes to make the record that a get finds.</summary>
@@ -103,8 +106,8 @@ internal static class LoadVerb
     private static WorkloadSpec SpecOf(string workload) =>
         WorkloadSpec.Parse(WorkloadFile.Shipped(workload)!, [$"recordcount={Records}"]).Spec!;
 
-    private static string Micros(long? nanos) => nanos is { } value
-        ? FigureTable.Number(value / 1000.0, 1) : "";
+    private static string Micros(LongHistogram? nanos, double percentile) =>
+        nanos is null ? "" : FigureTable.Number(nanos.GetValueAtPercentile(percentile) / 1000.0, 1);
 
     private sealed class IgnoredGet : KvOperation
     {
@@ -117,7 +120,14 @@ internal static class LoadVerb
     {
         public long Completed { get; private set; }
 
-        void IOperationSink.Completed(in CompletedOperation op) => Completed++;
+        /// <summary>From the intended start to the real one; null: not kept.</summary>
+        public LongHistogram? Lag { get; set; }
+
+        void IOperationSink.Completed(in CompletedOperation op)
+        {
+            Completed++;
+            Lag?.RecordValue(op.StartNanos - op.IntendedNanos);
+        }
 
         void IOperationSink.Invoked(in HistoryEvent invocation)
         {

@@ -75,19 +75,16 @@ public sealed class FailureTests
         Assert.Empty(results.Orphans());
     }
 
-    /// <summary>Also while a node is down and another's links are cut.</summary>
-    [Theory]
-    [InlineData("phase: load")]
-    [InlineData("isolate n1: nothing passed")]
-    [InlineData("phase: drain")]
-    public async Task Ctrl_C_keeps_what_was_measured_and_leaves_no_process(string moment)
+    /// <summary>While a node is down and another's links are cut.</summary>
+    [Fact]
+    public async Task Ctrl_C_keeps_what_was_measured_and_leaves_no_process()
     {
         using var results = new ResultsFolder();
         await using var harness = HarnessProcess.Start(
             "run", "--strategy", "ecc", "--workload", "a", "--fault", "kill:n0@500ms for 3s", "--fault",
             "isolate:n1@1s for 2s", "--records", "2000", "--rate", "200", "--duration", "4s", "--warmup", "1s",
             "--results", results.Root);
-        await harness.WaitForAsync(moment);
+        await harness.WaitForAsync("isolate n1: nothing passed");
         Assert.Contains(results.Orphans(), p => p.Contains("testbed-linkd", StringComparison.Ordinal));
 
         await harness.SignalAsync("INT");

@@ -47,22 +47,6 @@ public sealed class ArrivalScheduleTests
         Assert.NotEqual(one.NextNanos(), other.NextNanos());
     }
 
-    [Fact]
-    public void Steps_change_the_rate_at_their_time_and_the_last_one_stays()
-    {
-        var schedule = ArrivalSchedule.Steps([new(1000, 10), new(5000, 10), new(100, 1)], seed: 3);
-        var counts = new int[4];
-        for (var next = schedule.NextNanos(); next < 40_000_000_000; next = schedule.NextNanos())
-        {
-            counts[next / 10_000_000_000]++;
-        }
-
-        Assert.InRange(counts[0], 9_500, 10_500);
-        Assert.InRange(counts[1], 49_000, 51_000);
-        Assert.InRange(counts[2], 800, 1_200);
-        Assert.InRange(counts[3], 800, 1_200);
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]

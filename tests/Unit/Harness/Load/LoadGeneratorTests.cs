@@ -1,3 +1,4 @@
+using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Harness;
@@ -25,7 +26,6 @@ public sealed class LoadGeneratorTests
         Assert.Equal((1000, 1000), (loaded.Ok, loaded.Attempted));
         Assert.InRange(run.Offered, 1300, 1700);
         Assert.Equal(run.Offered, run.Ok);
-        Assert.NotNull(run.LagP99Nanos);
         Assert.Equal((1000, 0), (read.Ok, read.Unfinished));
         Assert.Equal(loaded.Ok + run.Ok + read.Ok, sink.Operations.Count);
         Assert.False(sink.Overlapped);
@@ -60,7 +60,6 @@ public sealed class LoadGeneratorTests
         Assert.True(run.Ok > 100);
         Assert.Equal((run.Ok, 16), (run.Attempted, run.MaxInFlight));
         Assert.False(sink.Overlapped);
-        Assert.Null(run.LagP99Nanos);
         var byProcess = sink.Entries.GroupBy(e => e.Process);
         Assert.All(byProcess, p => Assert.True(
             p.Zip(p.Skip(1)).All(pair => pair.First.CompleteNanos <= pair.Second.InvokeNanos)));

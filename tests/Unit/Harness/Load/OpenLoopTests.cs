@@ -51,7 +51,7 @@ public sealed class OpenLoopTests
         Assert.Equal(5, late.Count);
         Assert.All(late, o => Assert.Equal(begin + (5 * Milli), o.StartNanos));
         Assert.Equal([1, 2, 3, 4, 5], late.Select(o => (o.IntendedNanos - begin) / Milli));
-        Assert.Equal(4 * Milli, bench.Counters.Lag.Max);
+        Assert.Equal(4 * Milli, late.Max(o => o.StartNanos - o.IntendedNanos));
     }
 
     [Fact]
@@ -123,8 +123,8 @@ public sealed class OpenLoopTests
         bench.LoadAll();
         bench.Begin(bench.Generator.CreateOpenPhase(100 * Milli));
         bench.Pass(100 * Milli);
-        var report = bench.Counters.ToReport(interrupted: false, hasSchedule: true);
-        Assert.Equal(98.6, report.LagP99Nanos!.Value / 1e6, 0.05);
+        var lags = bench.Sink.Operations.TakeLast(100).Select(o => (o.StartNanos - o.IntendedNanos) / Milli);
+        Assert.Equal([0, .. Enumerable.Range(1, 99).Reverse().Select(i => (long)i)], lags);
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class OpenLoopTests
         }
 
         bench.Client.EndAll();
-        var report = bench.Counters.ToReport(interrupted: false, hasSchedule: true);
+        var report = bench.Counters.ToReport(interrupted: false);
         Assert.Equal((10, 2, 8), (report.Offered, report.Shed, report.MaxInFlight));
         Assert.Equal(0.8, report.AttemptedShare);
     }
@@ -156,9 +156,9 @@ public sealed class OpenLoopTests
             bench.Pass(Milli / 10);
         }
 
-        var report = bench.Counters.ToReport(interrupted: false, hasSchedule: true);
+        var report = bench.Counters.ToReport(interrupted: false);
         Assert.Equal(1, report.AttemptedShare);
-        Assert.Equal(0, report.LagP99Nanos);
+        Assert.All(bench.Sink.Operations, o => Assert.Equal(o.IntendedNanos, o.StartNanos));
     }
 
     [Fact]

@@ -314,22 +314,4 @@ public sealed class PhaseTests
         bench.Client.EndOne();
         Assert.True(bench.Sink.Entries[^1].Process >= 4, "an abandoned process is not used again");
     }
-
-    [Fact]
-    public void Lag_percentiles_are_within_a_thirtieth()
-    {
-        var histogram = new LagHistogram();
-        for (var i = 1; i <= 100_000; i++)
-        {
-            histogram.Record(i);
-        }
-
-        histogram.Record(-5);
-        Assert.InRange(histogram.Percentile(50), 50_000, 52_000);
-        Assert.InRange(histogram.Percentile(99), 99_000, 100_000);
-        Assert.Equal(100_000, histogram.Percentile(100));
-        Assert.Equal(0, new LagHistogram().Percentile(99));
-        histogram.Record(long.MaxValue);
-        Assert.Equal(long.MaxValue, histogram.Percentile(100));
-    }
 }

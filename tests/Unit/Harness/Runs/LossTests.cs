@@ -193,9 +193,8 @@ public sealed class LossTests : IDisposable
     {
         Offered = unfinished + ok, Attempted = unfinished + ok, Ok = ok, NotFound = 0, Failed = unfinished,
         Unknown = 0,
-        Corrupt = 0, Shed = 0, Abandoned = 0, Unfinished = unfinished, MaxInFlight = 1, LagP50Nanos = null,
-        LagP99Nanos = null,
-        LagMaxNanos = null, StartNanos = 0, EndNanos = 1, Interrupted = false,
+        Corrupt = 0, Shed = 0, Abandoned = 0, Unfinished = unfinished, MaxInFlight = 1,
+        StartNanos = 0, EndNanos = 1, Interrupted = false,
     };
 
     /// <summary>Nodes that say what they are told to.</summary>

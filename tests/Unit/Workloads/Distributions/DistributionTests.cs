@@ -133,13 +133,13 @@ public sealed class DistributionTests
     [Fact]
     public void Latest_prefers_the_newest_acknowledged_record_and_never_goes_beyond()
     {
-        var records = new AcknowledgedCounter(1000);
+        var records = new RecordCounter(1000);
         var distribution = new SkewedLatestDistribution(records);
         var random = new SeededRandom(5);
         for (var i = 0; i < 50; i++)
         {
-            records.TryTake(out var key);
-            records.Acknowledge(key);
+            records.Take();
+            records.AcknowledgeOldest();
         }
 
         var newest = 0;

@@ -2,7 +2,7 @@ using Testbed.Client;
 using Testbed.Operations;
 using Testbed.Workloads;
 
-namespace Testbed.Harness.Load;
+namespace Testbed.Benchmarks.Support;
 
 /// <summary>
 /// A client without a cluster: every operation ends at once, on the thread that submits it. Measures what the
