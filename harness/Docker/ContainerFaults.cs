@@ -1,180 +1,230 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Docker.DotNet.Models;
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
+using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>Faults that act on a container's limits: less CPU, and memory that runs out.</summary>
-internal sealed class ContainerFaults(Engine engine, ClusterOptions options)
+/// <summary>Faults that act on a container's limits: less CPU, and memory or disk that runs out.</summary>
+internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 {
-    /// <summary>Length of a quota period, the kernel's usual one.</summary>
+    /// <summary>Length of a quota period, the kernel's default.</summary>
     public const long CpuPeriodMicros = 100_000;
 
-    private const long SmallestMemoryBytes = 6 << 20;
+    private const long MinMemoryBytes = 6 << 20;
     private const long PageBytes = 4096;
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EffectTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DiskExitTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
-    private readonly ConcurrentDictionary<int, long> _throttledBefore = new();
+    private readonly long[] _throttledBefore = new long[cluster.Count];
 
-    /// <summary>The means of a cluster of containers besides those that every cluster has.</summary>
-    /// <param name="act">Does something to a node while nobody else does.</param>
-    /// <param name="volumes">What the nodes' data lie on; null where that has no limit.</param>
-    /// <param name="crashed">Told of a node that ended for another reason than its full disk.</param>
-    public IEnumerable<FaultMeans> Means(
-        Func<int, Func<ContainerNode, Task<string>>, CancellationToken, Task<string>> act,
-        Func<DataVolumes?> volumes, Action<int, string> crashed)
-    {
-        return
-        [
-            new FaultMeans(
-                FaultKinds.Throttle,
-                (fault, node, cancel) =>
-                    act(node, n => ThrottleAsync(n, fault[FaultKinds.Cpus], cancel), cancel),
-                (_, node, cancel) => act(node, UnthrottleAsync, cancel)),
-            new FaultMeans(
-                FaultKinds.Starve,
-                (fault, node, cancel) =>
-                    act(node, n => ThrottleAsync(n, fault[FaultKinds.ShareLeft], cancel), cancel),
-                (_, node, cancel) => act(node, UnthrottleAsync, cancel)),
-            new FaultMeans(
-                FaultKinds.Oom,
-                (_, node, cancel) => act(node, n => ExhaustMemoryAsync(n, cancel), cancel),
-                (_, node, cancel) => act(node, RestoreMemoryAsync, cancel)),
-            new FaultMeans(
-                FaultKinds.DiskFull,
-                (_, node, cancel) => act(node, n => Volumes().FillAsync(n, cancel), cancel),
-                (_, node, cancel) => act(node, n => Volumes().FreeAsync(n, crashed), cancel)),
-        ];
+    public IEnumerable<FaultProvider> Providers =>
+    [
+        Throttle(FaultKinds.Throttle, FaultKinds.Cpus),
+        Throttle(FaultKinds.Starve, FaultKinds.ShareLeft),
+        new(
+            FaultKinds.Oom, (_, node, cancel) => ExhaustMemoryAsync(cluster[node], cancel),
+            Restarting(RestoreMemoryAsync)),
+        new(
+            FaultKinds.DiskFull,
+            (_, node, cancel) => cluster[node].ActAsync(() => FillDiskAsync(cluster[node]), cancel),
+            Restarting(FreeDiskAsync)),
+    ];
 
-        DataVolumes Volumes() => volumes() ?? throw new NodeControlException(
-            "the nodes have no volume of their own that could be filled: give --node-disk");
-    }
+    private DataVolumes Volumes => host.Volumes ?? throw new NodeControlException(
+        "the nodes have no volume of their own that could be filled: give --node-disk");
+
+    public static long QuotaOf(double? cpus) => cpus is null ? -1 : (long)(cpus * CpuPeriodMicros);
 
     /// <summary>
-    /// Lowers the CPU quota; returns once the kernel has held the node back at least once.
+    /// Throws <see cref="ClusterStartException"/> for a limit that the engine would drop with a mere warning.
     /// </summary>
-    private async Task<string> ThrottleAsync(ContainerNode node, double cpus, CancellationToken cancel)
+    public static void RequireLimits(SystemInfoResponse engine, ClusterOptions options)
     {
-        RequireUp(node);
-        if (cpus >= options.NodeCpus)
+        Require(engine.CPUCfsQuota, "cpu", options.NodeCpus is not null ? "--node-cpus"
+            : Planned(FaultKinds.Throttle) ?? Planned(FaultKinds.Starve));
+        Require(engine.MemoryLimit, "memory", options.NodeMemoryBytes is not null ? "--node-memory"
+            : Planned(FaultKinds.Oom));
+
+        string? Planned(FaultKind kind) => options.Faults.Contains(kind) ? $"the fault {kind}" : null;
+
+        void Require(bool isSupported, string controller, string? need)
         {
-            throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                $"{node.Name} has only {options.NodeCpus} CPUs anyway"));
+            if (need is not null && (!isSupported || engine.CgroupDriver == "none"))
+            {
+                throw new ClusterStartException(
+                    $"{need} needs the cgroup controller '{controller}', which the Docker engine cannot use; "
+                    + "a rootless engine needs cgroup v2 with that controller delegated");
+            }
+        }
+    }
+
+    private FaultProvider Throttle(FaultKind kind, FaultArgument cpus) => new(
+        kind,
+        (fault, node, cancel) =>
+            cluster[node].ActAsync(() => ThrottleAsync(cluster[node], fault[cpus], cancel), cancel),
+        (_, node, cancel) => cluster[node].ActAsync(() => UnthrottleAsync(cluster[node]), cancel));
+
+    /// <summary>The heal of a fault that the node may have ended of.</summary>
+    private FaultAction Restarting(Func<ClusterNode, Task<FaultEvidence>> undo) => async (_, index, cancel) =>
+    {
+        var node = cluster[index];
+        var undone = await node.ActAsync(() => undo(node), cancel).ConfigureAwait(false);
+        return undone.Then(await node.EnsureRunningAsync(cancel).ConfigureAwait(false));
+    };
+
+    /// <summary>Lowers the CPU quota; returns once the kernel has held the node back.</summary>
+    private async Task<FaultEvidence> ThrottleAsync(ClusterNode node, double cpus, CancellationToken cancel)
+    {
+        var life = Up(node);
+        if (cpus >= cluster.Options.NodeCpus)
+        {
+            throw new NodeControlException(
+                Invariant($"{node.Name} has only {cluster.Options.NodeCpus} CPUs anyway"));
         }
 
-        var before = node.Throttling() ?? (0, 0);
-        _throttledBefore[node.Index] = before.Throttled;
-        await node.UpdateAsync(Quota((long)(cpus * CpuPeriodMicros))).ConfigureAwait(false);
-        var text = string.Create(CultureInfo.InvariantCulture, $"limited to {cpus} CPUs");
-        var begun = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(begun) < Limit)
+        var before = _throttledBefore[node.Index] = life.ThrottledPeriods() ?? 0;
+        await SetCpusAsync(node, cpus).ConfigureAwait(false);
+        for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < EffectTimeout;)
         {
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
-            if (node.Throttling() is { } now && now.Throttled > before.Throttled)
+            if (life.ThrottledPeriods() > before)
             {
-                return text + string.Create(CultureInfo.InvariantCulture,
-                    $", held back after {Stopwatch.GetElapsedTime(begun).TotalMilliseconds:F0} ms");
+                var took = Stopwatch.GetElapsedTime(begun);
+                return Invariant($"limited to {cpus} CPUs, held back after {took.TotalMilliseconds:F0} ms");
             }
         }
 
         await UnthrottleAsync(node).ConfigureAwait(false);
-        throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-            $"{node.Name} never wanted more than {cpus} CPUs within {Limit.TotalSeconds} s"));
+        throw new NodeControlException(Invariant(
+            $"{node.Name} never wanted more than {cpus} CPUs within {EffectTimeout.TotalSeconds} s"));
     }
 
-    /// <summary>Gives the node its own limit back.</summary>
-    private async Task<string> UnthrottleAsync(ContainerNode node)
+    private async Task<FaultEvidence> UnthrottleAsync(ClusterNode node)
     {
-        var throttled = node.Throttling()?.Throttled - _throttledBefore.GetValueOrDefault(node.Index);
-        await node.UpdateAsync(Quota(options.NodeCpus is { } cpus ? (long)(cpus * CpuPeriodMicros) : -1))
-            .ConfigureAwait(false);
-        return throttled is { } times
-            ? string.Create(
-                CultureInfo.InvariantCulture, $"limit lifted; held back in {times} periods of 100 ms")
-            : "limit lifted";
+        var periods = (node.Running as RunningContainer)?.ThrottledPeriods() - _throttledBefore[node.Index];
+        await SetCpusAsync(node, cluster.Options.NodeCpus).ConfigureAwait(false);
+        return periods is null
+            ? "limit lifted" : Invariant($"limit lifted; held back in {periods} periods of 100 ms");
     }
 
-    /// <summary>
-    /// Lowers the memory limit to what the node cannot do without, until the kernel's OOM killer ends it.
-    /// </summary>
-    private async Task<string> ExhaustMemoryAsync(ContainerNode node, CancellationToken cancel)
+    /// <summary>Lowers the memory limit until the kernel's OOM killer ends the node.</summary>
+    private async Task<FaultEvidence> ExhaustMemoryAsync(ClusterNode node, CancellationToken cancel)
     {
-        RequireUp(node);
-        node.EndExpected = true;
-        var killsBefore = OomKills();
-        var begun = Stopwatch.GetTimestamp();
-        var lowest = long.MaxValue;
-        while (Stopwatch.GetElapsedTime(begun) < Limit && node.State != NodeState.Down)
-        {
-            if (node.Sample().WorkingSetBytes is { } used)
-            {
-                // Control groups of version 1 refuse a limit below what is in use once all cache is given
-                // back, so the limit follows the use down; version 2 accepts any limit and kills.
-                var wanted = engine.Info.CgroupVersion == "2"
-                    ? SmallestMemoryBytes
-                    : Math.Max(SmallestMemoryBytes, used / PageBytes * PageBytes);
-                if (wanted < lowest && await TrySetMemoryAsync(node, wanted).ConfigureAwait(false))
-                {
-                    lowest = wanted;
-                }
-            }
-
-            await Task.Delay(Poll, cancel).ConfigureAwait(false);
-        }
-
-        if (node.State != NodeState.Down)
-        {
-            node.EndExpected = false;
-            await RestoreMemoryAsync(node).ConfigureAwait(false);
-            throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                $"{node.Name} lived on under a limit of {lowest / 1e6:F1} MB for {Limit.TotalSeconds} s"));
-        }
+        var (killsBefore, lowest) = (OomKills(), long.MaxValue);
+        var exit = await node.EndByAsync(LowerAsync, cancel).ConfigureAwait(false);
 
         // On control groups of version 1 the engine can miss why a process ended: its group is gone too soon.
         // The kernel counts all the same; where the engine runs on another machine, this one's tells nothing.
-        var byEngine = await node.RanOutOfMemoryAsync().ConfigureAwait(false);
-        var ended = ContainerNode.ExitText(node.Ended);
-        if (!byEngine && !(node.Ended is { ExitCode: ContainerNode.KilledCode } && OomKills() > killsBefore))
+        if (!exit.OutOfMemory && !(exit.Code == NodeEnd.Killed && OomKills() > killsBefore))
         {
             throw new NodeControlException(
-                $"{node.Name} ended when its memory ran out, but not by the OOM killer: {ended}");
+                $"{node.Name} ended when its memory ran out, but not by the OOM killer: {exit}");
         }
 
-        return string.Create(CultureInfo.InvariantCulture,
-            $"{ended}{(byEngine ? "" : ", killed for memory (OOM) by the kernel's count")}, "
-                + $"under a limit of {lowest / 1e6:F1} MB");
+        return (exit.OutOfMemory ? exit : exit.Then("killed for memory (OOM) by the kernel's count"))
+            .Then(Invariant($"under a limit of {lowest / 1e6:F1} MB"));
+
+        async Task LowerAsync()
+        {
+            var life = Up(node);
+            for (var begun = Stopwatch.GetTimestamp(); !life.HasEnded;)
+            {
+                if (Stopwatch.GetElapsedTime(begun) > EffectTimeout)
+                {
+                    await RestoreMemoryAsync(node).ConfigureAwait(false);
+                    throw new NodeControlException(Invariant(
+                        $"{node.Name} lived on under a limit of {lowest / 1e6:F1} MB"));
+                }
+
+                // Control groups of version 1 refuse a limit below what is in use once all cache is given
+                // back, so the limit follows the use down; version 2 accepts any limit and kills.
+                var used = host.Engine.Info.CgroupVersion == "2"
+                    ? 0 : life.Sample().WorkingSetBytes ?? lowest;
+                var wanted = Math.Max(MinMemoryBytes, used / PageBytes * PageBytes);
+                if (used < lowest && wanted < lowest)
+                {
+                    var set = SetMemoryAsync(node, wanted);
+                    await set.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    lowest = set.IsCompletedSuccessfully ? wanted : lowest;
+                }
+
+                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            }
+        }
     }
 
-    /// <summary>Gives the node its own memory limit back, or all of the engine's memory.</summary>
-    private async Task<string> RestoreMemoryAsync(ContainerNode node)
+    private async Task<FaultEvidence> RestoreMemoryAsync(ClusterNode node)
     {
-        var bytes = options.NodeMemoryBytes ?? engine.Info.MemTotal;
-        await node.UpdateAsync(new ContainerUpdateParameters { Memory = bytes, MemorySwap = bytes })
+        await SetMemoryAsync(node, cluster.Options.NodeMemoryBytes ?? host.Engine.Info.MemTotal)
             .ConfigureAwait(false);
         return "memory limit restored";
     }
 
-    private static async Task<bool> TrySetMemoryAsync(ContainerNode node, long bytes)
+    private async Task<FaultEvidence> FillDiskAsync(ClusterNode node)
     {
+        var volumes = Volumes;
+        var failure = "the volume took a file as large as itself: its size is not limited";
+        node.ExitExpected = true;
         try
         {
-            await node.UpdateAsync(new ContainerUpdateParameters { Memory = bytes, MemorySwap = bytes })
-                .ConfigureAwait(false);
-            return true;
+            await volumes.WriteFillerAsync(node.Index, volumes.Bytes).ConfigureAwait(false);
         }
-        catch (NodeControlException)
+        catch (EngineException e) when (e.Refusal == EngineRefusal.DiskFull)
         {
-            return false;
+            return Invariant($"volume of {volumes.Bytes / 1e6:F0} MB filled: no space left on device");
         }
+        catch (EngineException e)
+        {
+            failure = "the volume was not filled: " + e.Message;
+        }
+
+        await FreeDiskAsync(node).ConfigureAwait(false);
+        throw new NodeControlException(failure);
     }
 
+    private async Task<FaultEvidence> FreeDiskAsync(ClusterNode node)
+    {
+        await Engine.ControlAsync(Volumes.WriteFillerAsync(node.Index, 0)).ConfigureAwait(false);
+
+        // A node that met the full disk just now may still be about to end.
+        for (var begun = Stopwatch.GetTimestamp();
+            node.State != NodeState.Down && Stopwatch.GetElapsedTime(begun) < DiskExitTimeout;)
+        {
+            await Task.Delay(Poll).ConfigureAwait(false);
+        }
+
+        node.ExitExpected = false;
+        if (node.LastExit is not { } exit)
+        {
+            return "volume freed; the node had gone on";
+        }
+
+        if (exit.Code != NodeEnd.DiskFailed)
+        {
+            cluster.ReportCrash(
+                $"{node.Name} ended by itself while its disk was full, but not for that: {exit}", node.Index);
+        }
+
+        return $"volume freed; the node had ended with {exit}";
+    }
+
+    private Task SetCpusAsync(ClusterNode node, double? cpus) =>
+        UpdateAsync(
+            node, new ContainerUpdateParameters { CPUPeriod = CpuPeriodMicros, CPUQuota = QuotaOf(cpus) });
+
+    private Task SetMemoryAsync(ClusterNode node, long bytes) =>
+        UpdateAsync(node, new ContainerUpdateParameters { Memory = bytes, MemorySwap = bytes });
+
+    private Task UpdateAsync(ClusterNode node, ContainerUpdateParameters limits) =>
+        Engine.ControlAsync(Engine.CallAsync(c =>
+            host.Engine.Client.Containers.UpdateContainerAsync(host.ContainerOf(node.Index), limits, c)));
+
     /// <summary>
-    /// How many processes the kernel of this machine has killed for memory; null when it does not say.
+    /// How many processes this machine's kernel has killed for memory; null: it does not say.
     /// </summary>
     private static long? OomKills()
     {
@@ -191,17 +241,7 @@ internal sealed class ContainerFaults(Engine engine, ClusterOptions options)
         }
     }
 
-    private static ContainerUpdateParameters Quota(long micros) => new()
-    {
-        CPUPeriod = CpuPeriodMicros,
-        CPUQuota = micros,
-    };
-
-    private static void RequireUp(ContainerNode node)
-    {
-        if (node.State != NodeState.Up)
-        {
-            throw new NodeControlException($"{node.Name} is not running");
-        }
-    }
+    private static RunningContainer Up(ClusterNode node) =>
+        node is { State: NodeState.Up, Running: RunningContainer life }
+            ? life : throw new NodeControlException($"{node.Name} is not running");
 }

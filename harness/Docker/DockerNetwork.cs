@@ -68,8 +68,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
                         c)).ConfigureAwait(false);
                     return new DockerNetwork(made.ID, prefix);
                 }
-                catch (EngineException e) when (e.Message.Contains(
-                    "overlaps", StringComparison.OrdinalIgnoreCase))
+                catch (EngineException e) when (e.Refusal == EngineRefusal.SubnetTaken)
                 {
                     // Another harness was quicker, or the engine knows of a route that we do not.
                 }

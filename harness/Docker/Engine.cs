@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using Docker.DotNet;
 using Docker.DotNet.Handler.Abstractions;
 using Docker.DotNet.Models;
+using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Docker;
 
@@ -36,13 +37,11 @@ internal sealed class Engine : IDisposable
     /// <summary>The client, at the agreed version.</summary>
     public DockerClient Client { get; }
 
-    /// <summary>Version of the engine.</summary>
     public string Version { get; }
 
     /// <summary>Architecture of its containers in Go's words: amd64, arm64.</summary>
     public string Architecture { get; }
 
-    /// <summary>Where it listens.</summary>
     public Uri Endpoint { get; }
 
     /// <summary>What it says of itself.</summary>
@@ -59,7 +58,6 @@ internal sealed class Engine : IDisposable
     /// <summary>Host name under which published ports are reached.</summary>
     public string PublishedHost { get; }
 
-    /// <summary>How a person would call it.</summary>
     public string Name => string.Create(CultureInfo.InvariantCulture, $"Docker {Version} at {Endpoint}");
 
     /// <summary>
@@ -113,7 +111,7 @@ internal sealed class Engine : IDisposable
         }
         catch (Exception e) when (IsRefusal(e))
         {
-            throw new EngineException($"the engine refused: {Reason(e)}");
+            throw EngineException.Of(Reason(e));
         }
     }
 
@@ -123,6 +121,19 @@ internal sealed class Engine : IDisposable
         await call(c).ConfigureAwait(false);
         return true;
     });
+
+    /// <summary>For what is done to a node: a refusal is a <see cref="NodeControlException"/>.</summary>
+    public static async Task ControlAsync(Task calls)
+    {
+        try
+        {
+            await calls.ConfigureAwait(false);
+        }
+        catch (EngineException e)
+        {
+            throw new NodeControlException(e.Message);
+        }
+    }
 
     /// <summary>A filter for one label.</summary>
     public static Dictionary<string, IDictionary<string, bool>> Filter(
@@ -146,7 +157,6 @@ internal sealed class Engine : IDisposable
         _ => Line(e.InnerException is SocketException socket ? socket.Message : e.Message),
     };
 
-    /// <inheritdoc/>
     public void Dispose() => Client.Dispose();
 
     private static DockerClient Build(IAuthProvider? tls, System.Version? api) =>

@@ -13,6 +13,12 @@ internal static class EngineAddress
     /// </summary>
     public static string PublishedHost(Uri endpoint) => IsHere(endpoint) ? "127.0.0.1" : endpoint.Host;
 
+    /// <summary>
+    /// Where the engine listens for them: on the loopback interface of this machine, or, since that of
+    /// another machine is out of reach, on all of its interfaces.
+    /// </summary>
+    public static string Listen(string publishedHost) => publishedHost == "127.0.0.1" ? publishedHost : "";
+
     private static bool IsHere(Uri endpoint) =>
         endpoint.Scheme is "unix" or "npipe" || IsHere(endpoint.DnsSafeHost);
 

@@ -16,14 +16,12 @@ internal sealed class EngineEvents : IAsyncDisposable
     private readonly Task _listening;
     private int _lines;
 
-    /// <summary>Begins to listen.</summary>
     public EngineEvents(Engine engine, string cluster, string path)
     {
         _file = new StreamWriter(path, append: false) { AutoFlush = true };
         _listening = ListenAsync(engine, cluster);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync().ConfigureAwait(false);

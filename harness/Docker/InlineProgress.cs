@@ -5,6 +5,5 @@ namespace Testbed.Harness.Clusters.Docker;
 /// </summary>
 internal sealed class InlineProgress<T>(Action<T> act) : IProgress<T>
 {
-    /// <inheritdoc/>
     public void Report(T value) => act(value);
 }

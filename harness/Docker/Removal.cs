@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Clusters.Docker.Images;
 
 namespace Testbed.Harness.Clusters.Docker;
 
@@ -18,25 +17,18 @@ internal static class Removal
     /// </summary>
     private static readonly TimeSpan RoundsLimit = TimeSpan.FromSeconds(30);
 
-    /// <summary>What was removed.</summary>
-    /// <param name="Clusters">Clusters.</param>
-    /// <param name="Containers">Containers.</param>
-    /// <param name="Networks">Networks.</param>
-    /// <param name="Volumes">Volumes.</param>
-    /// <param name="Left">Parts that the engine did not remove.</param>
+    /// <summary>What was removed, and what was left.</summary>
     public sealed record Removed(int Clusters, int Containers, int Networks, int Volumes, int Left);
 
     /// <summary>Ends and removes a container; one that is gone already is fine.</summary>
-    public static async Task<bool> ContainerAsync(Engine engine, string id)
+    public static async Task<bool> ContainerAsync(IContainerOperations api, string id)
     {
         // Frozen processes die only once they are thawed, and then before they do anything else. That it was
         // not paused, or not running, is fine.
-        await TryAsync(
-            c => engine.Client.Containers.KillContainerAsync(
-                id, new ContainerKillParameters { Signal = "SIGKILL" }, c))
+        await TryAsync(c => api.KillContainerAsync(id, new ContainerKillParameters { Signal = "SIGKILL" }, c))
             .ConfigureAwait(false);
-        await TryAsync(c => engine.Client.Containers.UnpauseContainerAsync(id, c)).ConfigureAwait(false);
-        return await TryAsync(c => engine.Client.Containers.RemoveContainerAsync(
+        await TryAsync(c => api.UnpauseContainerAsync(id, c)).ConfigureAwait(false);
+        return await TryAsync(c => api.RemoveContainerAsync(
             id, new ContainerRemoveParameters { Force = true, RemoveVolumes = true },
             c)).ConfigureAwait(false);
     }
@@ -141,7 +133,7 @@ internal static class Removal
         var left = 0;
         var containers = await AllAsync(
             (await ContainersAsync(engine, filter).ConfigureAwait(false)).Select(c => (c.ID, c.Labels)),
-            id => ContainerAsync(engine, id)).ConfigureAwait(false);
+            id => ContainerAsync(engine.Client.Containers, id)).ConfigureAwait(false);
         var networks = await AllAsync(
             (await NetworksAsync(engine, filter).ConfigureAwait(false)).Select(n => (n.ID, n.Labels)),
             id => TryAsync(c => engine.Client.Networks.DeleteNetworkAsync(id, c))).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using k8s.Models;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Kubernetes.Pods;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
@@ -14,14 +15,13 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// <param name="access">How they are reached.</param>
 /// <param name="nodes">host:port of all nodes for clients within the cluster.</param>
 internal sealed class GeneratorPods(
-    KubeApi api, ClusterOptions options, string cluster, PodAccess access, Func<IReadOnlyList<string>> nodes)
+    KubeApi api, ClusterOptions options, string cluster, PodAccess access, IReadOnlyList<string> nodes)
     : IGeneratorPlaces
 {
     private const int Port = 7200;
 
     private readonly List<(string Name, NamedPod Pod)> _pods = [];
 
-    /// <summary>Each generator with its machine.</summary>
     public IReadOnlyList<(string Name, string Machine)> Machines
     {
         get
@@ -33,7 +33,6 @@ internal sealed class GeneratorPods(
         }
     }
 
-    /// <inheritdoc/>
     public async Task<GeneratorPlace> StartAsync(int generator, string key, CancellationToken cancel)
     {
         var plan = PlanOf(options, cluster, generator, key);
@@ -51,8 +50,8 @@ internal sealed class GeneratorPods(
             await pod.MakeAsync(PodSpecs.Pod(plan), options.Kube.MachineWait, cancel).ConfigureAwait(false);
             return new GeneratorPlace(access.WayTo(pod.Name, host, Port))
             {
-                Nodes = nodes(),
-                Certificates = plan.HasCertificates ? PodSpecs.CertificateFolder : null,
+                Nodes = nodes,
+                Certificates = plan.HasCertificates ? ContainerLayout.CertificateDirectory : null,
                 Ended = pod.EndText,
             };
         }
@@ -100,9 +99,9 @@ internal sealed class GeneratorPods(
         Image = options.Kube.Image,
         Arguments =
         [
-            "generator", "--listen", PodAccess.At("0.0.0.0", Port),
+            "generator", "--listen", ContainerLayout.At("0.0.0.0", Port),
             .. options.Certificates is null ? Array.Empty<string>()
-                : ["--certificates", PodSpecs.CertificateFolder],
+                : ["--certificates", ContainerLayout.CertificateDirectory],
         ],
         Environment = new Dictionary<string, string> { [IGeneratorPlaces.KeyVariable] = key },
         Cpus = options.NodeCpus,

@@ -114,7 +114,6 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
         or HttpRequestException or IOException or SocketException or WebSocketException or TimeoutException
         or OperationCanceledException or ObjectDisposedException or JsonException;
 
-    /// <inheritdoc/>
     public void Dispose() => Client.Dispose();
 
     private static string HostOf(IKubernetes client) => client.BaseUri.AbsoluteUri.TrimEnd('/');

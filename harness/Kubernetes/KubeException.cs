@@ -18,7 +18,5 @@ public sealed class KubeException(string message, HttpStatusCode? status = null)
     /// Nothing was done, for others were quicker. Where a namespace has a quota, the server counts what comes
     /// at the same moment one after the other, and gives up after some tries.
     /// </summary>
-    internal bool WasOvertaken => Status == HttpStatusCode.TooManyRequests
-        || (Status == HttpStatusCode.Conflict
-            && Message.Contains("the object has been modified", StringComparison.Ordinal));
+    internal bool WasOvertaken { get; init; }
 }

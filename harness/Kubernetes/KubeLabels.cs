@@ -8,7 +8,7 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// </summary>
 internal static class KubeLabels
 {
-    private const int MostCharacters = 63;
+    private const int MaxCharacters = 63;
 
     /// <summary>The labels of one cluster's parts.</summary>
     public static IReadOnlyDictionary<string, string> Of(string cluster, string run) =>
@@ -28,6 +28,6 @@ internal static class KubeLabels
     {
         var plain = string.Concat(
             text.Select(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' ? c : '-'));
-        return (plain.Length > MostCharacters ? plain[..MostCharacters] : plain).Trim('-', '_', '.');
+        return (plain.Length > MaxCharacters ? plain[..MaxCharacters] : plain).Trim('-', '_', '.');
     }
 }

@@ -13,10 +13,8 @@ internal sealed class KubeOwners(string folder)
     /// <summary>The file of a cluster that nobody can ask any more goes by its age.</summary>
     private static readonly TimeSpan LongestLife = TimeSpan.FromDays(90);
 
-    /// <summary>Those of this user.</summary>
     public static KubeOwners OfUser { get; } = new(Path.Combine(UserFolders.Cache, "kubernetes"));
 
-    /// <summary>The cluster to which a part belongs.</summary>
     public static string ClusterOf(V1ObjectMeta part) => part.Labels[ContainerLabels.Cluster];
 
     /// <summary>A cluster is going to be made from here.</summary>

@@ -29,6 +29,8 @@ internal static class KubeRefusal
             KubernetesException { Status.Code: { } code } => (HttpStatusCode)code,
             _ => null,
         };
+        var reason = e is HttpOperationException http
+            ? FieldIn(http.Response?.Content ?? "", "reason") : (e as KubernetesException)?.Status?.Reason;
         return new KubeException(
             e switch
             {
@@ -38,14 +40,18 @@ internal static class KubeRefusal
                 JsonException => "the API server's answer cannot be read: " + Line(e.Message),
                 _ => "the API server cannot be asked: " + Line(Root(e).Message),
             },
-            status);
+            status)
+        {
+            // What exists already has the same status, and another reason.
+            WasOvertaken = status == HttpStatusCode.TooManyRequests || reason == "Conflict",
+        };
     }
 
     /// <summary>An answer that is no success.</summary>
     /// <param name="status">Its status.</param>
     /// <param name="body">A Status object of the API, or whatever a server before it said.</param>
     public static string Of(HttpStatusCode status, string body) => Said(
-        status, MessageIn(body) is { Length: > 0 } said
+        status, (FieldIn(body, "message") ?? body) is { Length: > 0 } said
             ? Line(said) : FormattableString.Invariant($"status {(int)status}"));
 
     /// <summary>Why a kubeconfig is of no use.</summary>
@@ -103,18 +109,18 @@ internal static class KubeRefusal
         bool Says(string words) => said.Contains(words, StringComparison.Ordinal);
     }
 
-    private static string? MessageIn(string body)
+    private static string? FieldIn(string body, string name)
     {
         try
         {
             using var document = JsonDocument.Parse(body);
             return document.RootElement.ValueKind == JsonValueKind.Object
-                && document.RootElement.TryGetProperty("message", out var message)
-                && message.ValueKind == JsonValueKind.String ? message.GetString() : body;
+                && document.RootElement.TryGetProperty(name, out var value)
+                && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
         }
         catch (JsonException)
         {
-            return body;
+            return null;
         }
     }
 }

@@ -1,5 +1,5 @@
-using System.Globalization;
 using k8s;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Kubernetes.Pods;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
@@ -15,11 +15,6 @@ internal sealed class PodAccess(KubeApi api, string chosen) : IAsyncDisposable
 
     /// <summary>True when nothing is between this process and the Pods but the network.</summary>
     public bool IsDirect { get; } = KubePlace.IsDirect(chosen);
-
-    /// <summary>host:port.</summary>
-    public static string At(string host, int port) =>
-        (host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)
-        + string.Create(CultureInfo.InvariantCulture, $":{port}");
 
     /// <summary>
     /// Makes the Service of a Pod that may come later; returns its address, which stays whatever becomes of
@@ -39,7 +34,7 @@ internal sealed class PodAccess(KubeApi api, string chosen) : IAsyncDisposable
     {
         if (IsDirect)
         {
-            return At(host, port);
+            return ContainerLayout.At(host, port);
         }
 
         var tunnel = new PodTunnel(api, pod, port);
@@ -51,7 +46,18 @@ internal sealed class PodAccess(KubeApi api, string chosen) : IAsyncDisposable
         return tunnel.Address;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Why a Pod that runs may not be reached from here; null: nothing is known.</summary>
+    public string? TroubleOf(string pod)
+    {
+        lock (_tunnels)
+        {
+            return chosen == "direct"
+                ? "where Services cannot be reached from here, leave out --node-access direct"
+                : _tunnels.Where(tunnel => tunnel.Pod == pod).Select(tunnel => tunnel.Refusal)
+                    .FirstOrDefault(refusal => refusal is not null);
+        }
+    }
+
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_tunnels.Select(tunnel => tunnel.DisposeAsync().AsTask())).ConfigureAwait(false);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Injectors;
 
@@ -15,7 +16,6 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     /// <summary>Where clients dial.</summary>
     public const int DoorPort = 7090;
 
-    /// <summary>Where commands are taken.</summary>
     public const int ControlPort = 7091;
 
     /// <summary>Within a Pod: the first port at which its node dials the others.</summary>
@@ -53,14 +53,16 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
 
     /// <summary>
     /// Takes the proxy beside a node into service, which has started anew; the rules in force hold for it
-    /// from then on. Throws <see cref="ClusterStartException"/>.
+    /// from then on. False: it does not answer.
     /// </summary>
-    public async Task AttachAsync(int node, string control, CancellationToken cancel)
+    public async Task<bool> AttachAsync(int node, string control, CancellationToken cancel)
     {
-        var proxy = await LinkControl.ConnectAsync(control, AnswerLimit, cancel, certificates)
-            .ConfigureAwait(false)
-            ?? throw new ClusterStartException(
-                $"the link proxy beside {LinkPlan.NodeName(node)} does not answer at {control}");
+        if (await LinkControl.ConnectAsync(control, AnswerLimit, cancel, certificates).ConfigureAwait(false)
+            is not { } proxy)
+        {
+            return false;
+        }
+
         try
         {
             string? told = null;
@@ -69,15 +71,16 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
                 await proxy.AskAsync(For(node, rules)!, cancel).ConfigureAwait(false);
                 told = rules;
             }
+
+            return true;
         }
-        catch (NodeControlException e)
+        catch
         {
             proxy.Dispose();
-            throw new ClusterStartException(e.Message);
+            throw;
         }
     }
 
-    /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> AskAsync(string command, CancellationToken cancel)
     {
         LinkControl?[] proxies;
@@ -117,7 +120,6 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var proxy in _proxies)
@@ -181,13 +183,13 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
         {
             return await proxy.AskAsync(part, cancel).ConfigureAwait(false);
         }
-        catch (NodeControlException e) when (!e.Message.Contains("refused", StringComparison.Ordinal))
+        catch (NodeControlException e) when (!e.IsRefusal)
         {
             return null;
         }
     }
 
-    private static string Anywhere(int port) => PodAccess.At("0.0.0.0", port);
+    private static string Anywhere(int port) => ContainerLayout.At("0.0.0.0", port);
 
-    private static string Within(int port) => PodAccess.At("127.0.0.1", port);
+    private static string Within(int port) => ContainerLayout.At("127.0.0.1", port);
 }

@@ -9,8 +9,7 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 internal sealed class PodVolumes(
     KubeApi api, string cluster, IReadOnlyDictionary<string, string> labels, long bytes)
 {
-    /// <summary>Size where none is given.</summary>
-    public const long UsualBytes = 1L << 30;
+    public const long DefaultBytes = 1L << 30;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);

@@ -42,7 +42,6 @@ public static partial class FaultKinds
         Undo = "a start as a new member; raft: the new incarnation votes in place of the old one",
         Word = "killed with its data",
         Fate = NodeFate.Ends,
-        Clusters = [ClusterKind.Process, ClusterKind.Kubernetes],
         EndsAtOnce = true,
         Empties = true,
     };

@@ -28,7 +28,6 @@ internal static class ImageArchive
         return Convert.ToHexStringLower(hash.GetHashAndReset())[..16];
     }
 
-    /// <summary>Writes the archive.</summary>
     public static void Write(
         Stream target, ProgramFiles program, string architecture, string hash, IReadOnlyList<string> tags)
     {

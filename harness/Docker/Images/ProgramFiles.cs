@@ -24,7 +24,6 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
     /// <summary>What the image is called in its own label.</summary>
     public string Title { get; init; } = "testbed-node";
 
-    /// <summary>The folder that the program works in.</summary>
     public string WorkFolder { get; init; } = ContainerLayout.DataDirectory[1..];
 
     /// <summary>Whether it begins as root; otherwise it is nobody in particular.</summary>

@@ -1,26 +1,27 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using Testbed.Harness.Clusters.Processes;
 
 namespace Testbed.Harness.Clusters.Docker.Resources;
 
 /// <summary>
-/// Reads a container's control group and interface through files of this machine that stay open: some 10 us
-/// per sample, where asking the engine takes most of a second. Version 1 and 2 of control groups. One owner,
-/// not thread-safe.
+/// Reads a container's control group and interface through files of this machine that stay open, since
+/// asking the engine takes most of a second. Version 1 and 2 of control groups. Not thread-safe.
 /// </summary>
 internal sealed class ControlGroup : INodeResources
 {
     private const string Root = "/sys/fs/cgroup";
     private readonly byte[] _buffer = new byte[8192];
     private readonly bool _unified;
+
+    // The first process of a container adopts its orphans, so its descendants are all there are.
+    private readonly ProcessTree _processes;
     private readonly SafeFileHandle? _cpu;
     private readonly SafeFileHandle? _memoryUsage;
     private readonly SafeFileHandle? _memoryStat;
     private readonly SafeFileHandle? _disk;
-    private readonly SafeFileHandle? _io;
     private readonly SafeFileHandle? _network;
-    private readonly SafeFileHandle? _statm;
     private readonly SafeFileHandle? _throttled;
 
     private ControlGroup(int pid, bool unified, Func<string, string> folderOf)
@@ -34,9 +35,10 @@ internal sealed class ControlGroup : INodeResources
             ? folderOf("") + "/io.stat" : folderOf("blkio") + "/blkio.throttle.io_service_bytes_recursive")
             ?? (unified ? null : Open(folderOf("blkio") + "/blkio.throttle.io_service_bytes"));
         _throttled = unified ? null : Open(folderOf("cpu") + "/cpu.stat");
-        _io = Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/io"));
         _network = Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/net/dev"));
-        _statm = Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/statm"));
+        _processes = new ProcessTree(pid, mark: null);
+        Source = "control groups; disk bytes: " + (_processes.Sample().DiskWriteBytes is null
+            ? "the group's, without buffered writes on version 1" : "the processes' own accounts");
     }
 
     /// <summary>
@@ -83,10 +85,8 @@ internal sealed class ControlGroup : INodeResources
         return null;
     }
 
-    /// <summary>True when disk bytes are the process's own account, and not those of the group.</summary>
-    public bool HasProcessDisk => _io is not null;
+    public string Source { get; }
 
-    /// <inheritdoc/>
     public NodeUse Read()
     {
         try
@@ -97,12 +97,16 @@ internal sealed class ControlGroup : INodeResources
                 ? file : (long?)null;
             var inactive = stat.GetValueOrDefault(_unified ? "inactive_file" : "total_inactive_file");
             var (received, sent) = Network();
-            var (read, written) = _io is null ? Disk() : ProcessDisk();
+
+            // Version 1 charges buffered writes to nobody, but only root may read a process's own account.
+            var own = _processes.Sample();
+            var (read, written) = own.DiskWriteBytes is null
+                ? Disk() : (own.DiskReadBytes, own.DiskWriteBytes);
             return new NodeUse
             {
                 CpuSeconds = _unified
                     ? Pairs(_cpu).GetValueOrDefault("usage_usec") / 1e6 : Number(_cpu) / 1e9,
-                RssBytes = Resident(),
+                RssBytes = own.RssBytes,
                 WorkingSetBytes = usage is { } all ? Math.Max(0, all - inactive) : null,
                 CacheBytes = cache,
                 InterfaceRxBytes = received,
@@ -119,14 +123,12 @@ internal sealed class ControlGroup : INodeResources
         }
     }
 
-    /// <inheritdoc/>
-    public (long Throttled, long All)? Throttling()
+    public long? ThrottledPeriods()
     {
         try
         {
-            var stat = Pairs(_unified ? _cpu : _throttled);
-            return stat.TryGetValue("nr_periods", out var all)
-                ? (stat.GetValueOrDefault("nr_throttled"), all) : null;
+            return Pairs(_unified ? _cpu : _throttled).TryGetValue("nr_throttled", out var count)
+                ? count : null;
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
@@ -134,20 +136,12 @@ internal sealed class ControlGroup : INodeResources
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var file in (SafeFileHandle?[])[_cpu, _memoryUsage, _memoryStat, _disk, _io, _network,
-            _statm, _throttled])
+        foreach (var file in new[] { _cpu, _memoryUsage, _memoryStat, _disk, _network, _throttled })
         {
             file?.Dispose();
         }
-    }
-
-    private long? Resident()
-    {
-        var words = Text(_statm).Split(' ');
-        return words.Length > 1 ? Parse(words[1]) * Environment.SystemPageSize : null;
     }
 
     /// <summary>All interfaces but the loopback: name, then eight fields received, eight sent.</summary>
@@ -171,17 +165,6 @@ internal sealed class ControlGroup : INodeResources
         }
 
         return found ? (received, sent) : (null, null);
-    }
-
-    /// <summary>
-    /// The first process's own account, as for clusters of processes: control groups of version 1 do not
-    /// charge buffered writes to anybody. Only root and the node's own user may read it.
-    /// </summary>
-    private (long? Read, long? Written) ProcessDisk()
-    {
-        var io = Pairs(_io);
-        return io.TryGetValue("read_bytes:", out var read)
-            ? (read, io.GetValueOrDefault("write_bytes:")) : (null, null);
     }
 
     /// <summary>v1: "8:0 Read 4096" per line; v2: "8:0 rbytes=4096 wbytes=0 ..." per device.</summary>

@@ -9,26 +9,19 @@ namespace Testbed.Harness.Clusters.Docker.Resources;
 internal sealed class EngineStats : INodeResources
 {
     private readonly CancellationTokenSource _end = new();
-    private readonly Task _stream;
     private volatile ContainerStatsResponse? _last;
 
     /// <summary>Begins to listen for a container that was just started.</summary>
-    public EngineStats(Engine engine, string container) => _stream = ListenAsync(engine, container);
+    public EngineStats(Engine engine, string container) => _ = ListenAsync(engine, container);
 
-    /// <inheritdoc/>
+    public string Source => "statistics of the engine";
+
     public NodeUse Read() => _last is { } stats ? UseOf(stats) : default;
 
-    /// <inheritdoc/>
-    public (long Throttled, long All)? Throttling() =>
-        _last?.CPUStats?.ThrottlingData is { } data
-            ? ((long)data.ThrottledPeriods, (long)data.Periods) : null;
+    public long? ThrottledPeriods() => (long?)_last?.CPUStats?.ThrottlingData?.ThrottledPeriods;
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _end.Cancel();
-        _ = _stream.ContinueWith(_ => _end.Dispose(), TaskScheduler.Default);
-    }
+    // Without a timer there is nothing else to free.
+    public void Dispose() => _end.Cancel();
 
     /// <summary>
     /// The figures of one message. Engines with control groups of version 1 name memory figures otherwise

@@ -35,5 +35,32 @@ public sealed class HarnessImageTests
         Assert.Equal(await OwnerAsync(results.Root), await OwnerAsync(run.SummaryPath));
     }
 
+    [Fact]
+    public async Task Faults_and_metrics_reach_a_node_that_a_start_script_does_not_exec()
+    {
+        const string Wrapped = "testbed-wrapped:test";
+        const string Entrypoint = """
+            ENTRYPOINT ["/bin/sh", "-c", "p=/app/node/testbed-node; [ -x $p ] || p=\"/dotnet/dotnet $p.dll\"; $p \"$@\"; exit", "sh"]
+            """;
+        DockerEngine.Require();
+        using var results = new ResultsFolder();
+        Assert.Equal(0, (await HarnessProcess.RunAsync("image", "--tag", Image)).ExitCode);
+        var container = Assert.Single(await DockerEngine.LinesAsync("create", Image));
+        await DockerEngine.LinesAsync("commit", "--change", Entrypoint, container, Wrapped);
+        await DockerEngine.LinesAsync("rm", container);
+
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            "run", "--cluster", "docker", "--node-image", Wrapped, "--strategy", "raft", "--nodes", "1",
+            "--records", "50", "--rate", "100", "--warmup", "0s", "--duration", "4s", "--max-lag", "10s",
+            "--fault", "pause:n0@1s for 2s", "--allow-outage", "--no-report", "--results", results.Root);
+        await DockerEngine.LinesAsync("rmi", Wrapped);
+
+        Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
+        var summary = results.Run.ReadSummary()!;
+        Assert.Equal(0, Assert.Single(summary.Faults).OkWhileDown);
+        // The shell alone has 2 MB.
+        Assert.True(Assert.Single(summary.Nodes).MaxRssBytes > 8_000_000, $"{summary.Nodes[0]}");
+    }
+
     private static Task<string> OwnerAsync(string path) => Tool.MustAsync("stat", ["-c", "%u:%g", path]);
 }

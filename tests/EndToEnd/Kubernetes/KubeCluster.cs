@@ -4,12 +4,15 @@ namespace Testbed.Tests.EndToEnd.Kubernetes;
 
 /// <summary>
 /// The Kubernetes that TESTBED_KUBECONFIG names, asked through kubectl and not through our code. It must have
-/// the image <c>testbed-harness</c>, and its Services must be reached from here.
+/// the image <c>testbed-harness</c>. docs/KUBERNETES.md says how to make one.
 /// </summary>
 internal static class KubeCluster
 {
     /// <summary>The variable that names the kubeconfig.</summary>
     public const string Variable = "TESTBED_KUBECONFIG";
+
+    /// <summary>Through the API server, unless TESTBED_KUBE_ACCESS says <c>direct</c>.</summary>
+    public static string Access => Environment.GetEnvironmentVariable("TESTBED_KUBE_ACCESS") ?? "auto";
 
     /// <summary>Skips the test where no Kubernetes is named.</summary>
     public static void Require() => Assert.SkipWhen(

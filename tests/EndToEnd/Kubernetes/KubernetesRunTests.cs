@@ -8,12 +8,12 @@ public sealed class KubernetesRunTests
 {
     private static readonly string[] Common =
     [
-        "run", "--cluster", "kubernetes", "--node-access", "direct", "--workload", "a", "--records", "300",
-        "--rate", "150", "--warmup", "1s", "--max-lag", "10s",
+        "run", "--cluster", "kubernetes", "--node-access", KubeCluster.Access, "--workload", "a",
+        "--records", "300", "--rate", "150", "--warmup", "1s", "--max-lag", "10s",
     ];
 
     [Theory]
-    [InlineData("raft", "kill:leader@1s for 3s", "after SIGKILL, Pod", "in a new Pod on")]
+    [InlineData("raft", "kill:leader@1s for 3s", "after SIGKILL, Pod", " ms, Pod ")]
     [InlineData("ecc", "pause:any@1s for 2s", "process state T (stopped)", "process state")]
     [InlineData("ecc", "isolate:any@1s for 2s", "held back", "bytes flow")]
     public async Task A_fault_on_Kubernetes_is_applied_with_evidence_and_undone_and_nothing_is_left(
@@ -34,6 +34,31 @@ public sealed class KubernetesRunTests
         Assert.Contains(undone, row.HealEvidence, StringComparison.Ordinal);
         Assert.All(summary.Nodes, n => Assert.True(n.CaughtUp && n.CpuSeconds > 0 && n.MaxRssBytes > 0, $"{n}"));
         Assert.Empty(await KubeCluster.LeftOfAsync(results.Run.RunId));
+    }
+
+    [Fact]
+    public async Task A_pause_in_a_Pod_reaches_every_process_of_the_nodes_container()
+    {
+        KubeCluster.Require();
+        using var results = new ResultsFolder();
+        await using var harness = HarnessProcess.Start(
+            [
+                .. Common, "--nodes", "3", "--fault", "pause:n0@8s for 1s", "--duration", "10s",
+                "--results", results.Root,
+            ],
+            Kubeconfig);
+        await harness.WaitForAsync("phase: warm-up");
+        var pod = await KubeCluster.LinesAsync(
+            "get", "pods", "--output", "name", "--selector",
+            $"io.testbed.run={results.Run.RunId},io.testbed.node=n0");
+
+        // An orphan in a session of its own, which waits at a terminal where nobody types.
+        await KubeCluster.LinesAsync(
+            "exec", Assert.Single(pod), "--container", "node", "--", "/bin/sh", "-c",
+            "setsid cat /dev/ptmx >/dev/null 2>&1 &");
+
+        Assert.True(await harness.WaitAsync() == 0, $"{harness.Out}\n{harness.Error}");
+        Assert.Equal("process state T, T (stopped)", Assert.Single(results.Run.ReadFaults()).Evidence);
     }
 
     [Fact]

@@ -120,7 +120,10 @@ internal sealed class LinkControl : ILinkControl
 
             if (line.StartsWith("error ", StringComparison.Ordinal))
             {
-                throw new NodeControlException("the link proxy refused: " + line["error ".Length..]);
+                throw new NodeControlException("the link proxy refused: " + line["error ".Length..])
+                {
+                    IsRefusal = true,
+                };
             }
 
             lines.Add(line);

@@ -13,7 +13,7 @@ public sealed class ChaosTests
     [Theory]
     [InlineData("raft", "process", "remove", "oom")]
     [InlineData("ecc", "process", "isolate", "remove")]
-    [InlineData("ecc", "docker", "throttle", "replace")]
+    [InlineData("ecc", "docker", "throttle", "remove")]
     public async Task Only_faults_are_drawn_that_could_be_written(
         string strategy, string cluster, string drawn, string never)
     {

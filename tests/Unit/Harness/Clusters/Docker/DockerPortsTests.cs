@@ -18,7 +18,7 @@ public sealed class DockerPortsTests
     {
         var host = EngineAddress.PublishedHost(new Uri(endpoint));
         Assert.Equal("127.0.0.1", host);
-        Assert.Equal("127.0.0.1", Assert.Single(DockerPorts.Binding(host, 7000)).HostIP);
+        Assert.Equal("127.0.0.1", EngineAddress.Listen(host));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class DockerPortsTests
         // An address for documentation: nobody has it, and nothing is sent there.
         var host = EngineAddress.PublishedHost(new Uri("tcp://192.0.2.7:2375"));
         Assert.Equal("192.0.2.7", host);
-        Assert.Equal("", Assert.Single(DockerPorts.Binding(host, 7000)).HostIP);
+        Assert.Equal("", EngineAddress.Listen(host));
     }
 
     [Theory]
@@ -37,5 +37,5 @@ public sealed class DockerPortsTests
     [InlineData("Error starting userland proxy: listen tcp4 127.0.0.1:7000: bind: address already in use", true)]
     [InlineData("The container name \"/n0\" is already in use by container 4f", false)]
     public void A_taken_port_is_known_by_the_words_of_each_engine(string refusal, bool isTaken) =>
-        Assert.Equal(isTaken, DockerPorts.IsTaken(refusal));
+        Assert.Equal(isTaken, EngineException.Of(refusal).Refusal == EngineRefusal.PortTaken);
 }

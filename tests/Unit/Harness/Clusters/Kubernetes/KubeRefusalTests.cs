@@ -80,7 +80,7 @@ public sealed class KubeRefusalTests
         409, "Operation cannot be fulfilled on resourcequotas \"q\": the object has been modified; please apply your changes to the latest version and try again")]
     public async Task What_others_overtook_is_asked_for_again(int code, string answer)
     {
-        var overtaken = Refusal(code, answer);
+        var overtaken = Refusal(code, answer, code == 409 ? "Conflict" : "TooManyRequests");
         var asked = 0;
 
         Assert.Equal(3, await KubeApi.CallAsync(_ => ++asked < 3 ? throw overtaken : Task.FromResult(asked)));
@@ -152,6 +152,6 @@ public sealed class KubeRefusalTests
             lines);
     }
 
-    private static KubernetesException Refusal(int code, string message) =>
-        new(new V1Status { Code = code, Message = message });
+    private static KubernetesException Refusal(int code, string message, string? reason = null) =>
+        new(new V1Status { Code = code, Message = message, Reason = reason });
 }

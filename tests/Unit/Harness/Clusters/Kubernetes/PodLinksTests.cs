@@ -43,7 +43,7 @@ public sealed class PodLinksTests
         List<string> heard = [];
         var proxy = AnswerAsync();
 
-        await links.AttachAsync(0, listener.LocalEndpoint.ToString()!, Cancel);
+        Assert.True(await links.AttachAsync(0, listener.LocalEndpoint.ToString()!, Cancel));
         Assert.Equal("links, rules n0>n1:stall, rules", string.Join(", ", heard));
 
         links.Dispose();

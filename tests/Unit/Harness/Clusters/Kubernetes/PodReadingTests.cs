@@ -84,7 +84,7 @@ public sealed class PodReadingTests
             """);
 
         Assert.StartsWith(
-            text, PodReading.ExitText(PodReading.EndOf(pod, PodSpecs.Node)), StringComparison.Ordinal);
+            text, PodReading.EndOf(pod, PodSpecs.Node)?.ToString(), StringComparison.Ordinal);
         Assert.Equal($"n1 4711 Running h2 beside=exit:3 node=exit:{code}", PodReading.Line(pod, isGone: false));
     }
 
@@ -190,11 +190,8 @@ public sealed class PodReadingTests
     }
 
     [Fact]
-    public void The_nodes_process_is_told_from_the_others_by_its_variables() => Assert.Equal(
-        14,
-        PodShell.ProcessIn(
-            "\n/proc/1\nPATH=/bin\0\n/proc/9\nA=TESTBED_NODE=n1\0\n/proc/14\nPATH=/bin\0TESTBED_NODE=n1\0HOME=/\0\n",
-            "TESTBED_NODE=n1"));
+    public void The_states_of_all_living_processes_are_read_whatever_they_are_called() => Assert.Equal(
+        "TS", PodShell.StatesIn("7 (sh) T 0 7\n9 (a) R (b) S 7 7\n12 (old) Z 7 7\n"));
 
     private static V1Pod PodWith(string status) => KubernetesJson.Deserialize<V1Pod>($$$"""
         {"metadata":{"name":"testbed-x-n1","uid":"4711-22","labels":{"io.testbed.node":"n1"}},

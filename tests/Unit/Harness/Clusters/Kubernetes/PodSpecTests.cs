@@ -1,6 +1,7 @@
 using k8s;
 using k8s.Models;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Kubernetes;
 using Testbed.Harness.Clusters.Kubernetes.Pods;
 
@@ -68,7 +69,7 @@ public sealed class PodSpecTests
     [Fact]
     public void With_link_faults_a_node_dials_the_others_through_the_proxy_beside_it()
     {
-        var pod = PodOf(Options() with { LinkProxy = true });
+        var pod = PodOf(Options(), linkProxy: true);
         var (beside, node) = (pod.Spec.Containers[0], NodeOf(pod));
 
         Assert.Equal(
@@ -79,13 +80,13 @@ public sealed class PodSpecTests
                 "n1>n2=127.0.0.1:7102=10.96.0.3:7000",
             ],
             beside.Command.Where(word => word.Contains('>', StringComparison.Ordinal)));
-        Assert.Equal([7000, 7090, 7091], NodePods.PortsOf(Options() with { LinkProxy = true }));
+        Assert.Equal([7000, 7090, 7091], NodePods.PortsOf(Options(), new Launch { LinkProxy = true }));
     }
 
     [Fact]
     public void The_certificate_is_a_file_for_node_and_proxy_and_on_no_command_line()
     {
-        var pod = PodOf(Options() with { Certificates = "/tmp/secret", LinkProxy = true });
+        var pod = PodOf(Options() with { Certificates = "/tmp/secret" }, linkProxy: true);
         var secret = PodSpecs.Secret(Id, KubeLabels.Of(Id, "run"), new Dictionary<string, byte[]>());
 
         var volume = Assert.Single(pod.Spec.Volumes, v => v.Secret is not null);
@@ -177,8 +178,13 @@ public sealed class PodSpecTests
     public void A_long_text_is_cut_to_what_labels_hold() =>
         Assert.Equal(62, KubeLabels.Value(new string('a', 62) + "-" + new string('b', 9)).Length);
 
-    private static V1Pod PodOf(ClusterOptions options, bool joins = false) =>
-        PodSpecs.Pod(NodePods.Of(options, Id, 1, Direct, joins));
+    private static V1Pod PodOf(ClusterOptions options, bool joins = false, bool linkProxy = false)
+    {
+        var links = linkProxy ? PodLinks.PlanOf(1, ContainerLayout.ClientPort, Direct) : null;
+        var site = ContainerLayout.SiteOf(options, Direct[1], links?.NodeView(1) ?? Direct);
+        return PodSpecs.Pod(
+            NodePods.Of(options, Id, NodeLaunch.Of(options, 1, site, new Launch(), joins), links));
+    }
 
     private static V1Container NodeOf(V1Pod pod) =>
         Assert.Single(pod.Spec.Containers, container => container.Name == PodSpecs.Node);

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using System.Formats.Tar;
+using System.Globalization;
+using System.Security.Cryptography;
+using Docker.DotNet.Models;
+using Testbed.Harness.Clusters.Containers;
+
+namespace Testbed.Harness.Clusters.Docker;
+
+/// <summary>
+/// Makes the containers of one cluster: labelled, so that they are found again, and without rights. Throws
+/// <see cref="EngineException"/>.
+/// </summary>
+internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
+{
+    private readonly ConcurrentDictionary<string, bool> _warnings = new(StringComparer.Ordinal);
+
+    public Engine Engine => engine;
+
+    public string Id { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(5));
+
+    /// <summary>What the names of all its parts begin with.</summary>
+    public string Name => "testbed-" + Id;
+
+    public Dictionary<string, string> Labels => ContainerLabels.Of(Id, options.Owner);
+
+    /// <summary>What the engine said of containers that it made all the same.</summary>
+    public IEnumerable<string> Warnings => _warnings.Keys;
+
+    /// <summary>True where the harness reaches containers at published ports.</summary>
+    public bool Publishes =>
+        options.NodeAccess == "published" || (options.NodeAccess == "auto" && !engine.IsThisMachines);
+
+    /// <summary>A container without a network, to be fitted out further.</summary>
+    public CreateContainerParameters Plan(string part, string image, IEnumerable<string> arguments) => new()
+    {
+        Name = $"{Name}-{part}",
+        Image = image,
+        Cmd = [.. arguments],
+        Labels = new Dictionary<string, string>(Labels) { [ContainerLabels.Node] = part },
+        // The harness probes the nodes itself, ten times as often as an engine would.
+        Healthcheck = new HealthcheckConfig { Test = ["NONE"] },
+        HostConfig = new HostConfig
+        {
+            NetworkMode = "none",
+            CapDrop = ["ALL"],
+            SecurityOpt = ["no-new-privileges"],
+            LogConfig = new LogConfig
+            {
+                Type = "json-file",
+                Config = new Dictionary<string, string> { ["max-size"] = "16m", ["max-file"] = "2" },
+            },
+        },
+    };
+
+    /// <summary>Returns the container's id.</summary>
+    public async Task<string> CreateAsync(CreateContainerParameters plan)
+    {
+        var made = await Engine.CallAsync(c => engine.Client.Containers.CreateContainerAsync(plan, c))
+            .ConfigureAwait(false);
+        foreach (var warning in made.Warnings ?? [])
+        {
+            _warnings[warning] = true;
+        }
+
+        return made.ID;
+    }
+
+    /// <summary>
+    /// The same of one that serves on the cluster's network, with the cluster's certificate.
+    /// </summary>
+    /// <param name="plan">What it shall be.</param>
+    /// <param name="network">The network.</param>
+    /// <param name="address">Its address there.</param>
+    /// <param name="ports">Where it listens, and where that is published if ports are.</param>
+    public async Task<string> CreateServerAsync(
+        CreateContainerParameters plan, DockerNetwork network, string address,
+        IEnumerable<(int Inside, int Outside)> ports)
+    {
+        var listen = EngineAddress.Listen(engine.PublishedHost);
+        var bindings = ports.ToDictionary(
+            port => FormattableString.Invariant($"{port.Inside}/tcp"),
+            IList<PortBinding> (port) =>
+                [new() { HostIP = listen, HostPort = port.Outside.ToString(CultureInfo.InvariantCulture) }]);
+        plan.ExposedPorts = bindings.Keys.ToDictionary(port => port, _ => default(EmptyStruct));
+        plan.HostConfig!.PortBindings = Publishes ? bindings : [];
+        plan.HostConfig.NetworkMode = network.Id;
+        plan.NetworkingConfig = network.Endpoint(address);
+        var container = await CreateAsync(plan).ConfigureAwait(false);
+        if (options.Certificates is { } certificates)
+        {
+            await PutCertificateAsync(container, certificates).ConfigureAwait(false);
+        }
+
+        return container;
+    }
+
+    /// <summary>Not in the image, which others may run, nor in variables, which the engine shows.</summary>
+    private async Task PutCertificateAsync(string container, string certificates)
+    {
+        var directory = ContainerLayout.CertificateDirectory[1..] + "/";
+        using var archive = new MemoryStream();
+        await using (var tar = new TarWriter(archive, TarEntryFormat.Gnu, leaveOpen: true))
+        {
+            await tar.WriteEntryAsync(Entry(TarEntryType.Directory, directory, UnixFileMode.UserExecute))
+                .ConfigureAwait(false);
+            foreach (var file in Directory.EnumerateFiles(certificates, "*.pem"))
+            {
+                await using var content = File.OpenRead(file);
+                var entry = Entry(TarEntryType.RegularFile, directory + Path.GetFileName(file));
+                entry.DataStream = content;
+                await tar.WriteEntryAsync(entry).ConfigureAwait(false);
+            }
+        }
+
+        archive.Position = 0;
+        await Engine.CallAsync(c => engine.Client.Containers.ExtractArchiveToContainerAsync(
+            container, new CopyToContainerParameters { Path = "/" }, archive, c)).ConfigureAwait(false);
+
+        static GnuTarEntry Entry(TarEntryType type, string name, UnixFileMode more = default) =>
+            new(type, name)
+        {
+            Mode = UnixFileMode.UserRead | more, Uid = ContainerLayout.UserId, Gid = ContainerLayout.UserId,
+        };
+    }
+}

@@ -1,0 +1,242 @@
+using System.Globalization;
+using Docker.DotNet.Models;
+using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Clusters.Links;
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Injectors;
+using Testbed.Reports;
+using static Testbed.Harness.Clusters.Containers.ContainerLayout;
+
+namespace Testbed.Harness.Clusters.Docker;
+
+/// <summary>
+/// Runs nodes in containers, on a network of their own with fixed addresses. A node keeps its container, and
+/// so its data, until it is wiped.
+/// </summary>
+internal sealed class DockerHost(ClusterOptions options) : INodeHost
+{
+    private const int LinkControlPort = 7099;
+    private const int FirstLinkPort = 7100;
+    private static readonly TimeSpan ProxyTimeout = TimeSpan.FromSeconds(20);
+
+    // The newest life of each node; null before the first one, and after a wipe.
+    private readonly RunningContainer?[] _lives = new RunningContainer?[options.Nodes];
+    private readonly string?[] _ids = new string?[options.Nodes];
+    private ClusterContainers? _containers;
+    private EngineEvents? _events;
+    private NodeImage? _image;
+    private DockerNetwork? _network;
+    private IReadOnlyList<int> _ports = [];
+    private RunningContainer? _proxy;
+    private LinkController? _links;
+
+    public IReadOnlyDictionary<string, string> Facts => new Dictionary<string, string>
+    {
+        ["engine"] = Engine.Name,
+        ["image"] = _image!.Name,
+        ["image_bytes"] = _image.Bytes.ToString(CultureInfo.InvariantCulture),
+        ["access"] = _containers!.Publishes ? "published ports" : "addresses of the containers",
+        ["figures"] = _lives[0]?.MetricSource ?? "",
+        ["control_groups"] = $"version {Engine.Info.CgroupVersion}",
+    };
+
+    public IReadOnlyList<string> Notes => [.. _containers!.Warnings.Select(said => "Docker warns: " + said)];
+
+    public string? NodeBuild =>
+        options.System.UsesBundledNode && _image is { Build.Length: > 0 } ? _image.Build : null;
+
+    public bool PortWasTaken { get; private set; }
+
+    public Engine Engine => _containers!.Engine;
+
+    /// <summary>What the nodes' data lie on; null where that has no limit.</summary>
+    public DataVolumes? Volumes { get; private set; }
+
+    public IEnumerable<FaultProvider> Faults(Cluster cluster) => new ContainerFaults(this, cluster).Providers;
+
+    /// <summary>The id of a node's container; throws <see cref="NodeControlException"/>.</summary>
+    public string ContainerOf(int node) =>
+        _ids[node] ?? throw new NodeControlException($"{LinkPlan.NodeName(node)} has no container");
+
+    public Task CheckAsync(Launch launch, CancellationToken cancel) => StartingAsync(async () =>
+    {
+        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        ContainerFaults.RequireLimits(engine.Info, options);
+        return (options.NodeImage ?? options.System.Image) is { } given
+            ? await NodeImage.GivenAsync(engine, given, cancel).ConfigureAwait(false)
+            : (object)NodeImage.FilesFor(engine, options.System.Program ?? options.NodeProgram);
+    });
+
+    public Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel) =>
+        StartingAsync(async () =>
+        {
+            Directory.CreateDirectory(options.LogFolder);
+            var containers = _containers = new ClusterContainers(
+                await Engine.ConnectAsync(cancel).ConfigureAwait(false), options);
+            ContainerFaults.RequireLimits(Engine.Info, options);
+            _events = new EngineEvents(
+                Engine, containers.Id, Path.Combine(options.LogFolder, "engine-events.log"));
+            _image = await FindImageAsync(cancel).ConfigureAwait(false);
+            options.Tell($"{Engine.Name} runs image {_image.Name}, "
+                + (_image.LoadedIn is null ? "which it had" : "made now"));
+            _network = await DockerNetwork.CreateAsync(Engine, containers.Name, containers.Labels, cancel)
+                .ConfigureAwait(false);
+            if (options.NodeDiskBytes is { } bytes)
+            {
+                Volumes = new DataVolumes(containers, _image.Name, options.Nodes, bytes);
+                await Volumes.RenewAsync([.. Enumerable.Range(0, options.Nodes)]).ConfigureAwait(false);
+            }
+
+            _ports = containers.Publishes ? Ports.Choose(options.Nodes) : [.. _ids.Select(_ => ClientPort)];
+            string[] direct = [.. _ids.Select((_, node) => At(_network.AddressOf(node), ClientPort))];
+            string[] ways = [.. _ports.Select((port, node) => WayTo(node, port))];
+            var plan = !launch.LinkProxy ? null
+                : new LinkPlan(direct, link => At(_network.AddressOf(options.Nodes), FirstLinkPort + link));
+            var doors = plan is null
+                ? ways : await StartProxyAsync(cluster, plan, cancel).ConfigureAwait(false);
+            return new ClusterSite([.. ways.Select((way, node) =>
+                SiteOf(options, way, plan?.NodeView(node) ?? direct) with { ClientAddress = doors[node] })])
+            {
+                Places = Places(options.System, ways),
+                Links = _links,
+                Packets = !launch.PacketQueue ? null : await ContainerQueue.CreateAsync(
+                    containers,
+                    node => cluster[node].State is NodeState.Up or NodeState.Paused ? _ids[node] : null,
+                    cancel).ConfigureAwait(false),
+            };
+        });
+
+    public Task<IRunningNode> LaunchAsync(NodeLaunch node, CancellationToken cancel) => StartingAsync(
+        async Task<IRunningNode> () =>
+        {
+            cancel.ThrowIfCancellationRequested();
+            var id = _ids[node.Node] ??= await CreateAsync(node).ConfigureAwait(false);
+            _lives[node.Node]?.Dispose();
+            return _lives[node.Node] = await RunningContainer.StartAsync(Engine, id).ConfigureAwait(false);
+        },
+        $"{node.Name} could not be started: ");
+
+    public async Task WipeAsync(int node, CancellationToken cancel)
+    {
+        if (!await RemoveAsync(node).ConfigureAwait(false))
+        {
+            throw new NodeControlException(
+                $"the engine did not remove the container of {LinkPlan.NodeName(node)}");
+        }
+
+        await Engine.ControlAsync(Volumes?.RenewAsync([node]) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_containers is null)
+        {
+            return;
+        }
+
+        try
+        {
+            await Task.WhenAll([.. _ids.Select((_, node) => RemoveAsync(node)), RemoveAsync(_proxy, "links")])
+                .ConfigureAwait(false);
+            await Removal.ClusterAsync(Engine, _containers.Id).ConfigureAwait(false);
+        }
+        catch (EngineException e)
+        {
+            // The run's result does not depend on it.
+            options.Warn($"containers may be left: {e.Message}");
+        }
+        finally
+        {
+            await (_events?.DisposeAsync() ?? default).ConfigureAwait(false);
+            _links?.Dispose();
+            Engine.Dispose();
+        }
+    }
+
+    private Task<NodeImage> FindImageAsync(CancellationToken cancel) =>
+        (options.NodeImage ?? options.System.Image) is { } given
+            ? NodeImage.GivenAsync(Engine, given, cancel)
+            : NodeImage.EnsureAsync(
+                Engine, options.System.Program ?? options.NodeProgram, null, cancel,
+                options.System.UsesBundledNode ? NodeImage.Repository : "testbed-" + options.System.Name);
+
+    private Task<string> CreateAsync(NodeLaunch node)
+    {
+        var command = ContainerCommand.Of(options, node);
+        var plan = _containers!.Plan(node.Name, _image!.Name, command.Arguments);
+        options.Tell($"{plan.Name}: {string.Join(' ', command.Arguments.Select(ShellWord.Quote))}");
+        plan.Hostname = node.Name;
+        plan.Env = [.. command.Environment.Select(variable => $"{variable.Key}={variable.Value}")];
+        plan.Entrypoint = command.Program is { } program ? [program] : plan.Entrypoint;
+        var host = plan.HostConfig!;
+        if (options.NodeCpus is { } cpus)
+        {
+            // Not as NanoCPUs: an engine changes no quota of a container that was given those.
+            (host.CPUPeriod, host.CPUQuota) =
+                (ContainerFaults.CpuPeriodMicros, ContainerFaults.QuotaOf(cpus));
+        }
+
+        host.Memory = host.MemorySwap = options.NodeMemoryBytes ?? 0;
+        host.Mounts = Volumes is null ? [] : [Volumes.MountOf(node.Node, DataDirectory)];
+        return _containers.CreateServerAsync(
+            plan, _network!, _network!.AddressOf(node.Node), [(ClientPort, _ports[node.Node])]);
+    }
+
+    /// <summary>Returns what clients on this machine dial, in node order.</summary>
+    private async Task<string[]> StartProxyAsync(Cluster cluster, LinkPlan links, CancellationToken cancel)
+    {
+        var image = await NodeImage.EnsureAsync(
+            Engine, LinkProgram.Command()[^1], null, cancel, "testbed-linkd").ConfigureAwait(false);
+        var address = _network!.AddressOf(options.Nodes);
+        int[] inside = [LinkControlPort, .. links.ClientView.Select(Ports.Of)];
+        var outside = _containers!.Publishes ? Ports.Choose(inside.Length) : inside;
+        var plan = _containers.Plan("links", image.Name, links.Arguments(
+            At(address, LinkControlPort), exitWithParent: false, CertificatesOf(options)));
+        var proxy = _proxy = await RunningContainer.StartAsync(
+            Engine,
+            await _containers.CreateServerAsync(plan, _network, address, inside.Zip(outside))
+                .ConfigureAwait(false))
+            .ConfigureAwait(false);
+        string[] ways = [.. outside.Select(port => WayTo(options.Nodes, port))];
+        _links = new LinkController(
+            await LinkControl.ConnectAsync(ways[0], ProxyTimeout, cancel, options.Certificates)
+                .ConfigureAwait(false)
+                ?? throw new ClusterStartException(
+                    "the link proxy's container does not answer; its log ends with: "
+                    + await proxy.LastLogLineAsync().ConfigureAwait(false)),
+            options.Nodes);
+        _ = ReportExitAsync();
+        return ways[1..];
+
+        async Task ReportExitAsync() => cluster.ReportCrash(
+            $"the link proxy ended by itself with {await proxy.Exit.ConfigureAwait(false)}; "
+            + $"its log ends with: {await proxy.LastLogLineAsync().ConfigureAwait(false)}");
+    }
+
+    private string WayTo(int place, int port) =>
+        At(_containers!.Publishes ? Engine.PublishedHost.Trim('[', ']') : _network!.AddressOf(place), port);
+
+    private async Task<bool> RemoveAsync(int node)
+    {
+        var isGone = await RemoveAsync(_lives[node], LinkPlan.NodeName(node)).ConfigureAwait(false);
+        (_lives[node], _ids[node]) = (null, null);
+        return isGone;
+    }
+
+    private async Task<bool> RemoveAsync(RunningContainer? life, string name) => life is null
+        || await life.RemoveAsync(Path.Combine(options.LogFolder, name + ".log")).ConfigureAwait(false);
+
+    private async Task<T> StartingAsync<T>(Func<Task<T>> step, string before = "")
+    {
+        try
+        {
+            return await step().ConfigureAwait(false);
+        }
+        catch (EngineException e)
+        {
+            PortWasTaken |= e.Refusal == EngineRefusal.PortTaken;
+            throw new ClusterStartException(before + e.Message);
+        }
+    }
+}

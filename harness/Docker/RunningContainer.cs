@@ -1,0 +1,198 @@
+using System.Diagnostics;
+using Docker.DotNet;
+using Docker.DotNet.Models;
+using Testbed.Harness.Clusters.Docker.Resources;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Clusters.Docker;
+
+/// <summary>A container from one start to its end. The end of its first process is that of all.</summary>
+internal sealed class RunningContainer : IRunningNode, IDisposable
+{
+    private const int MaxFreezes = 10;
+    private static readonly TimeSpan OomNewsTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+
+    private readonly IContainerOperations _api;
+    private readonly string _id;
+    private readonly string _stopSignal;
+    private readonly INodeResources _resources;
+    private readonly Lock _lock = new();
+    private volatile bool _isSignalled;
+    private volatile bool _hasEnded;
+
+    private RunningContainer(Engine engine, ContainerInspectResponse started)
+    {
+        (_api, _id) = (engine.Client.Containers, started.ID);
+        _stopSignal = started.Config?.StopSignal is { Length: > 0 } own ? own : "SIGTERM";
+        _resources = (engine.IsThisMachines && started.State?.Pid is > 0 and var pid
+            ? ControlGroup.TryOpen((int)pid, _id) : null) ?? (INodeResources)new EngineStats(engine, _id);
+        Exit = WatchAsync();
+    }
+
+    public string Where => "";
+
+    public Task<NodeEnd> Exit { get; }
+
+    /// <summary>True a little before <see cref="Exit"/> says how.</summary>
+    public bool HasEnded => _hasEnded;
+
+    public string MetricSource => _resources.Source;
+
+    /// <summary>Throws <see cref="EngineException"/>.</summary>
+    public static async Task<RunningContainer> StartAsync(Engine engine, string id) => new(
+        engine,
+        await Engine.CallAsync(async c =>
+        {
+            await engine.Client.Containers.StartContainerAsync(id, new ContainerStartParameters(), c)
+                .ConfigureAwait(false);
+            return await engine.Client.Containers.InspectContainerAsync(id, c).ConfigureAwait(false);
+        }).ConfigureAwait(false));
+
+    public Task SignalAsync(bool orderly, CancellationToken cancel)
+    {
+        _isSignalled = true;
+        return Engine.ControlAsync(Engine.CallAsync(c => _api.KillContainerAsync(
+            _id, new ContainerKillParameters { Signal = orderly ? _stopSignal : "SIGKILL" }, c)));
+    }
+
+    public async Task<FaultEvidence> PauseAsync(CancellationToken cancel)
+    {
+        await Engine.ControlAsync(FreezeAsync(cancel)).ConfigureAwait(false);
+        return "container state paused (freezer)";
+    }
+
+    public async Task<FaultEvidence> ResumeAsync(CancellationToken cancel)
+    {
+        await Engine.ControlAsync(Engine.CallAsync(c => _api.UnpauseContainerAsync(_id, c)))
+            .ConfigureAwait(false);
+        return "container state running";
+    }
+
+    public NodeUse Sample()
+    {
+        lock (_lock)
+        {
+            return _hasEnded ? default : _resources.Read();
+        }
+    }
+
+    /// <summary>Periods in which it used up its CPU quota; null when that is not known.</summary>
+    public long? ThrottledPeriods()
+    {
+        lock (_lock)
+        {
+            return _resources.ThrottledPeriods();
+        }
+    }
+
+    public async Task<string> LastLogLineAsync()
+    {
+        try
+        {
+            var (output, errors) = await OutputAsync("5").ConfigureAwait(false);
+            return LogTail.LastLineOf(errors.Length > 0 ? errors : output);
+        }
+        catch (EngineException)
+        {
+            return "(not known)";
+        }
+    }
+
+    /// <summary>The last lines that it wrote, or <c>all</c>; throws <see cref="EngineException"/>.</summary>
+    public Task<(string Output, string Errors)> OutputAsync(string lines) => Engine.CallAsync(async c =>
+    {
+        using var stream = await LogAsync(lines, c).ConfigureAwait(false);
+        return await stream.ReadOutputToEndAsync(c).ConfigureAwait(false);
+    });
+
+    /// <summary>Adds its log to a file and removes the container; false: the engine refused.</summary>
+    public async Task<bool> RemoveAsync(string logFile)
+    {
+        _isSignalled = true;
+        try
+        {
+            await Engine.CallAsync(async c =>
+            {
+                using var stream = await LogAsync("all", c).ConfigureAwait(false);
+                await using var target = new FileStream(logFile, FileMode.Append, FileAccess.Write);
+                await stream.CopyOutputToAsync(Stream.Null, target, target, c).ConfigureAwait(false);
+            }).ConfigureAwait(false);
+        }
+        catch (EngineException e)
+        {
+            await File.AppendAllTextAsync(logFile, $"(no log: {e.Message})\n")
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        Dispose();
+        return await Removal.ContainerAsync(_api, _id).ConfigureAwait(false);
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _resources.Dispose();
+        }
+    }
+
+    private Task<MultiplexedStream> LogAsync(string lines, CancellationToken cancel) =>
+        _api.GetContainerLogsAsync(
+            _id, new ContainerLogsParameters { ShowStdout = true, ShowStderr = true, Tail = lines }, cancel);
+
+    private async Task<State?> InspectAsync() =>
+        (await Engine.CallAsync(c => _api.InspectContainerAsync(_id, c)).ConfigureAwait(false)).State;
+
+    private async Task<NodeEnd> WatchAsync()
+    {
+        State? ended = null;
+        try
+        {
+            await _api.WaitContainerAsync(_id, CancellationToken.None).ConfigureAwait(false);
+            _hasEnded = true;
+            ended = await InspectAsync().ConfigureAwait(false);
+
+            // The engine may learn of the OOM killer after it learnt of the end.
+            for (var begun = Stopwatch.GetTimestamp();
+                ended is { OOMKilled: false, ExitCode: NodeEnd.Killed } && !_isSignalled
+                    && Stopwatch.GetElapsedTime(begun) < OomNewsTimeout;
+                ended = await InspectAsync().ConfigureAwait(false))
+            {
+                await Task.Delay(Poll).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (Engine.IsRefusal(e) || e is EngineException)
+        {
+            // Removed, or the engine itself is gone: what is known stays.
+            _hasEnded = true;
+        }
+
+        return new NodeEnd((int?)ended?.ExitCode) { OutOfMemory = ended?.OOMKilled == true };
+    }
+
+    /// <summary>
+    /// On control groups of version 1 a freeze can miss a process that is busy in the kernel, and runc leaves
+    /// it to the caller to repeat the call (opencontainers/runc#4388).
+    /// </summary>
+    private async Task FreezeAsync(CancellationToken cancel)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await Engine.CallAsync(c => _api.PauseContainerAsync(_id, c)).ConfigureAwait(false);
+                break;
+            }
+            catch (EngineException e) when (attempt < MaxFreezes && e.Refusal == EngineRefusal.FreezeMissed)
+            {
+                await Task.Delay(Poll, cancel).ConfigureAwait(false);
+            }
+        }
+
+        if (await InspectAsync().ConfigureAwait(false) is not { Paused: true })
+        {
+            throw new EngineException("the container did not stop running after it was paused");
+        }
+    }
+}
