@@ -3,28 +3,41 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>What a comparison gave.</summary>
-/// <param name="Refused">The runs may not be compared; nothing was written.</param>
-/// <param name="Text">For the terminal: the table, or why it was refused.</param>
-/// <param name="Markdown">The same for a pull request; empty when refused.</param>
-/// <param name="Outcomes">One per metric.</param>
-/// <param name="Files">Paths of the files written.</param>
-public sealed record ComparisonResult(
-    bool Refused, string Text, string Markdown, IReadOnlyList<MetricOutcome> Outcomes,
-        IReadOnlyList<string> Files)
+public sealed record ComparisonResult
 {
-    /// <summary>Summaries of the runs compared, as they were judged; empty when refused.</summary>
+    private readonly Document? document;
+
+    /// <summary>The runs may not be compared; nothing was written.</summary>
+    internal ComparisonResult(string refusal) => Line = refusal;
+
+    /// <summary>Writes the page, its charts, and the text as <c>name.txt</c>.</summary>
+    internal ComparisonResult(Document document, string folder, string name, ChartPainter? painter)
+    {
+        this.document = document;
+        Line = TableLayout.Printable((document.NeedsWord ? document.Word + "  " : "") + document.Answer);
+        Files = [.. document.WritePage(folder, painter), Document.WriteFile(folder, name + ".txt", Text)];
+    }
+
+    /// <summary>The runs were not compared, and the text says why.</summary>
+    public bool Refused => document is null;
+
+    /// <summary>The answer in one line, however long.</summary>
+    public string Line { get; }
+
+    /// <summary>As the file has it.</summary>
+    public string Text => TextFor(100);
+
+    /// <summary>Paths of the files written.</summary>
+    public IReadOnlyList<string> Files { get; init; } = [];
+
+    /// <summary>Summaries of the runs compared, as they were judged.</summary>
     public IReadOnlyList<Summary> Runs { get; init; } = [];
 
     /// <summary>What became of the rules that make a comparison fail, in their order.</summary>
     public IReadOnlyList<FailState> Fails { get; init; } = [];
 
-    /// <summary>The answer in one line, however long; null: the first line of the text says it.</summary>
-    public string? Line { get; init; }
-
-    internal Func<int, string>? Render { get; init; }
-
     /// <summary>The text for a screen with this many columns.</summary>
-    public string TextFor(int width) => Render?.Invoke(width) ?? Text;
+    public string TextFor(int width) => document is null ? Line + "\n" : PlainWriter.Write(document, width);
 }
 
 /// <summary>Compares runs from their folders alone.</summary>
@@ -112,19 +125,14 @@ public static class ComparisonReport
     /// <summary>Writes what a model says.</summary>
     internal static ComparisonResult Write(ComparisonModel model, string outFolder, ChartPainter? painter)
     {
-        Directory.CreateDirectory(outFolder);
-        IReadOnlyList<Figure> figures = ComparisonCharts.All(model);
-        List<string> files = ChartPainter.Write(painter, figures, outFolder);
-        string text = CompareText.Render(model);
-        string markdown = CompareText.Markdown(model);
-        files.Add(WriteText(outFolder, "compare.txt", text));
-        files.Add(WriteText(outFolder, "compare.md", markdown));
-        files.Add(WriteText(outFolder, "compare.csv", CompareText.Csv(model)));
-        files.Add(WriteText(outFolder, "index.html", ComparisonPage.Render(model, figures)));
-        return new ComparisonResult(false, text, markdown, model.Outcomes, files)
+        Document document = ComparisonDocument.Of(model);
+        ComparisonResult result = new(document, outFolder, "compare", painter);
+        string csv = Path.Combine(outFolder, "compare.csv");
+        CsvRows.Write(csv, ComparisonDocument.Rows(model));
+        return result with
         {
-            Render = width => CompareText.Render(model, width),
-            Line = TableLayout.Printable(CompareText.Headline(model)),
+            Files = [.. result.Files, csv,
+            Document.WriteFile(outFolder, "compare.md", MarkdownWriter.Write(document))],
             Fails = [.. model.Fails.Select(f => f.State)],
         };
     }
@@ -145,13 +153,5 @@ public static class ComparisonReport
             .FirstOrDefault(runs => runs.Count() > 1) is { } run
             ? Refuse($"not compared: {run.Key} was given more than once; a run counts once") : null;
 
-    private static ComparisonResult Refuse(string why) => new(true, why + "\n", "", [], []);
-
-    /// <summary>Writes a file; returns its path.</summary>
-    internal static string WriteText(string folder, string name, string text)
-    {
-        string path = Path.Combine(folder, name);
-        File.WriteAllText(path, text);
-        return path;
-    }
+    private static ComparisonResult Refuse(string why) => new(why);
 }

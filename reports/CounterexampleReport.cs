@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -16,56 +15,45 @@ public static class CounterexampleReport
         string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path,
         long originNanos = 0)
     {
-        OperationEntry Shifted(OperationEntry o) =>
-            o with { InvokeNs = o.InvokeNs - originNanos, CompleteNs = o.CompleteNs - originNanos };
-        counterexamples = [.. counterexamples.Select(one => one with
-        {
-            Operations = [.. one.Operations.Select(o => o with { Operation = Shifted(o.Operation) })],
-        })];
-        if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder)
-        {
-            Directory.CreateDirectory(folder);
-        }
-
-        File.WriteAllText(path, Render(title, verdict, counterexamples));
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        File.WriteAllText(path, Render(title, verdict, counterexamples, originNanos));
     }
 
-    /// <summary>The page.</summary>
     internal static string Render(
-        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples)
+        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples,
+        long originNanos = 0)
     {
-        HtmlText html = PageStyle.Start($"Counterexamples: {title}");
-        html.Element("h1", "Counterexamples").Element("p", title, "muted");
-        Look look = verdict switch
+        string answer = counterexamples.Count == 0 ? "There is no counterexample to draw."
+            : $"No order of the operations explains the answers on {Units.Count(counterexamples.Count, "key")} below.";
+        return HtmlWriter.Write(new Document("Counterexamples", answer)
         {
-            VerdictKind.Valid => Look.Good, VerdictKind.Invalid => Look.Bad, _ => Look.Open,
+            Subtitle = title, Word = verdict.Headline(), Look = Standing.LookOf(verdict),
+            Blocks = [.. counterexamples.Select(
+                one => one with { Operations = [.. one.Operations.Select(Shifted)] })
+                .SelectMany(Blocks)],
+        });
+
+        CounterexampleOperation Shifted(CounterexampleOperation o) => o with
+        {
+            Operation = o.Operation with
+            {
+                InvokeNs = o.Operation.InvokeNs - originNanos,
+                CompleteNs = o.Operation.CompleteNs - originNanos,
+            },
         };
-        html.Raw($"<div class=\"{PageStyle.ClassOf(look)}\">").Element("b", verdict.Headline())
-            .Raw("</div>\n");
-        if (counterexamples.Count == 0)
-        {
-            html.Element("p", "There is no counterexample to draw.");
-        }
+    }
 
-        for (int i = 0; i < counterexamples.Count; i++)
-        {
-            Counterexample one = counterexamples[i];
-            html.Chart(CounterexampleChart.Build(
-                string.Create(CultureInfo.InvariantCulture, $"timeline-{i}"), one));
-            html.Element("p", one.Violation.Explanation);
-            html.Table(
-                ["process", "operation", "outcome", "from", "to", ""],
-                one.Operations.Where(o => o.IsWitness).Select(o => new[]
-                {
-                    Units.Count(o.Operation.Process), CounterexampleChart.Words(o.Operation),
-                    o.Operation.Type,
-                    CounterexampleChart.Seconds(o.Operation.InvokeNs),
-                    CounterexampleChart.Seconds(o.Operation.CompleteNs),
-                    o.IsOffending ? "the wrong answer" : "",
-                }),
-                1, 2, 5);
-        }
-
-        return PageStyle.End(html);
+    private static IEnumerable<Block> Blocks(Counterexample one, int place)
+    {
+        Figure figure = CounterexampleChart.Build($"timeline-{place}", one);
+        yield return new Chart(figure, figure.Subtitle);
+        yield return new Paragraphs([one.Violation.Explanation]);
+        yield return Table.Of(one.Operations.Where(o => o.IsWitness))
+            .Text("process", o => Units.Count(o.Operation.Process))
+            .Text("operation", o => CounterexampleChart.Words(o.Operation))
+                .Text("outcome", o => o.Operation.Type)
+            .Number("from", o => CounterexampleChart.Seconds(o.Operation.InvokeNs))
+            .Number("to", o => CounterexampleChart.Seconds(o.Operation.CompleteNs))
+            .Text("", o => o.IsOffending ? "the wrong answer" : "");
     }
 }

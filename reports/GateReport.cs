@@ -7,7 +7,7 @@ namespace Testbed.Reports;
 public static class GateReport
 {
     /// <summary>The answer in one line, however long.</summary>
-    public static string Headline(GateFindings gate) => TableLayout.Printable(GateText.Sentence(gate));
+    public static string Headline(GateFindings gate) => TableLayout.Printable(GateDocument.Sentence(gate));
 
     /// <summary>
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, where there were runs, the page that
@@ -22,14 +22,14 @@ public static class GateReport
             ComparisonReport.Write(model, folder, painter);
         }
 
-        ComparisonReport.WriteText(
+        Document.WriteFile(
             folder, "gate.json", JsonSerializer.Serialize(GateFile.Of(gate), GateJson.Default.GateFile) + "\n");
-        ComparisonReport.WriteText(folder, "gate.md", GateText.Markdown(gate));
-        ComparisonReport.WriteText(folder, "junit.xml", JUnitText.Render("testbed gate", GateText.Cases(gate)));
-        return GateText.Render(gate, width);
+        Document.WriteFile(folder, "gate.md", GateDocument.Markdown(gate));
+        Document.WriteFile(folder, "junit.xml", JUnitText.Render("testbed gate", GateDocument.Cases(gate)));
+        return PlainWriter.Write(GateDocument.Of(gate), width);
     }
 
     /// <summary>Adds <c>gate.md</c> to the file that a CI server shows as a job's summary.</summary>
     public static void AppendTo(string summaryFile, GateFindings gate) =>
-        File.AppendAllText(summaryFile, GateText.Markdown(gate) + "\n", new UTF8Encoding(false));
+        File.AppendAllText(summaryFile, GateDocument.Markdown(gate) + "\n", new UTF8Encoding(false));
 }

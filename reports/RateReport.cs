@@ -6,7 +6,7 @@ namespace Testbed.Reports;
 public static class RateReport
 {
     /// <summary>The answer in one sentence.</summary>
-    public static string Headline(RateFindings search) => RateText.Headline(search);
+    public static string Headline(RateFindings search) => RateDocument.Headline(search);
 
     /// <summary>
     /// Writes <c>find-rate.csv</c>, <c>find-rate.txt</c>, <c>find-rate.png</c> and <c>index.html</c>. Returns
@@ -17,13 +17,11 @@ public static class RateReport
         ArgumentNullException.ThrowIfNull(search);
         return ResultsException.Guard(folder, () =>
         {
-            Directory.CreateDirectory(folder);
-            Figure figure = RateChart.Build(search);
-            CsvRows.Write(Path.Combine(folder, "find-rate.csv"), RateText.Rows(search));
-            ChartPainter.Write(painter, [figure], folder);
-            ComparisonReport.WriteText(folder, "find-rate.txt", RateText.Render(search, 100));
-            ComparisonReport.WriteText(folder, "index.html", RatePage.Render(search, figure));
-            return RateText.Render(search, width);
+            Document document = RateDocument.Of(search);
+            document.WritePage(folder, painter);
+            CsvRows.Write(Path.Combine(folder, "find-rate.csv"), RateDocument.Rows(search));
+            Document.WriteFile(folder, "find-rate.txt", PlainWriter.Write(document));
+            return PlainWriter.Write(document, width);
         });
     }
 }

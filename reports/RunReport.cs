@@ -14,25 +14,6 @@ public static class RunReport
     /// Writes the report of data that is in memory into a folder; throws <see cref="ResultsException"/> when
     /// that cannot be written.
     /// </summary>
-    public static IReadOnlyList<string> Write(RunData run, string outFolder, ChartPainter? painter = null)
-    {
-        Findings findings = new(run);
-        IReadOnlyList<Figure> figures = Figures(findings);
-        string text = RunPage.Render(findings, figures);
-        return ResultsException.Guard(outFolder, () =>
-        {
-            List<string> files = ChartPainter.Write(painter, figures, outFolder);
-            string page = Path.Combine(outFolder, "index.html");
-            File.WriteAllText(page, text);
-            files.Add(page);
-            return files;
-        });
-    }
-
-    /// <summary>The charts, in the order of the page.</summary>
-    internal static IReadOnlyList<Figure> Figures(Findings findings) =>
-    [
-        TimelineChart.Build(findings), LatencySpectrumChart.Build(findings), .. BytesChart.Build(findings),
-        ResourcesChart.Build(findings),
-    ];
+    public static IReadOnlyList<string> Write(RunData run, string outFolder, ChartPainter? painter = null) =>
+        ResultsException.Guard(outFolder, () => RunDocument.Of(run).WritePage(outFolder, painter));
 }

@@ -36,21 +36,12 @@ public static class SeveralReport
     /// <summary>Writes what a model says.</summary>
     internal static ComparisonResult Write(SeveralModel model, string outFolder, ChartPainter? painter)
     {
-        Directory.CreateDirectory(outFolder);
-        List<string> files = [];
-        foreach (ComparedSystem other in model.Others)
+        ComparisonResult result = new(SeveralDocument.Of(model), outFolder, "compare", painter);
+        return result with
         {
-            files.AddRange(
+            Files = [.. result.Files, .. model.Others.SelectMany(other =>
                 ComparisonReport.Write(other.Comparison, Path.Combine(outFolder, other.Folder), painter)
-                    .Files);
-        }
-
-        string text = SeveralText.Render(model);
-        files.Add(ComparisonReport.WriteText(outFolder, "compare.txt", text));
-        files.Add(ComparisonReport.WriteText(outFolder, "index.html", SeveralText.Page(model)));
-        return new ComparisonResult(false, text, "", [], files)
-        {
-            Render = width => SeveralText.Render(model, width),
+                    .Files)],
         };
     }
 }

@@ -1,3 +1,5 @@
+using Testbed.Results;
+
 namespace Testbed.Reports;
 
 /// <summary>
@@ -34,33 +36,18 @@ internal static class SweepReport
             return ComparisonReport.RefuseFor(together);
         }
 
-        List<SweepCell> cells = [];
-        List<string> files = [];
-        foreach (int size in Sizes(baseline, candidate))
+        SweepModel model = new(Sizes(baseline, candidate).Select(size => new SweepCell(
+            size, new ComparisonModel(Of(baseline, size), Of(candidate, size), new ComparisonRules()))));
+        ComparisonResult result = new(SweepDocument.Of(model), outFolder, "sweep", painter);
+        string csv = Path.Combine(outFolder, "sweep.csv");
+        CsvRows.Write(csv, SweepDocument.Rows(model));
+        return result with
         {
-            RunData[] left = [.. baseline.Where(r => BytePrediction.ValueBytes(r.Manifest) == size)];
-            RunData[] right = [.. candidate.Where(r => BytePrediction.ValueBytes(r.Manifest) == size)];
-            SweepCell cell = new(size, new ComparisonModel(left, right, new ComparisonRules()));
-            cells.Add(cell);
-            files.AddRange(
-                ComparisonReport.Write(cell.Model, Path.Combine(outFolder, FolderOf(cell)), painter).Files);
-        }
-
-        SweepModel model = new(cells);
-        IReadOnlyList<Figure> figures = SweepCharts.All(model);
-        string text = SweepText.Render(model);
-        files.AddRange(ChartPainter.Write(painter, figures, outFolder));
-        files.Add(ComparisonReport.WriteText(outFolder, "sweep.txt", text));
-        files.Add(ComparisonReport.WriteText(outFolder, "sweep.csv", SweepText.Csv(model)));
-        files.Add(
-            ComparisonReport.WriteText(outFolder, "index.html", SweepPage.Render(model, figures, FolderOf)));
-        return new ComparisonResult(false, text, "", [], files)
-        {
-            Render = width => SweepText.Render(model, width),
-            Line = TableLayout.Printable(SweepText.Headline(model)),
+            Files = [.. result.Files, csv, .. model.Cells.SelectMany(cell =>
+                ComparisonReport.Write(cell.Model, Path.Combine(outFolder, cell.Folder), painter).Files)],
         };
-    }
 
-    private static string FolderOf(SweepCell cell) =>
-        Units.Size(cell.ValueBytes).Replace(" ", "", StringComparison.Ordinal);
+        static RunData[] Of(IReadOnlyList<RunData> runs, int size) =>
+            [.. runs.Where(run => BytePrediction.ValueBytes(run.Manifest) == size)];
+    }
 }

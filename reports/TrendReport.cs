@@ -65,33 +65,22 @@ public static class TrendReport
         }
 
         string setup = TrendSetup.Fullest(rows.Select(r => r.Setup));
-        TextTable table = new("metric", "run", "commit", "before", "after", "change");
-        table.Left(1).Left(2);
-        foreach ((string column, Func<TrendRow, double?> of) in TrendRow.Metrics)
-        {
-            TrendRow[] known = [.. rows.Where(r => of(r) is not null)];
-            foreach (ChangePoint change in ChangePoints.Find([.. known.Select(r => of(r)!.Value)]))
-            {
-                TrendRow first = known[change.Index];
-                table.Add(column, first.Run, Short(first.Commit), Units.Three(change.Before),
-                    Units.Three(change.After), Units.Times(change.After / change.Before));
-            }
-        }
-
-        TextLines lines = new(TableLayout.Unlimited);
-        lines.Wrap(table.Count == 0
+        var table = Table.Of(
+            from metric in TrendRow.Metrics
+            let known = rows.FindAll(r => metric.Of(r) is not null)
+            from change in ChangePoints.Find([.. known.Select(r => metric.Of(r)!.Value)])
+            select (metric.Column, First: known[change.Index], change.Before, change.After))
+            .Text("metric", c => c.Column).Text("run", c => c.First.Run)
+                .Text("commit", c => Short(c.First.Commit))
+            .Number("before", c => Units.Three(c.Before)).Number("after", c => Units.Three(c.After))
+            .Number("change", c => Units.Times(c.After / c.Before));
+        string answer = table.RowCount == 0
             ? $"no change in {Runs(rows.Count)} of '{setup}'"
                 + (rows.Count < ChangePoints.Enough
                     ? $"; fewer than {ChangePoints.Enough} can hide even a clear one" : "")
-            : $"{table.Count} {(table.Count == 1 ? "change" : "changes")} in {Runs(rows.Count)} of "
-                + $"'{setup}', each from the run in its row on");
-        if (table.Count > 0)
-        {
-            lines.Blank();
-            lines.Add(table);
-        }
-
-        return lines.ToString();
+            : $"{Units.Count(table.RowCount, "change")} in {Runs(rows.Count)} of '{setup}', each from the run in its "
+                + "row on";
+        return PlainWriter.Write(new Document("Trend", answer) { Blocks = [table] }, TableLayout.Unlimited);
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ internal static class BytesChart
     /// <summary>The chart of one run.</summary>
     public static IEnumerable<Figure> Build(Findings findings) => Build(
         "bytes", [(findings.Run.Manifest.SystemFacts.Title, findings.Run)],
-        ChartNames.RunLine(findings.Run.Manifest));
+        RunWords.Line(findings.Run.Manifest));
 
     /// <summary>The chart of several runs side by side; none where no store reports its bytes.</summary>
     public static IEnumerable<Figure> Build(
@@ -23,20 +23,15 @@ internal static class BytesChart
     {
         string[] parts =
         [
-            .. runs.Select(r => (r.Label, r.Run.Summary.Bytes)).Where(r => Payload(r.Bytes) is not null)
+            .. runs.Select(r => (r.Label, r.Run.Summary.Bytes))
+                .Where(r => r.Bytes.PayloadPerLogical is not null)
                 .Select(r =>
-                $"{r.Label} stores {Units.Times(Payload(r.Bytes))} the logical bytes "
+                $"{r.Label} stores {Units.Times(r.Bytes.PayloadPerLogical)} the logical bytes "
                 + $"(theory {Units.Times(r.Bytes.TheoryStoredPerLogical)})"),
         ];
         return parts.Length == 0 ? "No stored bytes were measured"
             : ChartNames.Sentence(string.Join("; ", parts));
     }
-
-    private static double? Payload(ByteFigures bytes) =>
-        bytes.LogicalBytes > 0 ? (double?)bytes.StoredPayloadBytes / bytes.LogicalBytes : null;
-
-    private static double? Total(ByteFigures bytes) =>
-        bytes.LogicalBytes > 0 ? (double?)bytes.StoredTotalBytes / bytes.LogicalBytes : null;
 
     private static Panel Stored(IReadOnlyList<(string Label, RunData Run)> runs)
     {
@@ -48,9 +43,9 @@ internal static class BytesChart
             ByteFigures bytes = run.Summary.Bytes;
             int first = bars.Count;
             string whose = runs.Count > 1 ? label + ": " : "";
-            bars.Add(($"{whose}payload", Payload(bytes), Tone.Blue));
-            bars.Add(($"{whose}total", Total(bytes), Tone.Sky));
-            if (Payload(bytes) is not null && bytes.TheoryStoredPerLogical is double line)
+            bars.Add(($"{whose}payload", bytes.PayloadPerLogical, Tone.Blue));
+            bars.Add(($"{whose}total", bytes.TotalPerLogical, Tone.Sky));
+            if (bytes.PayloadPerLogical is not null && bytes.TheoryStoredPerLogical is double line)
             {
                 theory.Add(new LineMark(
                     [first - 0.46, first + 1.46], [line, line], Tone.Vermilion) { Width = 2.2,

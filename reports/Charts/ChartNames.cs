@@ -16,22 +16,6 @@ internal static class ChartNames
         _ => Tone.Ink,
     };
 
-    /// <summary>One line that says which run a figure shows.</summary>
-    public static string RunLine(Manifest manifest) =>
-        $"{SystemAndSize(manifest)} · {WorkloadTitle.Of(manifest)} · {Conditions(manifest)}";
-
-    /// <summary>The system with its size: ECC (5,3).</summary>
-    public static string SystemAndSize(Manifest manifest) => manifest.SystemFacts.IsCoded
-        ? $"{manifest.SystemFacts.Title} ({manifest.Nodes},{manifest.DataElements})"
-        : $"{manifest.SystemFacts.Title} n={manifest.Nodes}";
-
-    /// <summary>What it ran under.</summary>
-    public static string Conditions(Manifest manifest)
-    {
-        string rate = manifest.OfferedRate is double r ? $"open loop {Units.Rate(r)}" : "closed loop";
-        return $"{rate} · durability {manifest.Durability} · {manifest.Cluster} cluster · seed {manifest.Seed}";
-    }
-
     /// <summary>A sentence without the title that it begins with: it stands below that.</summary>
     public static string Below(string title, string sentence) => Sentence(
         sentence.StartsWith(title + ", ", StringComparison.OrdinalIgnoreCase)
@@ -40,10 +24,6 @@ internal static class ChartNames
     /// <summary>Upper case first letter.</summary>
     public static string Sentence(string text) =>
         text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
-
-    /// <summary>A note as a sentence; one of a store begins with its name, as that is written.</summary>
-    public static string Note(string note, IEnumerable<Findings> runs) =>
-        runs.Any(f => f.Run.Manifest.SystemFacts.Notes == note) ? note : Sentence(note);
 
     /// <summary>The word of a fault for a label.</summary>
     public static string FaultLabel(FaultSpan fault) =>

@@ -24,7 +24,7 @@ internal static class LatencySpectrumChart
         List<Panel> panels = [];
         AddPanels(panels, phases, rows, reads, "reads", y);
         AddPanels(panels, phases, rows, writes, "writes", y);
-        return new Figure("latency-spectrum", Finding(findings), ChartNames.RunLine(findings.Run.Manifest),
+        return new Figure("latency-spectrum", Finding(findings), RunWords.Line(findings.Run.Manifest),
             panels, 2);
     }
 

@@ -27,7 +27,7 @@ internal static class ResourcesChart
         Panel[] known = [.. panels.Where(p => p.Empty is null)];
         panels = [lane, .. known.Length > 0 ? known : panels];
         return new Figure(
-            "resources", Finding(findings, nodes), ChartNames.RunLine(findings.Run.Manifest), panels);
+            "resources", Finding(findings, nodes), RunWords.Line(findings.Run.Manifest), panels);
     }
 
     private static string Finding(Findings findings, IReadOnlyList<NodeSamples> nodes)

@@ -34,7 +34,7 @@ internal static class TimelineChart
         panels.Add(Goodput(frame, findings, findings.Writes, "writes", Tone.Orange));
         panels.Add(Latency(frame, findings));
         panels.Add(Failures(frame, findings));
-        return new Figure("timeline", Finding(findings), ChartNames.RunLine(findings.Run.Manifest), panels);
+        return new Figure("timeline", Finding(findings), RunWords.Line(findings.Run.Manifest), panels);
     }
 
     /// <summary>The sentence over the timeline.</summary>

@@ -22,7 +22,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(refusals, all, "workload", r => r.Manifest.Workload);
         Differ(cautions, all, "offered rate", r =>
             r.Manifest.OfferedRate is double d ? Units.Rate(d) : "closed loop");
-        Differ(cautions, all, "number of connections", r => SummaryText.Connections(r.Manifest));
+        Differ(cautions, all, "number of connections", r => RunWords.Connections(r.Manifest));
         Differ(cautions, all, "number of nodes", r =>
             r.Manifest.Nodes.ToString(CultureInfo.InvariantCulture));
         Differ(cautions, all, "tolerance", r => r.Manifest.Tolerance.ToString(CultureInfo.InvariantCulture));

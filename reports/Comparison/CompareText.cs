@@ -1,102 +1,10 @@
-using System.Globalization;
-using System.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A comparison as plain text, Markdown and CSV.</summary>
+/// <summary>The sentences of a comparison.</summary>
 internal static class CompareText
 {
-    /// <summary>Plain text, at most <paramref name="width"/> columns where tables allow.</summary>
-    public static string Render(ComparisonModel model, int width = 100)
-    {
-        TextLines lines = new(width);
-        lines.Wrap(Headline(model), 2);
-        foreach (FailFinding rule in model.Fails)
-        {
-            lines.Wrap(rule.Sentence, 2);
-        }
-
-        lines.Blank();
-        TextTable table = Table(model, isParted: true);
-        if (table.Count == 0)
-        {
-            lines.Wrap("no metric has a value in both runs of a pair");
-        }
-        else
-        {
-            lines.Add(table);
-        }
-
-        lines.Blank();
-        foreach (string note in Notes(model))
-        {
-            lines.Wrap(note, 2);
-        }
-
-        return lines.ToString();
-    }
-
-    /// <summary>The same as Markdown.</summary>
-    public static string Markdown(ComparisonModel model)
-    {
-        StringBuilder text = new();
-        text.Append("**").Append(MarkdownText.Escape(Headline(model))).Append("**\n\n");
-        foreach (FailFinding rule in model.Fails)
-        {
-            text.Append("- ").Append(MarkdownText.Line(rule.Sentence)).Append('\n');
-        }
-
-        text.Append(model.Fails.Count > 0 ? "\n" : "");
-        text.Append(MarkdownText.Table(Table(model, isParted: false)));
-        foreach (string note in Notes(model))
-        {
-            text.Append("- ").Append(MarkdownText.Line(note)).Append('\n');
-        }
-
-        return text.ToString();
-    }
-
-    /// <summary>The figures; an empty row may part those of first sight from the others.</summary>
-    private static TextTable Table(ComparisonModel model, bool isParted)
-    {
-        TextTable table = new TextTable("metric", model.BaselineLabel, model.CandidateLabel, "ratio",
-            IntervalHeader(model), "noise", "lower in", "verdict").Left(7);
-        int first = model.FirstSight.Count;
-        foreach ((int place, MetricOutcome outcome) in model.Outcomes.Index())
-        {
-            if (isParted && place == first && first > 0)
-            {
-                table.Add("", "", "", "", "", "", "", "");
-            }
-
-            table.Add(Cells(model, outcome));
-        }
-
-        return table;
-    }
-
-    /// <summary>One row per metric and pair, in base units: the raw data behind every claim.</summary>
-    public static string Csv(ComparisonModel model)
-    {
-        StringBuilder text = new("metric,pair,baseline_run,candidate_run,baseline,candidate\n");
-        foreach (Metric metric in model.Metrics)
-        {
-            for (int pair = 0; pair < model.Pairs; pair++)
-            {
-                Findings baseline = model.Baseline[pair];
-                Findings candidate = model.Candidate[pair];
-                text.Append(CultureInfo.InvariantCulture,
-                    $"{metric.Key},{pair + 1},{Field(baseline.Run.Manifest.RunId)},")
-                    .Append(CultureInfo.InvariantCulture, $"{Field(candidate.Run.Manifest.RunId)},")
-                    .Append(CultureInfo.InvariantCulture,
-                        $"{Units.Finite(metric.Value(baseline))},{Units.Finite(metric.Value(candidate))}\n");
-            }
-        }
-
-        return text.ToString();
-    }
-
     /// <summary>Who against whom, what changed, and the rules that the exit code is about.</summary>
     public static string Headline(ComparisonModel model)
     {
@@ -172,7 +80,7 @@ internal static class CompareText
         string text = "no change shown" + (others ? " in the figures that decide" : "");
         return model.Outcomes.FirstOrDefault(o => o.Metric.IsPrimary) is { Detectable: double least } first
             ? text + (least < 1
-                ? $"; {Units.WholePercent(least)} more or less {first.Metric.Label} would have been"
+                ? $"; {Units.WholePercent(least)} more or less {first.Metric.Label} would have been seen"
                 : $"; {first.Metric.Label} would have shown one from {Units.Times(1 + least)} on")
             : text;
     }
@@ -200,63 +108,19 @@ internal static class CompareText
     }
 
     /// <summary>The lines under the table.</summary>
-    public static IEnumerable<string> Notes(ComparisonModel model)
-    {
-        yield return $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; below "
-            + "1 the candidate has less. lower in 2/3: it has less in 2 of 3 pairs.";
-        yield return model.IntervalNote;
-        foreach (string doubt in Doubts.Of(model))
-        {
-            yield return doubt;
-        }
+    public static IEnumerable<string> Notes(ComparisonModel model) =>
+    [
+        $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; below 1 the candidate has less. lower in 2/3: it "
+            + "has less in 2 of 3 pairs.",
+        model.IntervalNote, .. Doubts.Of(model), model.NoiseNote, .. Cautions([model]),
+    ];
 
-        yield return model.NoiseNote;
-        foreach (string expectation in Expectations.Of(model))
-        {
-            yield return expectation;
-        }
+    /// <summary>What a reader of some comparisons must know, each thing once.</summary>
+    public static IEnumerable<string> Cautions(IReadOnlyList<ComparisonModel> models) =>
+        models.SelectMany(Expectations.Of)
+            .Concat(models.SelectMany(m => m.Comparability.Refusals).Select(why => $"FORCED although {why}."))
+            .Concat(models.SelectMany(m => m.Comparability.Cautions).Select(why => $"caution: {why}"))
+                .Distinct();
 
-        foreach (string refusal in model.Comparability.Refusals)
-        {
-            yield return $"FORCED although {refusal}.";
-        }
-
-        foreach (string caution in model.Comparability.Cautions)
-        {
-            yield return $"caution: {caution}";
-        }
-    }
-
-    /// <summary>The cells of one row.</summary>
-    public static string[] Cells(ComparisonModel model, MetricOutcome outcome)
-    {
-        Metric metric = model.MetricOf(outcome);
-        return
-        [
-            metric.Label, metric.Format(outcome.BaselineMedian), metric.Format(outcome.CandidateMedian),
-            Units.Times(outcome.Ratio), IntervalText(outcome.RatioInterval),
-                Units.Times(outcome.Metric.NoiseRatio),
-            $"{outcome.Lower}/{outcome.Pairs}", Word(outcome.Verdict),
-        ];
-    }
-
-    /// <summary>The heading over intervals.</summary>
-    public static string IntervalHeader(ComparisonModel model) =>
-        model.Pairs >= PairedComparison.LeastPairs ? "95 % interval" : "range";
-
-    /// <summary>A verdict as a word.</summary>
-    public static string Word(MetricVerdict verdict) => verdict switch
-    {
-        MetricVerdict.Better => "better",
-        MetricVerdict.Worse => "worse",
-        MetricVerdict.Equivalent => "equivalent",
-        _ => "inconclusive",
-    };
-
-    private static string IntervalText(Interval? interval) =>
-        interval is Interval i ? $"{Units.Times(i.Low)} .. {Units.Times(i.High)}" : "";
-
-    private static string Field(string text) =>
-        text.AsSpan().IndexOfAny(",\"\r\n") < 0 ? text : "\""
-            + text.Replace("\"", "\"\"", StringComparison.Ordinal) + "\"";
+    public static string Word(MetricVerdict verdict) => verdict.ToString().ToLowerInvariant();
 }

@@ -286,14 +286,12 @@ internal static class ComparisonCharts
     internal static string Subtitle(ComparisonModel model)
     {
         Manifest m = model.Baseline[0].Run.Manifest;
-        string pairs = model.Pairs == 1 ? "1 pair" : $"{model.Pairs} pairs";
-        string rate = m.OfferedRate is double r ? $"open loop {Units.Rate(r)}" : "closed loop";
-        return $"{pairs} · {WorkloadTitle.Of(m)} · {rate} · durability {m.Durability} · {m.Cluster} cluster";
+        return $"{Units.Count(model.Pairs, "pair")} · {RunWords.Workload(m)} · {RunWords.Conditions(m)}";
     }
 
     private static double Effect(ComparisonModel model) => Math.Log10(1 + model.Rules.MinimumEffect);
 
-    private static Tone VerdictTone(MetricOutcome outcome) => outcome.Verdict switch
+    internal static Tone VerdictTone(MetricOutcome outcome) => outcome.Verdict switch
     {
         MetricVerdict.Better => Tone.Green,
         MetricVerdict.Worse => Tone.Vermilion,

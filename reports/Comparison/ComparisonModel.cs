@@ -69,17 +69,17 @@ internal sealed class ComparisonModel
     /// made has no colour: its rows have.
     /// </summary>
     public (string Word, Look? Look) Banner =>
-        Spoiled(Comparability.Refusals.Count > 0, Runs)
+        Spoiled([this])
         ?? (Fails.Any(f => f.State == FailState.Failed) ? ("FAILED", Look.Bad)
             : Fails.Any(f => f.State == FailState.Open)
                 || Outcomes.All(o => o.Verdict == MetricVerdict.Inconclusive) ? ("INCONCLUSIVE", Look.Open)
             : ("COMPARED", null));
 
     /// <summary>The banner of runs that should not be compared, or not be trusted; else null.</summary>
-    public static (string Word, Look? Look)? Spoiled(bool isForced, IEnumerable<Findings> runs)
+    public static (string Word, Look? Look)? Spoiled(IReadOnlyList<ComparisonModel> models)
     {
-        Look[] looks = [.. runs.Select(r => r.Standing.Look)];
-        return isForced ? ("FORCED", Look.Bad)
+        Look[] looks = [.. models.SelectMany(m => m.Runs).Select(r => r.Standing.Look)];
+        return models.Any(m => m.Comparability.Refusals.Count > 0) ? ("FORCED", Look.Bad)
             : looks.Contains(Look.Bad) ? ("A RUN IS INVALID", Look.Bad)
             : looks.Any(l => l != Look.Good) ? ("NOT ALL RUNS ARE GOOD", Look.Open)
             : null;
@@ -87,6 +87,9 @@ internal sealed class ComparisonModel
 
     /// <summary>All runs of both sides.</summary>
     public IEnumerable<Findings> Runs => Baseline.Concat(Candidate);
+
+    public IEnumerable<(string Side, Findings Run)> Sides =>
+        [.. Baseline.Select(run => (BaselineLabel, run)), .. Candidate.Select(run => (CandidateLabel, run))];
 
     /// <summary>What the interval column holds.</summary>
     public string IntervalNote => Pairs switch

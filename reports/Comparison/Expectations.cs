@@ -19,7 +19,8 @@ internal static class Expectations
 
         RunData[] runs = [.. model.Runs.Select(f => f.Run).Where(r => r.Manifest.SystemFacts.IsPredicted)];
         if (model.BaselineLabel == "baseline"
-            || runs.FirstOrDefault(r => r.Manifest.SystemFacts.IsCoded) is not { } ecc
+            || runs.FirstOrDefault(r => r.Manifest.SystemFacts.Redundancy == Redundancy.ErasureCoding)
+                is not { } ecc
             || runs.FirstOrDefault(r => r.Manifest.SystemFacts.HasLeader) is not { } raft)
         {
             yield break;

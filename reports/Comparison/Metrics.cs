@@ -44,9 +44,9 @@ internal static class Metrics
         Lower("sent_bytes_per_op", "bytes sent per operation", f =>
             f.Run.Summary.Bytes.SentPerOperation, Units.Bytes),
         Lower("stored_payload_per_logical", "stored / logical, payload", f =>
-            PerLogical(f, b => b.StoredPayloadBytes), Units.Times) with { IsCounted = true },
+            f.Run.Summary.Bytes.PayloadPerLogical, Units.Times) with { IsCounted = true },
         Lower("stored_total_per_logical", "stored / logical, total", f =>
-            PerLogical(f, b => b.StoredTotalBytes), Units.Times) with { IsCounted = true },
+            f.Run.Summary.Bytes.TotalPerLogical, Units.Times) with { IsCounted = true },
         Lower("stored_and_log_bytes", "stores and log in memory", f =>
             f.Run.Summary.Memory is { } m ? m.StoreTotalBytes + (m.LogAllocatedBytes ?? 0) : null,
             Units.Bytes),
@@ -117,13 +117,7 @@ internal static class Metrics
 
     private static Metric OfNodes(NodeFigure figure) => Lower(
         figure.SummaryName, figure.Compared!,
-        f => figure.Over(f.Run.Summary.Nodes), value => NodeTable.Text(figure, value));
-
-    private static double? PerLogical(Findings findings, Func<ByteFigures, long?> stored)
-    {
-        ByteFigures bytes = findings.Run.Summary.Bytes;
-        return bytes.LogicalBytes > 0 ? (double?)stored(bytes) / bytes.LogicalBytes : null;
-    }
+        f => figure.Over(f.Run.Summary.Nodes), value => Units.Of(figure, value));
 
     private static double? NotOkShare(Findings findings) =>
         findings.Attempted > 0 ? 1 - ((double)findings.Good / findings.Attempted) : null;

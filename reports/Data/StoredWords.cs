@@ -5,12 +5,6 @@ namespace Testbed.Reports;
 /// <summary>Why a run has no ratio of stored to logical bytes; nothing stored is but one reason.</summary>
 internal static class StoredWords
 {
-    /// <summary>What is stored, for a table.</summary>
-    public static string Short(Summary summary) =>
-        !summary.Complete ? "not measured"
-            : NothingRead(summary) ? "nothing that can be read" : "nothing";
-
-    /// <summary>The same as a sentence.</summary>
     public static string Sentence(Summary summary) =>
         !summary.Complete ? "not measured: the run ended before all keys were read back"
             : NothingRead(summary) ? "no key could be read back, so there is no ratio"

@@ -48,7 +48,7 @@ internal sealed record GateFile
     /// <summary>The file's content.</summary>
     public static GateFile Of(GateFindings gate) => new()
     {
-        Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateText.Sentence(gate),
+        Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateDocument.Sentence(gate),
         Baseline = gate.Baseline, Candidate = gate.Candidate, Counters = gate.Costs,
         NotCounted = gate.NotCounted, Pairs = gate.Series.Pairs, VoidRuns = gate.VoidRuns,
         Figures = [.. gate.Deciding.Select(o => GateFigure.Of(gate.Series.Model!.MetricOf(o), o))],

@@ -141,7 +141,7 @@ public static class LimitFigures
         run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost
             ? new FigureValue((double)(lost + run.Check.SuspectWrites) / run.Check.AcknowledgedWrites, "lost")
             {
-                AtLeast = string.Join("; ", LossText.Doubts(run.Check).Prepend($"{Units.Count(lost)} gone")),
+                AtLeast = string.Join("; ", LossText.Doubts(run).Prepend($"{Units.Count(lost)} gone")),
             }
             : FigureValue.Without("figure lost");
 

@@ -20,7 +20,7 @@ internal static class RateChart
 
     /// <summary>A panel for each phase that the limits are about.</summary>
     public static Figure Build(RateFindings search) => new(
-        "find-rate", ChartNames.Sentence(RateText.Headline(search)), SummaryText.Setting(search.Manifest),
+        "find-rate", ChartNames.Sentence(RateDocument.Headline(search)), RunWords.Setting(search.Manifest),
         [.. search.Phases.Select(phase => Over(search, phase))]);
 
     private static Panel Over(RateFindings search, string phase)
@@ -73,7 +73,7 @@ internal static class RateChart
     {
         IEnumerable<(double Rate, double Micros)> points = search.Runs
             .Where(run => run.Result != RateResult.Overloaded)
-            .Select(run => (run.Rate, RateText.LatencyOf(run.Summary, phase, figure) ?? double.NaN));
+            .Select(run => (run.Rate, RateDocument.LatencyOf(run.Summary, phase, figure) ?? double.NaN));
         return [.. points.Where(point => double.IsFinite(point.Micros)).OrderBy(point => point.Rate)];
     }
 

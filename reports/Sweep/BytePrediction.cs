@@ -25,8 +25,8 @@ internal sealed record BytePrediction
     /// <summary>Values up to this size ECC keeps whole: coding them saves nothing.</summary>
     public const int TinyValueBytes = 64;
 
-    /// <summary>Nodes hold elements, as ECC's do; else copies that a leader sends, as Raft's do.</summary>
-    public required bool IsCoded { get; init; }
+    /// <summary>Elements as ECC has them, or copies that a leader sends, as Raft's does.</summary>
+    public required Redundancy Redundancy { get; init; }
 
     /// <summary>Nodes n.</summary>
     public required int Nodes { get; init; }
@@ -52,7 +52,7 @@ internal sealed record BytePrediction
     /// <summary>The prediction for a run's cluster and keys.</summary>
     public static BytePrediction Of(Manifest manifest) => new()
     {
-        IsCoded = manifest.SystemFacts.IsCoded,
+        Redundancy = manifest.SystemFacts.Redundancy,
         Nodes = manifest.Nodes,
         DataElements = manifest.DataElements,
         KeyBytes = UsualKeyBytes + (manifest.Options.GetValueOrDefault("key_prefix")?.Length ?? 0),
@@ -75,7 +75,7 @@ internal sealed record BytePrediction
     /// <summary>
     /// Payload that all nodes store for one value: n copies, or n elements with their prefix.
     /// </summary>
-    public double StoredPayload(int valueBytes) => IsCoded
+    public double StoredPayload(int valueBytes) => Redundancy == Redundancy.ErasureCoding
         ? Nodes * (double)(WireBytes.ElementPrefix + ElementBytes(valueBytes))
         : Nodes * (double)valueBytes;
 
@@ -83,15 +83,17 @@ internal sealed record BytePrediction
     /// All that the stores of all nodes hold for one value. Raft's log adds nothing in the long run: an entry
     /// that every member holds is dropped from memory.
     /// </summary>
-    public double StoredTotal(int valueBytes) => Nodes * (IsCoded
+    public double StoredTotal(int valueBytes) => Nodes * (Redundancy == Redundancy.ErasureCoding
         ? RecordBytes.Element(KeyBytes, ElementBytes(valueBytes), valueBytes)
         : RecordBytes.Replica(KeyBytes, valueBytes));
 
     /// <summary>Bytes sent for one put.</summary>
-    public SentBounds Put(int valueBytes) => IsCoded ? EccPut(valueBytes) : RaftPut(valueBytes);
+    public SentBounds Put(int valueBytes) =>
+        Redundancy == Redundancy.ErasureCoding ? EccPut(valueBytes) : RaftPut(valueBytes);
 
     /// <summary>Bytes sent for one get of a value that is there.</summary>
-    public SentBounds Get(int valueBytes) => IsCoded ? EccGet(valueBytes) : RaftGet(valueBytes);
+    public SentBounds Get(int valueBytes) =>
+        Redundancy == Redundancy.ErasureCoding ? EccGet(valueBytes) : RaftGet(valueBytes);
 
     /// <summary>
     /// The smallest value from which on this strategy sends less per put than another, both ends of the

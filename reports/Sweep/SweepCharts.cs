@@ -247,12 +247,14 @@ internal static class SweepCharts
     }
 
     /// <summary>What is compared under what.</summary>
-    internal static string Subtitle(SweepModel model)
+    private static string Subtitle(SweepModel model) => $"{SweepText.Sides(model)} · {Conditions(model)}";
+
+    internal static string Conditions(SweepModel model)
     {
         Manifest m = model.Usual.Model.Baseline[0].Run.Manifest;
         int pairs = model.Cells.Max(c => c.Model.Pairs);
-        return $"{SweepText.Sides(model)} · {WorkloadTitle.Of(m)} · durability {m.Durability} · "
-            + $"{m.Cluster} cluster · nodes {BuildWords.Of(m.NodeBuild)} · "
+        return $"{RunWords.Workload(m)} · durability {m.Durability} · {m.Cluster} cluster · "
+            + (m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)} · " : "")
             + (pairs == 1 ? "one pair of runs per size" : $"{pairs} pairs of runs per size, medians");
     }
 

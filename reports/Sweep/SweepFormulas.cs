@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Results;
 
 namespace Testbed.Reports;
 
@@ -13,7 +14,7 @@ internal static class SweepFormulas
             runs.Where(r => r.Run.Manifest.SystemFacts.IsPredicted).Select(SweepMetrics.Prediction);
         foreach (BytePrediction side in sides.Distinct())
         {
-            foreach (string line in side.IsCoded ? Ecc(side) : Raft(side))
+            foreach (string line in side.Redundancy == Redundancy.ErasureCoding ? Ecc(side) : Raft(side))
             {
                 yield return line;
             }

@@ -1,7 +1,11 @@
 namespace Testbed.Reports;
 
 /// <summary>The runs of one value size, compared.</summary>
-internal sealed record SweepCell(int ValueBytes, ComparisonModel Model);
+internal sealed record SweepCell(int ValueBytes, ComparisonModel Model)
+{
+    /// <summary>Where they are compared by themselves.</summary>
+    public string Folder => Units.Size(ValueBytes).Replace(" ", "", StringComparison.Ordinal);
+}
 
 /// <summary>One strategy's side of a row: the median of its runs, and what was predicted for them.</summary>
 internal readonly record struct SweepSide(double? Measured, Bounds? Predicted)

@@ -1,64 +1,8 @@
-using System.Globalization;
-using System.Text;
-using Testbed.Results;
-
 namespace Testbed.Reports;
 
-/// <summary>A sweep as plain text and CSV.</summary>
+/// <summary>The sentences of a sweep.</summary>
 internal static class SweepText
 {
-    /// <summary>Plain text, at most <paramref name="width"/> columns where tables allow.</summary>
-    public static string Render(SweepModel model, int width = 100)
-    {
-        TextLines lines = new(width);
-        lines.Wrap(Headline(model), 2);
-        lines.Blank();
-        TextTable table = new(
-            "metric", "values", model.BaselineLabel, "predicted", model.CandidateLabel, "predicted",
-            "ratio", "predicted");
-        foreach (SweepRow row in model.Rows.Where(r => !r.Metric.IsPart))
-        {
-            table.Add(row.ValueBytes == model.Cells[0].ValueBytes
-                ? row.Metric.Label : "", Units.Size(row.ValueBytes),
-                row.Metric.Format(row.Baseline.Measured), Range(row.Baseline.Predicted),
-                row.Metric.Format(row.Candidate.Measured), Range(row.Candidate.Predicted),
-                Units.Times(row.Ratio), Range(row.PredictedRatio));
-        }
-
-        lines.Add(table);
-        lines.Blank();
-        foreach (string note in Notes(model))
-        {
-            lines.Wrap(note, 2);
-        }
-
-        return lines.ToString();
-    }
-
-    /// <summary>One row per metric and run, in base units, with what was predicted for it.</summary>
-    public static string Csv(SweepModel model)
-    {
-        StringBuilder text = new(
-            "metric,value_bytes,side,strategy,run,measured,predicted_least,predicted_most,deviation\n");
-        foreach (SweepMetric metric in model.Metrics)
-        {
-            foreach (SweepCell cell in model.Cells)
-            {
-                foreach (Findings run in cell.Model.Baseline)
-                {
-                    Row(text, metric, cell.ValueBytes, "baseline", run);
-                }
-
-                foreach (Findings run in cell.Model.Candidate)
-                {
-                    Row(text, metric, cell.ValueBytes, "candidate", run);
-                }
-            }
-        }
-
-        return text.ToString();
-    }
-
     /// <summary>Who against whom, and the ratios people ask for first.</summary>
     public static string Headline(SweepModel model)
     {
@@ -75,7 +19,8 @@ internal static class SweepText
     public static string Sides(SweepModel model)
     {
         ComparisonModel cell = model.Cells[0].Model;
-        return $"{Side(model.CandidateLabel, cell.Candidate[0])} against {Side(model.BaselineLabel, cell.Baseline[0])}";
+        return $"{RunWords.Store(cell.Candidate[0].Run.Manifest, model.CandidateLabel)} against "
+            + RunWords.Store(cell.Baseline[0].Run.Manifest, model.BaselineLabel);
     }
 
     /// <summary>
@@ -105,19 +50,9 @@ internal static class SweepText
             yield return crossover;
         }
 
-        foreach (string expectation in model.Cells.SelectMany(c => Expectations.Of(c.Model)).Distinct())
+        foreach (string caution in CompareText.Cautions([.. model.Cells.Select(cell => cell.Model)]))
         {
-            yield return expectation;
-        }
-
-        foreach (string line in model.Cells.SelectMany(c => c.Model.Comparability.Refusals).Distinct())
-        {
-            yield return $"FORCED although {line}.";
-        }
-
-        foreach (string line in model.Cells.SelectMany(c => c.Model.Comparability.Cautions).Distinct())
-        {
-            yield return $"caution: {line}";
+            yield return caution;
         }
     }
 
@@ -146,24 +81,5 @@ internal static class SweepText
             ? $"predicted: {model.CandidateLabel} sends less per put from values of {Units.Size(low)} to "
                 + $"{Units.Size(high)} on, by how much messages share frames."
             : null;
-    }
-
-    private static string Side(string label, Findings run)
-    {
-        Manifest m = run.Run.Manifest;
-        return m.SystemFacts.IsCoded ? $"{label} ({m.Nodes},{m.DataElements})"
-            : $"{label} ({SummaryText.NodeCount(m)})";
-    }
-
-    private static void Row(StringBuilder text, SweepMetric metric, int valueBytes, string side, Findings run)
-    {
-        double? measured = metric.Measured(run);
-        Bounds? predicted = BytePrediction.ValueBytes(run.Run.Manifest) is int bytes
-            ? metric.Predicted(run, bytes) : null;
-        double? deviation = measured is double m ? predicted?.Deviation(m) : null;
-        text.Append(
-            CultureInfo.InvariantCulture, $"{metric.Key},{valueBytes},{side},{run.Run.Manifest.Strategy},")
-            .Append(CultureInfo.InvariantCulture, $"{run.Run.Manifest.RunId},{measured},")
-            .Append(CultureInfo.InvariantCulture, $"{predicted?.Least},{predicted?.Most},{deviation}\n");
     }
 }

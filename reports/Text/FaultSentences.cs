@@ -6,38 +6,6 @@ namespace Testbed.Reports;
 /// <summary>What happened around the faults, in sentences.</summary>
 internal static class FaultSentences
 {
-    private const int MaxFaults = 6;
-
-    /// <summary>Appends the sentences; one line when nothing was planned.</summary>
-    public static void Append(TextLines lines, Findings findings)
-    {
-        IReadOnlyList<FaultRow> rows = findings.Run.Faults;
-        lines.Blank();
-        if (rows.Count == 0)
-        {
-            lines.Wrap("faults    none planned");
-            return;
-        }
-
-        string head = "faults    ";
-        foreach (FaultRow row in rows.Take(MaxFaults))
-        {
-            FaultFigures? figures = findings.Run.Summary.Faults.FirstOrDefault(f => f.Id == row.Id);
-            lines.Wrap(head + Sentence(row, figures, findings.Clock), 12);
-            head = new string(' ', head.Length);
-        }
-
-        if (rows.Count > MaxFaults)
-        {
-            lines.Wrap($"{head}and {rows.Count - MaxFaults} more in faults.csv");
-        }
-
-        foreach (string sentence in Around(findings))
-        {
-            lines.Wrap(head + sentence, 12);
-        }
-    }
-
     /// <summary>One fault: applied, healed, caught up.</summary>
     public static string Sentence(FaultRow row, FaultFigures? figures, ReportClock clock)
     {
@@ -81,10 +49,15 @@ internal static class FaultSentences
     /// </summary>
     public static IEnumerable<string> Around(Findings findings)
     {
-        foreach (string sentence in
-            UpgradeText.Of(findings.Run.Summary).Concat(BudgetText.Of(findings.Run.Summary)))
+        if (findings.Run.Summary.Upgrade is { } upgrade)
         {
-            yield return sentence;
+            yield return Upgrade(upgrade);
+        }
+
+        if (findings.Run.Summary.Budget is { } budget)
+        {
+            yield return Budget(budget.UntilOutage, "clients noticed");
+            yield return Budget(budget.UntilLoss, "data were lost");
         }
 
         if (findings.WhileDown is { Operations.Count: > 0 } down)
@@ -144,4 +117,35 @@ internal static class FaultSentences
     public static long? CatchUpNs(FaultFigures? figures) =>
         figures is { CaughtUpNs: long caughtUp, HealedNs: long healed } ? Math.Max(0, caughtUp - healed)
             : null;
+
+    /// <summary>A node that came back empty: how long it took, and what it read for it.</summary>
+    public static string Rebuild(RebuildFigures rebuild) => $"{rebuild.Node} came back empty, "
+        + (rebuild.FullRedundancyNs is long took ? $"full redundancy after {Units.Nanos(took)}"
+            : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
+                + $"votes in {rebuild.SlotsReady} of {rebuild.Slots} slots")
+        + (rebuild.ReadBytes == 0 ? ""
+            : $": read {Units.Bytes(rebuild.ReadBytes)} for {Units.Bytes(rebuild.RebuiltBytes)} of elements")
+        + (rebuild.ReadPerRebuilt is double perByte ? $", {Units.Times(perByte)}" : "");
+
+    private static string Budget(BudgetSpan span, string end)
+    {
+        static string More(int nodes) => nodes <= 0 ? "none" : Units.Count(nodes, "more node");
+        return $"{More(span.Most)} could have failed before {end}" + (span.BelowMostNs == 0 ? ", at any time"
+            : $"; fewer for {Units.Nanos(span.BelowMostNs)}, at worst {(span.Least < 0 ? end : More(span.Least))}");
+    }
+
+    private static string Upgrade(UpgradeFigures upgrade)
+    {
+        // The commit in short, with what stands behind it where the source had changed.
+        static string Name(string source) =>
+            string.Join(
+                '.', source.Split('.').Select((part, i) => i == 0 && part.Length > 7 ? part[..7] : part));
+        return $"{upgrade.Upgraded} of {upgrade.Nodes} nodes went to another build one by one"
+            + (upgrade.To.Length == 0 ? ""
+                : (upgrade.From == "unknown" ? "" : $" from {Name(upgrade.From)}")
+                    + $" to {Name(upgrade.To)}")
+            + (upgrade.TookNs is long took ? $", in {Units.Nanos(took)}" : "")
+            + (upgrade.SlowestNs is long longest
+                ? $"; the slowest had caught up {Units.Nanos(longest)} after it served" : "");
+    }
 }

@@ -28,14 +28,14 @@ internal static class LossText
                 ? $", as far as {Units.Count(read.AnsweredKeys)} of "
                     + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
                 : "";
-        bool isAllRead = summary.ReadBack is { UnansweredKeys: 0 };
         return string.Join("; ",
-            Doubts(summary.Check, isAllRead).Prepend($"lost {Count(findings)} of {acknowledged}{beside}"));
+            Doubts(summary).Prepend($"lost {Count(findings)} of {acknowledged}{beside}"));
     }
 
     /// <summary>The writes that may be lost, too.</summary>
-    public static IEnumerable<string> Doubts(CheckFigures check, bool isAllRead = false)
+    public static IEnumerable<string> Doubts(Summary summary)
     {
+        CheckFigures check = summary.Check;
         if (check.SuspectWrites > 0)
         {
             yield return $"{Units.Count(check.SuspectWrites)} never seen while an older value was";
@@ -44,7 +44,7 @@ internal static class LossText
         if (check.UnreadWrites > 0)
         {
             yield return Units.Count(check.UnreadWrites)
-                + (isAllRead ? " overwritten before anybody read them" : " never read");
+                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before anybody read them" : " never read");
         }
     }
 }

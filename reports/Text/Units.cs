@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Results;
 
 namespace Testbed.Reports;
 
@@ -19,6 +20,18 @@ internal static class Units
 
     /// <summary>1,234,567.</summary>
     public static string Count(long value) => value.ToString("#,0", CultureInfo.InvariantCulture);
+
+    /// <summary>1 key, 2 keys.</summary>
+    public static string Count(long value, string thing) =>
+        $"{Count(value)} {thing}{(value == 1 ? "" : "s")}";
+
+    public static string Of(NodeFigure figure, double? value) =>
+        value is not double known ? None : figure.Unit switch
+    {
+        FigureUnit.Bytes => Bytes(known),
+        FigureUnit.CpuSeconds => Seconds(known),
+        _ => Count((long)known),
+    };
 
     /// <summary>Microseconds as 85 us, 1.23 ms, 4.5 s.</summary>
     public static string Micros(double? micros) =>

@@ -25,25 +25,21 @@ public sealed record Standing(string Word, Look Look)
     /// <summary>The exit code of a run whose figures count, but miss a limit.</summary>
     public const int MissedExitCode = 1;
 
-    private const string LimitMissed = "LIMIT MISSED";
-
     /// <summary>The standing of a run, also of one whose summary was written by an earlier release.</summary>
     public static Standing Of(Summary summary)
     {
-        var word = summary.Verdict.Headline();
-        var isMissed = summary.ExitCode == MissedExitCode;
-        if (summary.Verdict != VerdictKind.Valid)
-        {
-            return new Standing(
-                isMissed ? $"{word}, {LimitMissed}" : word,
-                summary.Verdict == VerdictKind.Invalid ? Look.Bad : Look.Open);
-        }
-
-        var spoiled = isMissed ? LimitMissed
+        var (word, look) = (summary.Verdict.Headline(), LookOf(summary.Verdict));
+        var spoiled = summary.ExitCode == MissedExitCode ? "LIMIT MISSED"
+            : look != Look.Good ? null
             : summary.DeclaredLost is not null ? "DATA LOST"
             : !summary.Complete ? "NOT COMPLETE"
             : SuccessRule.WhyNoProof(summary.Operations) is not null ? "NO SUCCESS"
             : null;
-        return spoiled is null ? new Standing(word, Look.Good) : new Standing($"{word}, {spoiled}", Look.Open);
+        return spoiled is null ? new Standing(word, look)
+            : new Standing($"{word}, {spoiled}", look == Look.Bad ? look : Look.Open);
     }
+
+    /// <summary>That of a verdict alone.</summary>
+    public static Look LookOf(VerdictKind verdict) =>
+        verdict switch { VerdictKind.Valid => Look.Good, VerdictKind.Invalid => Look.Bad, _ => Look.Open };
 }

@@ -172,7 +172,16 @@ public sealed record CheckFigures(
 public sealed record ByteFigures(
     long LogicalBytes, long? StoredPayloadBytes, long? StoredTotalBytes, double? StoredPerLogical,
     double? TheoryStoredPerLogical, long? ClientSentBytes, long? NodeSentBytes, long? NodeReceivedBytes,
-    double? SentPerOperation, double? CpuMicrosPerOperation);
+    double? SentPerOperation, double? CpuMicrosPerOperation)
+{
+    /// <summary>Values, or their elements, per logical byte.</summary>
+    [JsonIgnore]
+    public double? PayloadPerLogical => LogicalBytes > 0 ? (double?)StoredPayloadBytes / LogicalBytes : null;
+
+    /// <summary>The same with keys and metadata.</summary>
+    [JsonIgnore]
+    public double? TotalPerLogical => LogicalBytes > 0 ? (double?)StoredTotalBytes / LogicalBytes : null;
+}
 
 /// <summary>
 /// Memory of all nodes after the final read, summed, garbage collected. Empty* is the same of the same nodes

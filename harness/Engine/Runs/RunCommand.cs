@@ -92,7 +92,7 @@ internal static class RunCommand
         IReadOnlyList<string> notes = kept.Problem is { } why && problem is null
             ? ["the report is not whole: " + why, .. summary.Notes] : summary.Notes;
         run = run with { Summary = summary with { Notes = notes } };
-        kept.Try(() => folder.WriteSummaryText(SummaryText.Render(run)));
+        kept.Try(() => folder.WriteSummaryText(SummaryForms.Render(run)));
         return new FinishedRun(
             folder.FullPath, summary, SummaryForms.Render(run, options.Form, view.Width), SummaryLine.Of(run),
             run);

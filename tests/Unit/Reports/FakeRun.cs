@@ -304,7 +304,7 @@ internal sealed class FakeRun
             yield return new OperationFigures(
                 phase, operation, Sum("ok"), 0, Sum("failed"), Sum("unknown"), 0, 0,
                     Sum("ok") / Math.Max(0.1, end - start), f, f * 1.8, f * 2.9,
-                f * 5.2, f * 9.7, f * 0.9, f * 2.6, 0);
+                f * 5.2, f * 9.7, f * 0.9, f * 2.6, 0, f * 2.9, f, f * 1.8, f * 5.2);
         }
     }
 

@@ -194,7 +194,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
         RegexOptions.Singleline)]
     private static partial Regex Drawings();
 
-    [GeneratedRegex("(?<!\n)(?=<(tr|li|p|h1|h2|details|figure|div class=\"card\")[ >])")]
+    [GeneratedRegex("(?<!\n)(?=<(tr|li|dt|dd|p|h1|h2|details|figure|div class=\"card\")[ >])")]
     private static partial Regex Blocks();
 
     private string Save(RunData run)

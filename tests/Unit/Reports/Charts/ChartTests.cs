@@ -14,7 +14,7 @@ public class ChartTests
     [MemberData(nameof(Shapes))]
     public void Every_figure_of_every_shape_of_run_draws_as_svg_without_nonsense(string shape)
     {
-        foreach (Figure figure in RunReport.Figures(new Findings(Run(shape))))
+        foreach (Figure figure in RunDocument.Charts(new Findings(Run(shape))))
         {
             string svg = SvgRenderer.Render(figure);
 
@@ -32,7 +32,7 @@ public class ChartTests
     [InlineData("fault budget")]
     public void Every_panel_of_a_png_has_its_title_and_something_drawn(string shape)
     {
-        foreach (Figure figure in RunReport.Figures(new Findings(Run(shape))))
+        foreach (Figure figure in RunDocument.Charts(new Findings(Run(shape))))
         {
             using SKBitmap bitmap = SKBitmap.Decode(PngRenderer.Render(figure));
 

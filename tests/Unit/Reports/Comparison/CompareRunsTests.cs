@@ -98,7 +98,7 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Equal("candidate against baseline, 4 pairs: worse in CPU per operation (1.35x)",
             CompareText.Headline(model));
         Assert.Matches("^candidate against baseline, 4 pairs: no change shown; [0-9.]+ % more or less CPU per "
-            + "operation would have been$", CompareText.Headline(Model(before, before)));
+            + "operation would have been seen$", CompareText.Headline(Model(before, before)));
     }
 
     [Fact]
@@ -132,8 +132,8 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Contains(CompareText.Notes(three), note => note.EndsWith(enough, StringComparison.Ordinal)
             && note.StartsWith("reads p50, reads p99, updates p50 and 3 more: inconclusive although the "
                 + "interval excludes 1. 3 pairs are too few to rule out chance", StringComparison.Ordinal));
-        Assert.Contains(enough, CompareText.Markdown(three), StringComparison.Ordinal);
-        Assert.Contains(enough, ComparisonPage.Render(three, []), StringComparison.Ordinal);
+        Assert.Contains(enough, MarkdownWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
+        Assert.Contains(enough, HtmlWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
 
         ComparisonModel four = Model(before, after);
         Assert.Equal("candidate against baseline, 4 pairs: worse in " + figures, CompareText.Headline(four));
@@ -157,7 +157,7 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Equal(("FAILED", Look.Bad), failed.Banner);
         Assert.EndsWith("; FAILED: node-cpu>+20%", CompareText.Headline(failed), StringComparison.Ordinal);
         Assert.Contains("<p>node-cpu&gt;+20% FAILED: CPU per operation changed to 1.35x</p>",
-            ComparisonPage.Render(failed, []), StringComparison.Ordinal);
+            HtmlWriter.Write(ComparisonDocument.Of(failed)), StringComparison.Ordinal);
         ComparisonResult result = ComparisonReport.Write(before, after, _temporary.In("compared"), false, rules);
         Assert.Equal(CompareText.Headline(failed), result.Line);
 

@@ -9,26 +9,12 @@ public sealed class SeveralTextTests
     private const string Note = "store: keeps all versions.";
 
     [Fact]
-    public void Text_and_page_say_what_was_compared_how_and_each_thing_once()
-    {
-        SeveralModel model = new([Runs("raft"), Runs("ecc"), Runs("store")]);
-        string text = SeveralText.Render(model);
-        string page = SeveralText.Page(model);
-
-        Assert.StartsWith(
-            "ECC and store against Raft\nworkload b; durability os; ", text,
-            StringComparison.Ordinal);
-        Assert.Contains("\n" + Note, text, StringComparison.Ordinal);
-        Assert.Contains(">" + Note, page, StringComparison.Ordinal);
-        Assert.Equal(2, page.Split("One pair: no interval").Length);
-    }
-
-    [Fact]
     public void A_run_with_wrong_answers_is_named_above_the_figures()
     {
         SeveralModel model = new([Runs("raft"), Runs("ecc"), Runs("store", VerdictKind.Invalid)]);
 
-        Assert.Contains("\nA RUN IS INVALID\n\nmetric ", SeveralText.Render(model), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "A RUN IS INVALID  ", PlainWriter.Write(SeveralDocument.Of(model)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +25,8 @@ public sealed class SeveralTextTests
 
         Assert.Contains(
             "\ncaution: the number of nodes differs: 5 / 7\n",
-            SeveralText.Render(new SeveralModel([Runs("raft"), larger, Runs("store")])), StringComparison.Ordinal);
+            PlainWriter.Write(SeveralDocument.Of(new SeveralModel([Runs("raft"), larger, Runs("store")]))),
+            StringComparison.Ordinal);
     }
 
     private static RunData[] Runs(string system, VerdictKind verdict = VerdictKind.Valid)

@@ -128,7 +128,7 @@ public sealed class EditedFilesTests : IDisposable
     {
         RunData run = RunData.Load(_folder.FullPath);
         Findings findings = new(run);
-        return SummaryText.Render(run) + RunPage.Render(findings, RunReport.Figures(findings));
+        return SummaryForms.Render(run) + HtmlWriter.Write(RunDocument.Of(findings.Run));
     }
 
     /// <summary>Paths of all members; of a list those of its first item.</summary>

@@ -20,7 +20,7 @@ public sealed class RunDataTests : IDisposable
         Assert.Equal(written.Windows[^1], read.Windows[^1]);
         Assert.Equal(written.Faults, read.Faults);
         Assert.Equal(written.Nodes, read.Nodes);
-        Assert.Equal(SummaryText.Render(written with { Folder = read.Folder }), SummaryText.Render(read));
+        Assert.Equal(SummaryForms.Render(written with { Folder = read.Folder }), SummaryForms.Render(read));
     }
 
     [Fact]
@@ -42,10 +42,10 @@ public sealed class RunDataTests : IDisposable
         RunData run = RunData.Load(folder);
 
         Assert.False(run.Summary.Complete);
-        Assert.StartsWith("UNCHECKED  the run was cut off", SummaryText.Render(run),
+        Assert.StartsWith("UNCHECKED  the run was cut off", SummaryForms.Render(run),
             StringComparison.Ordinal);
         Assert.Contains("The run was interrupted",
-            RunPage.Render(new Findings(run), RunReport.Figures(new Findings(run))),
+            HtmlWriter.Write(RunDocument.Of(run)),
                 StringComparison.Ordinal);
     }
 

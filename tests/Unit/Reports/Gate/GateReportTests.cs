@@ -82,11 +82,12 @@ public sealed class GateReportTests : IDisposable
         gate.Series.Add([Save(1, true), Save(1, true)], [Save(1, false), Save(1, false)]);
 
         const string missed = "read.p99 < 20ms, kept by 1 of 4 runs of the candidate";
-        Assert.Equal("LIMIT MISSED: " + missed, GateText.Sentence(gate));
-        JUnitCase[] cases = [.. GateText.Cases(gate).Where(c => c.Suite == "limits")];
+        Assert.Equal("LIMIT MISSED: " + missed, GateDocument.Sentence(gate));
+        JUnitCase[] cases = [.. GateDocument.Cases(gate).Where(c => c.Suite == "limits")];
         Assert.Equal(("read.p99 < 20ms", missed), (Assert.Single(cases).Name, cases[0].Failure));
         Assert.Equal(new GateLimit("read.p99 < 20ms", 3, 4), Assert.Single(GateFile.Of(gate).Limits));
-        Assert.Contains("runs: 8 in turns; 1 more did not count and was made again", GateText.Render(gate, 200),
+        Assert.Contains("runs: 8 in turns; 1 more did not count and was made again",
+            PlainWriter.Write(GateDocument.Of(gate), 200),
             StringComparison.Ordinal);
     }
 
@@ -98,8 +99,8 @@ public sealed class GateReportTests : IDisposable
             Baseline = new GateBuild("git:main (1234567)", "", ""), Reason = "nothing has changed", Counted = null,
             NotCounted = "for nothing was built",
         };
-        Assert.Equal("no regression: nothing has changed", GateText.Sentence(gate));
-        string text = GateText.Render(gate, 200);
+        Assert.Equal("no regression: nothing has changed", GateDocument.Sentence(gate));
+        string text = PlainWriter.Write(GateDocument.Of(gate), 200);
         Assert.Contains("baseline: git:main (1234567)\n", text, StringComparison.Ordinal);
         Assert.Contains("counters: not compared, for nothing was built\n", text, StringComparison.Ordinal);
     }

@@ -111,15 +111,15 @@ public sealed class BrowserTests
         CsvRows.Write(folder.NodesPath, run.Nodes);
         Findings findings = new(RunData.Load(folder.FullPath));
         string page = temporary.In("run.html");
-        File.WriteAllText(page, RunPage.Render(findings, RunReport.Figures(findings)));
+        File.WriteAllText(page, HtmlWriter.Write(RunDocument.Of(findings.Run)));
 
         string comparison = temporary.In("comparison.html");
         ComparisonModel model = new([new FakeRun(2) { Strategy = "raft" }.Build()], [run], new ComparisonRules());
-        File.WriteAllText(comparison, ComparisonPage.Render(model, ComparisonCharts.All(model)));
+        File.WriteAllText(comparison, HtmlWriter.Write(ComparisonDocument.Of(model)));
 
         string sweep = temporary.In("sweep.html");
         SweepModel sizes = SweepTests.Model(SweepTests.Side("raft"), SweepTests.Side("ecc"));
-        File.WriteAllText(sweep, SweepPage.Render(sizes, SweepCharts.All(sizes), c => $"{c.ValueBytes}"));
+        File.WriteAllText(sweep, HtmlWriter.Write(SweepDocument.Of(sizes)));
 
         using Stream script = typeof(BrowserTests).Assembly.GetManifestResourceStream("browser.js")!;
         using StreamReader reader = new(script);

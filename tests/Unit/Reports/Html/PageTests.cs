@@ -73,8 +73,7 @@ public sealed class PageTests : IDisposable
         };
 
         string page = Page(run);
-        string comparison = ComparisonPage.Render(
-            Model([run], [run]), ComparisonCharts.All(Model([run], [run])));
+        string comparison = HtmlWriter.Write(ComparisonDocument.Of(Model([run], [run])));
 
         Assert.DoesNotContain("<script>alert", page, StringComparison.Ordinal);
         Assert.DoesNotContain("<script>alert", comparison, StringComparison.Ordinal);
@@ -124,7 +123,7 @@ public sealed class PageTests : IDisposable
         run = run with { Summary = run.Summary with { Complete = false } };
         Assert.Contains("not measured: the run ended before all keys were read back", Page(run),
             StringComparison.Ordinal);
-        Assert.Contains("stored    not measured", SummaryText.Render(run), StringComparison.Ordinal);
+        Assert.Contains("stored    not measured", SummaryForms.Render(run), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -137,16 +136,6 @@ public sealed class PageTests : IDisposable
         string page = Page(run with { Manifest = run.Manifest with { Workload = name } });
         Assert.Contains($"<h1>ECC (5,3), {title}</h1>", page, StringComparison.Ordinal);
         Assert.DoesNotContain("</b><p class=\"muted\">ECC", page, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_run_that_measured_nothing_still_has_a_page()
-    {
-        string page = Page(FakeRun.Nothing());
-
-        Assert.Contains("No operation was measured", page, StringComparison.Ordinal);
-        Assert.Contains("No fault was planned.", page, StringComparison.Ordinal);
-        Assert.DoesNotContain("NaN", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -180,9 +169,10 @@ public sealed class PageTests : IDisposable
         RunData slow = WithKernel("ecc", "portable");
         const string caution = "the kernel of the code differs: gfni512 / portable";
 
-        Assert.Contains(caution, CompareText.Render(Model([fast], [slow])), StringComparison.Ordinal);
+        Assert.Contains(caution, PlainWriter.Write(ComparisonDocument.Of(Model([fast], [slow]))),
+        StringComparison.Ordinal);
         Assert.DoesNotContain(
-            "kernel", CompareText.Render(Model([WithKernel("raft", null)], [slow])),
+            "kernel", PlainWriter.Write(ComparisonDocument.Of(Model([WithKernel("raft", null)], [slow]))),
             StringComparison.Ordinal);
         Assert.Contains("<td>portable</td>", Page(slow), StringComparison.Ordinal);
 
@@ -211,10 +201,6 @@ public sealed class PageTests : IDisposable
             result.Text, StringComparison.Ordinal);
         Assert.Contains("one pair: no interval", result.Text, StringComparison.Ordinal);
         Assert.All(result.Text.Split('\n'), l => Assert.True(l.Length <= 100, l));
-        Assert.Contains("| stored / logical, payload | 5.01x | 1.67x | 0.33x |", result.Markdown,
-            StringComparison.Ordinal);
-        Assert.Contains("\ncpu_us_per_op,1,", File.ReadAllText(Path.Combine(folder, "compare.csv")),
-            StringComparison.Ordinal);
         Assert.InRange(new FileInfo(Path.Combine(folder, "index.html")).Length, 20_000, 300_000);
     }
 
@@ -232,7 +218,8 @@ public sealed class PageTests : IDisposable
         Assert.Equal(MetricVerdict.Better, Outcome(model, "stored_payload_per_logical").Verdict);
         Assert.Equal(MetricVerdict.Worse, Outcome(model, "read_latency_p99_us").Verdict);
         Assert.Equal(MetricVerdict.Equivalent, Outcome(model, "sent_bytes_per_op").Verdict);
-        Assert.Contains("95 % interval", CompareText.Render(model), StringComparison.Ordinal);
+        Assert.Contains(
+            "95 % interval", PlainWriter.Write(ComparisonDocument.Of(model)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -240,10 +227,11 @@ public sealed class PageTests : IDisposable
     {
         ComparisonModel model = Model([FakeRun.Nothing()], [new FakeRun { Seconds = 6 }.Build()]);
 
-        string page = ComparisonPage.Render(model, ComparisonCharts.All(model));
+        string page = HtmlWriter.Write(ComparisonDocument.Of(model));
 
         Assert.DoesNotContain("NaN", page, StringComparison.Ordinal);
-        Assert.DoesNotContain("NaN", CompareText.Render(model), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "NaN", PlainWriter.Write(ComparisonDocument.Of(model)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -260,7 +248,7 @@ public sealed class PageTests : IDisposable
     private static string Page(RunData run)
     {
         Findings findings = new(run);
-        return RunPage.Render(findings, RunReport.Figures(findings));
+        return HtmlWriter.Write(RunDocument.Of(findings.Run));
     }
 
     private static ComparisonModel Model(

@@ -180,10 +180,10 @@ public sealed class LimitTests
             },
         };
 
-        var text = SummaryText.Render(run);
+        var text = SummaryForms.Render(run);
         Assert.Matches(@"\nread\.p99 < 20ms<script> +MISSED +21\.00 ms\n", text);
         Assert.Matches(@"\ngoodput > 5 +met +9/s\n", text);
-        var page = RunPage.Render(new Findings(run), []);
+        var page = HtmlWriter.Write(RunDocument.Of(run));
         Assert.Contains("read.p99 &lt; 20ms&lt;script&gt;</td><td><span class=\"mark bad\">MISSED</span></td>"
             + "<td>21.00 ms", page, StringComparison.Ordinal);
         Assert.Contains(@"| read.p99 \< 20ms\<script\> | MISSED | 21.00 ms |",

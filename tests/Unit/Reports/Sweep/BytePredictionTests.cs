@@ -1,4 +1,5 @@
 using Testbed.Reports;
+using Testbed.Results;
 using Testbed.Store;
 using Testbed.Wire;
 
@@ -133,14 +134,16 @@ public sealed class BytePredictionTests
     public void Large_values_come_near_n_over_k_stored_and_sent_and_one_value_read(
         int nodes, int elements, double times)
     {
-        var ecc = new BytePrediction { IsCoded = true, Nodes = nodes, DataElements = elements };
+        var ecc = new BytePrediction { Redundancy = Redundancy.ErasureCoding, Nodes = nodes,
+        DataElements = elements };
         const int value = 6 << 20;
         Assert.Equal(times, ecc.StoredPayload(value) / value, 3);
         Assert.Equal(times, ecc.StoredTotal(value) / value, 3);
         Assert.Equal(times, ecc.Put(value).Total.Least / value, 2);
         Assert.Equal(times, ecc.Put(value).ByClients.Most / value, 2);
         Assert.Equal(1, ecc.Get(value).Total.Most / value, 2);
-        var raft = new BytePrediction { IsCoded = false, Nodes = nodes, DataElements = 1 };
+        var raft = new BytePrediction { Redundancy = Redundancy.Replication, Nodes = nodes,
+            DataElements = 1 };
         Assert.Equal(nodes, raft.StoredTotal(value) / value, 3);
         Assert.InRange(raft.Put(value).Total.Most / value, nodes, nodes * 1.001);
         Assert.Equal(1, raft.Get(value).Total.Most / value, 2);
@@ -174,5 +177,6 @@ public sealed class BytePredictionTests
     }
 
     private static BytePrediction Of(string strategy) =>
-        new() { IsCoded = strategy == "ecc", Nodes = 5, DataElements = 3 };
+        new() { Redundancy = strategy == "ecc" ? Redundancy.ErasureCoding : Redundancy.Replication, Nodes = 5,
+            DataElements = 3 };
 }

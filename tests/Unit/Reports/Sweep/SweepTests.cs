@@ -99,7 +99,8 @@ public sealed class SweepTests : IDisposable
     public void The_csv_has_a_row_for_every_metric_size_and_run()
     {
         SweepModel model = Model([.. Side("raft"), .. Side("raft")], [.. Side("ecc"), .. Side("ecc")]);
-        string[] lines = SweepText.Csv(model).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        CsvRows.Write(Path.Combine(folder, "sweep.csv"), SweepDocument.Rows(model));
+        string[] lines = File.ReadAllLines(Path.Combine(folder, "sweep.csv"));
         Assert.Equal(
             "metric,value_bytes,side,strategy,run,measured,predicted_least,predicted_most,deviation",
             lines[0]);
@@ -143,7 +144,7 @@ public sealed class SweepTests : IDisposable
     {
         RunData[] nothing = [.. Sizes.Select(s => Sized(FakeRun.Nothing(), s))];
         SweepModel model = Model(nothing, nothing);
-        Assert.DoesNotContain("NaN", SweepText.Render(model), StringComparison.Ordinal);
+        Assert.DoesNotContain("NaN", PlainWriter.Write(SweepDocument.Of(model)), StringComparison.Ordinal);
         foreach (Figure figure in SweepCharts.All(model))
         {
             Assert.DoesNotContain("NaN", SvgRenderer.Render(figure), StringComparison.Ordinal);
@@ -240,7 +241,8 @@ public sealed class SweepTests : IDisposable
         (long)(500 * (sent.ByNodes.Least + sent.ByNodes.Most)));
 
     private static BytePrediction Prediction(string strategy) =>
-        new() { IsCoded = strategy == "ecc", Nodes = 5, DataElements = strategy == "ecc" ? 3 : 1 };
+        new() { Redundancy = strategy == "ecc" ? Redundancy.ErasureCoding : Redundancy.Replication, Nodes = 5,
+            DataElements = strategy == "ecc" ? 3 : 1 };
 
     internal static SweepModel Model(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate) => new(

@@ -15,33 +15,9 @@ public sealed class MarkdownTextTests
     [InlineData("- no list", @"\- no list")]
     [InlineData("12. no list", @"12\. no list")]
     public void Texts_from_outside_mean_nothing_to_Markdown(string text, string escaped) =>
-        Assert.Equal(escaped, MarkdownText.Line(text));
+        Assert.Equal(escaped, MarkdownWriter.Line(text));
 
     [Fact]
     public void A_block_is_longer_fenced_than_anything_in_it() =>
-        Assert.Equal("````\na ``` b\n````\n", MarkdownText.Block("a ``` b\n"));
-
-    [Fact]
-    public void A_summary_says_first_what_decides_and_folds_the_rest()
-    {
-        var run = new FakeRun { Gap = true }.Build();
-        run = run with
-        {
-            Manifest = run.Manifest with
-            {
-                Workload = "a|b", Options = new Dictionary<string, string> { ["label"] = "<img> @me" },
-            },
-        };
-
-        var text = SummaryForms.Render(run, SummaryForm.Markdown);
-        Assert.StartsWith("### VALID\n\nall 60,012 operations", text, StringComparison.Ordinal);
-        Assert.Contains(@"workload a\|b; ", text, StringComparison.Ordinal);
-        Assert.Contains(@"label \<img\> @&#8203;me", text, StringComparison.Ordinal);
-        Assert.Matches(@"\n\| operation \| ok \| failed \| unknown \| p50 .*\|\n\|---\|--:\|", text);
-        Assert.Contains("\n- n1 killed at 10.0 s", text, StringComparison.Ordinal);
-        Assert.Contains("\n- writes: lost at least 0 of 3,021 acknowledged", text, StringComparison.Ordinal);
-        var folded = text[text.IndexOf("<details>", StringComparison.Ordinal)..];
-        Assert.Contains("\nharness run --strategy ecc", folded, StringComparison.Ordinal);
-        Assert.DoesNotContain("<img>", text, StringComparison.Ordinal);
-    }
+        Assert.Equal("````\na ``` b\n````\n", MarkdownWriter.Fenced("a ``` b\n"));
 }

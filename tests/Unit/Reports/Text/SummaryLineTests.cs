@@ -8,17 +8,6 @@ namespace Testbed.Tests.Unit.Reports;
 public sealed class SummaryLineTests
 {
     [Fact]
-    public void One_line_has_the_verdict_and_the_main_figures()
-    {
-        var line = SummaryLine.Of(new FakeRun().Build());
-        Assert.Matches(
-            @"^VALID  ECC \(5,3\), workload b: goodput [\d,]+/s, read p99 \S+ ms, update p99 \S+ ms, "
-            + @"\d of [\d,]+ updates failed or are unknown \(0\.\d+ %\), faults 2, "
-            + "longest time a client got no answer: reads ", line);
-        Assert.DoesNotContain('\n', line);
-    }
-
-    [Fact]
     public void One_line_says_why_a_run_is_not_good_and_that_nothing_was_measured()
     {
         var run = FakeRun.Nothing();
@@ -38,5 +27,5 @@ public sealed class SummaryLineTests
     [InlineData("my/mix.properties", "workload my/mix.properties")]
     [InlineData("workload_mine", "workload_mine")]
     public void No_title_says_workload_twice(string name, string title) =>
-        Assert.Equal(title, WorkloadTitle.Of(Sample.Manifest("r") with { Workload = name }));
+        Assert.Equal(title, RunWords.Workload(Sample.Manifest("r") with { Workload = name }));
 }

@@ -1,9 +1,7 @@
-using System.Text;
-
 namespace Testbed.Reports;
 
-/// <summary>What a gate found, as text, Markdown and a test report.</summary>
-internal static class GateText
+/// <summary>The report of a gate; its page is that of the comparison.</summary>
+internal static class GateDocument
 {
     /// <summary>GitHub takes a summary of 1 MiB, but comments only of 65,536 characters.</summary>
     private const int MostMarkdown = 60_000;
@@ -24,48 +22,29 @@ internal static class GateText
         _ => $"{gate.Verdict.ToString().ToUpperInvariant()}: {gate.Reason}",
     };
 
-    /// <summary>Plain text, at most <paramref name="width"/> columns where tables allow.</summary>
-    public static string Render(GateFindings gate, int width)
+    public static Document Of(GateFindings gate) => new("Performance gate", Sentence(gate))
     {
-        TextLines lines = new(width);
-        lines.Wrap(Sentence(gate), 2);
-        lines.Blank();
-        foreach (string fact in Facts(gate))
-        {
-            lines.Wrap(fact, 2);
-        }
+        Blocks =
+        [
+            new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets),
+            Table.Of(gate.Costs.Take(MostCosts)).Text("operation", c => c.Title)
+                .Text("counter", c => c.Counter)
+                .Number("baseline", c => Units.Three(c.Baseline))
+                    .Number("candidate", c => Units.Three(c.Candidate))
+                .Text("verdict", c => c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed"),
+            gate.Series.Model is not { } model ? new Paragraphs([])
+                : ComparisonDocument.Ratios(model, gate.Deciding)
+                .Number("would be seen", o => o.Detectable is double least ? Units.WholePercent(least) : "")
+                .Text("verdict", o => CompareText.Word(o.Verdict)),
+        ],
+    };
 
-        if (gate.Costs.Count > 0)
-        {
-            lines.Blank();
-            lines.Add(Table(Costs(gate).Prepend(["operation", "counter", "baseline", "candidate", ""])));
-        }
-
-        if (gate.Deciding.Count > 0)
-        {
-            lines.Blank();
-            lines.Add(Table(Figures(gate)));
-        }
-
-        return lines.ToString();
-    }
-
-    /// <summary>Markdown for a pull request.</summary>
+    /// <summary>For a pull request, where nothing else says what it is about.</summary>
     public static string Markdown(GateFindings gate)
     {
-        StringBuilder text = new($"**Performance gate: {Escape(Sentence(gate))}**\n\n");
-        Table(text, Figures(gate));
-        if (gate.Costs.Count > 0)
-        {
-            Table(text, Costs(gate).Prepend(["operation", "counter", "baseline", "candidate", ""]));
-        }
-
-        foreach (string fact in Facts(gate))
-        {
-            text.Append("- ").Append(Escape(fact)).Append('\n');
-        }
-
-        return text.Length <= MostMarkdown ? text.ToString() : text.ToString(0, MostMarkdown) + "...\n";
+        Document document = Of(gate);
+        string text = MarkdownWriter.Write(document with { Answer = $"{document.Title}: {document.Answer}" });
+        return text.Length <= MostMarkdown ? text : text[..MostMarkdown] + "...\n";
     }
 
     /// <summary>A case for each operation that was counted and for each figure that decides.</summary>
@@ -169,55 +148,4 @@ internal static class GateText
 
     private static string Build(GateBuild build) =>
         build.Kind.Length == 0 ? build.Name : $"{build.Name}, {BuildWords.Of(build.Kind)}";
-
-    private static IEnumerable<string[]> Costs(GateFindings gate) => gate.Costs.Take(MostCosts).Select(c =>
-        new[]
-        {
-            c.Title, c.Counter, Units.Three(c.Baseline), Units.Three(c.Candidate),
-            c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed",
-        });
-
-    private static IEnumerable<string[]> Figures(GateFindings gate) => gate.Deciding.Select(o =>
-        {
-            Metric metric = gate.Series.Model!.MetricOf(o);
-            return new[]
-            {
-                metric.Label, metric.Format(o.BaselineMedian), metric.Format(o.CandidateMedian),
-                Units.Times(o.Ratio),
-                o.RatioInterval is Interval i ? $"{Units.Times(i.Low)} .. {Units.Times(i.High)}" : "",
-                o.Detectable is double d ? Units.WholePercent(d) : "",
-                CompareText.Word(o.Verdict),
-            };
-        }).Prepend(["figure", "baseline", "candidate", "ratio", "95 % interval", "would be seen", "verdict"]);
-
-    private static TextTable Table(IEnumerable<string[]> rows)
-    {
-        string[][] all = [.. rows];
-        TextTable table = new(all[0]);
-        table.Left(all[0].Length - 1);
-        foreach (string[] row in all[1..])
-        {
-            table.Add(row);
-        }
-
-        return table;
-    }
-
-    private static void Table(StringBuilder text, IEnumerable<string[]> rows)
-    {
-        string[][] all = [.. rows];
-        if (all.Length > 1)
-        {
-            text.Append("| ").AppendJoin(" | ", all[0]).Append(" |\n|")
-                .AppendJoin("|", all[0].Select(_ => "---")).Append("|\n");
-            foreach (string[] row in all[1..])
-            {
-                text.Append("| ").AppendJoin(" | ", row.Select(Escape)).Append(" |\n");
-            }
-
-            text.Append('\n');
-        }
-    }
-
-    private static string Escape(string text) => MarkdownText.Escape(text);
 }

@@ -2,8 +2,8 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a search for a rate found, as text and as rows.</summary>
-internal static class RateText
+/// <summary>The report of a search for a rate.</summary>
+internal static class RateDocument
 {
     /// <summary>The answer.</summary>
     public static string Headline(RateFindings search)
@@ -21,37 +21,33 @@ internal static class RateText
         return search.Ended is string why ? $"not done, for {why}; so far: {answer}" : answer;
     }
 
-    /// <summary>Plain text, at most <paramref name="width"/> columns where tables allow.</summary>
-    public static string Render(RateFindings search, int width)
+    public static Document Of(RateFindings search)
     {
-        TextLines lines = new(width);
-        lines.Wrap(Headline(search), 2);
-        lines.Blank();
-        lines.Wrap(SummaryText.Setting(search.Manifest), 2);
-        lines.Blank();
-        lines.Add(Table(search));
-        lines.Blank();
-        lines.Add(["again     " + search.Again]);
-        return lines.ToString();
-    }
-
-    /// <summary>A row for each run, by rate.</summary>
-    public static TextTable Table(RateFindings search)
-    {
-        string[] figures = ["reads.p99", "writes.p99"];
-        var columns = search.Phases.SelectMany(phase => figures.Select(figure => (
-            Name: figure.Replace('.', ' ') + (phase == PhaseNames.Measured ? "" : " in " + phase),
-            Of: (Func<Summary, string>)(run => Units.Micros(LatencyOf(run, phase, figure)))))).ToList();
-        TextTable table = new TextTable(["rate", "result", .. columns.Select(c => c.Name), "why"])
-            .Left(1).Left(columns.Count + 2);
-        foreach (RateRun run in search.Runs.OrderBy(run => run.Rate))
+        Manifest m = search.Manifest;
+        return new Document(
+            $"{RunWords.Store(m)}, {RunWords.Workload(m)}, the highest rate", Headline(search))
         {
-            table.Add([
-                Units.Rate(run.Rate), Word(run.Result), .. columns.Select(c => c.Of(run.Summary)), Why(run),
-            ]);
-        }
-
-        return table;
+            Subtitle = RunWords.Setting(m), Word = search.Met is double met ? Units.Rate(met) : "NOT FOUND",
+            Look = search.Ended is not null ? Look.Open : search.Met is null ? Look.Bad : Look.Good,
+            Blocks =
+            [
+                new Paragraphs([RunWords.Setting(m)]) { In = Media.Brief },
+                new Chart(RateChart.Build(search)) { HasTitle = false },
+                new Section("Runs", Runs(search), new LabelledList(Provenance.Again(search.Again))),
+                Provenance.HowToRead(
+                [
+                    "Every dot is a run on a fresh cluster, whose whole history was checked; one whose load could "
+                        + "not be offered in full has none. Where a rate was tried more than once, the line goes "
+                        + "through the middle one.",
+                    "Latency counts from the intended start of an operation and covers all that were offered: one "
+                        + "without an answer takes for ever.",
+                    "Two runs kept the limits at the rate that was found, or above it. Other work on the machine "
+                        + "makes runs worse, never better; so a search is done when a rate 9 % higher is unlikely. "
+                        + "Misses below the rate that was found show how often that happened here: leave room for it.",
+                ]),
+                Provenance.Of(m, "Provenance of the first run"),
+            ],
+        };
     }
 
     /// <summary>Latency over rate, for a file.</summary>
@@ -67,6 +63,15 @@ internal static class RateText
     /// <summary>Latency of all reads or writes of a phase in us; null: there were none.</summary>
     public static double? LatencyOf(Summary run, string phase, string figure) =>
         LimitFigures.Find(figure)?.Of(run, phase).Value;
+
+    private static Table Runs(RateFindings search) => Table.Of(search.Runs.OrderBy(run => run.Rate))
+        .Number("rate", run => Units.Rate(run.Rate))
+        .Verdict("result", run => Word(run.Result),
+            run => run.Result == RateResult.Met ? Tone.Green : Tone.Vermilion)
+        .Each(search.Phases, (table, phase) => table.Each(["reads", "writes"], (_, kind) => table.Number(
+            $"{kind} p99" + (phase == PhaseNames.Measured ? "" : " in " + phase),
+            run => Units.Micros(LatencyOf(run.Summary, phase, kind + ".p99")))))
+        .Text("why", Why);
 
     private static string TooHigh(RateFindings search, double rate) => Units.Rate(rate)
         + (search.Runs.Where(run => run.Rate == rate).All(run => run.Result == RateResult.Overloaded)

@@ -14,10 +14,9 @@ public static class SummaryLine
         ArgumentNullException.ThrowIfNull(run);
         Findings findings = new(run);
         Manifest m = run.Manifest;
-        string code = m.SystemFacts.IsCoded ? $"({m.Nodes},{m.DataElements})" : $"({SummaryText.NodeCount(m)})";
         string reason = findings.Standing.Look == Look.Good ? "" : $"{run.Summary.VerdictReason}; ";
-        return TableLayout.Printable($"{findings.Standing.Word}  {reason}{m.SystemFacts.Title} {code}, "
-            + $"{WorkloadTitle.Of(m)}: {string.Join(", ", Figures(findings))}");
+        return TableLayout.Printable($"{findings.Standing.Word}  {reason}{RunWords.Store(m)}, "
+            + $"{RunWords.Workload(m)}: {string.Join(", ", Figures(findings))}");
     }
 
     private static IEnumerable<string> Figures(Findings findings)

@@ -22,14 +22,14 @@ public static class SummaryForms
     /// <param name="run">The run.</param>
     /// <param name="form">How.</param>
     /// <param name="width">Most columns of plain text.</param>
-    public static string Render(RunData run, SummaryForm form, int width = 100)
+    public static string Render(RunData run, SummaryForm form = SummaryForm.Text, int width = 100)
     {
         ArgumentNullException.ThrowIfNull(run);
         return form switch
         {
             SummaryForm.Json => RunFolder.TextOf(run.Summary),
-            SummaryForm.Markdown => SummaryMarkdown.Render(run),
-            _ => SummaryText.Render(run, width),
+            SummaryForm.Markdown => MarkdownWriter.Write(RunDocument.Of(run, withCharts: false)),
+            _ => PlainWriter.Write(RunDocument.Of(run, withCharts: false), Math.Max(60, width)),
         };
     }
 

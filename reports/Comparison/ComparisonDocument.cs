@@ -1,0 +1,81 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The report of a comparison of two sides.</summary>
+internal static class ComparisonDocument
+{
+    public static Document Of(ComparisonModel model)
+    {
+        ILookup<bool, MetricOutcome> isFirst =
+            model.Outcomes.ToLookup(o => o.Metric.IsPrimary || o.Verdict != MetricVerdict.Inconclusive);
+        return new Document(
+            $"{model.CandidateLabel} against {model.BaselineLabel}", CompareText.Headline(model))
+        {
+            Subtitle = ComparisonCharts.Subtitle(model), Word = model.Banner.Word, Look = model.Banner.Look,
+            Remarks = [.. model.Fails.Select(rule => rule.Sentence)],
+            Blocks =
+            [
+                new Paragraphs(
+                    model.Outcomes.Count > 0 ? [] : ["no metric has a value in both runs of a pair"]),
+                Metrics(model, model.Outcomes) with { In = Media.Brief },
+                Metrics(model, isFirst[true]) with { In = Media.Page },
+                new Paragraphs([Setting(model), .. CompareText.Notes(model)], ParagraphStyle.Notes),
+                Section.Appendix(
+                    $"{isFirst[false].Count()} more metrics, none of them decided",
+                    Metrics(model, isFirst[false])),
+                .. ComparisonCharts.All(model).Select((figure, i) => new Chart(figure) { HasTitle = i > 0 }),
+                Provenance.Runs(model.Sides),
+                Provenance.NotTested(model.Runs),
+                Provenance.HowToRead(
+                [
+                    "The run on a fresh cluster is the sample, never the operation: thousands of operations of one "
+                        + "run are one value.",
+                    "Pairs share a seed and stand next to each other in time, so that slow drifts of the machine "
+                        + "cancel. Charts over time and of bytes show the first pair.",
+                    "Better, worse and equivalent are said only when the data carry it; everything else is "
+                        + "inconclusive, never a silent pass.",
+                    "An interval speaks for its metric alone. p allows for all metrics that are looked at: a change "
+                        + $"is certain where it is at most {Units.Three(model.Rules.Level)}.",
+                    "These metrics decide: CPU per operation, goodput, and p50 and p99 of the most frequent reads "
+                        + "and writes. The others tell more about them.",
+                    .. Provenance.Terms(model.Runs),
+                ]),
+                Provenance.Of(model.Baseline[0].Run.Manifest, "Provenance of the baseline's first run"),
+                Provenance.Of(model.Candidate[0].Run.Manifest, "Provenance of the candidate's first run"),
+            ],
+        };
+    }
+
+    /// <summary>One row per metric and pair, in base units: the raw data behind every claim.</summary>
+    public static IEnumerable<ComparisonRow> Rows(ComparisonModel model) =>
+        from metric in model.Metrics
+        from pair in model.Baseline.Zip(model.Candidate).Index()
+        select new ComparisonRow(
+            metric.Key, pair.Index + 1, pair.Item.First.Run.Manifest.RunId,
+            pair.Item.Second.Run.Manifest.RunId,
+            Units.Finite(metric.Value(pair.Item.First)), Units.Finite(metric.Value(pair.Item.Second)));
+
+    /// <summary>What both sides ran under.</summary>
+    public static string Setting(ComparisonModel model)
+    {
+        Manifest m = model.Baseline[0].Run.Manifest;
+        return $"{RunWords.Workload(m)}; {RunWords.Load(m)}; durability {m.Durability}; {m.Cluster} cluster";
+    }
+
+    /// <summary>The columns that comparisons and gates begin with.</summary>
+    public static Table<MetricOutcome> Ratios(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>
+        Table.Of(outcomes).Text("metric", o => o.Metric.Label)
+            .Number(model.BaselineLabel, o => model.MetricOf(o).Format(o.BaselineMedian))
+            .Number(model.CandidateLabel, o => model.MetricOf(o).Format(o.CandidateMedian))
+            .Number("ratio", o => Units.Times(o.Ratio))
+            .Number(model.Pairs >= PairedComparison.LeastPairs ? "95 % interval" : "range",
+                o => o.RatioInterval is Interval i ? $"{Units.Times(i.Low)} .. {Units.Times(i.High)}" : "");
+
+    private static Table Metrics(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>
+        Ratios(model, outcomes).Number("noise", o => Units.Times(o.Metric.NoiseRatio))
+            .Number("lower in", o => $"{o.Lower}/{o.Pairs}")
+            .Number("p", o => model.Pairs > 1 && !o.Metric.IsCounted ? Units.Three(o.AdjustedPValue) : "",
+                Media.Page)
+            .Verdict("verdict", o => CompareText.Word(o.Verdict), ComparisonCharts.VerdictTone);
+}

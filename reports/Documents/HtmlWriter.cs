@@ -1,0 +1,127 @@
+using System.Net;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// Writes a document as a page: one file, nothing loaded from anywhere, light and dark. Its own script lets
+/// one look into charts; no other may run, and without it the page says the same.
+/// </summary>
+internal static class HtmlWriter
+{
+    // Of the script as it stands in the page; a test says the right one after a change. To compute it here
+    // would take OpenSSL, which a machine without .NET may lack.
+    private const string ScriptHash = "w+eZc1forpigZIRrDqtf0WcNwb/mVqqsHBjEQfGavWg=";
+    private const string Policy =
+        $"default-src 'none';style-src 'unsafe-inline';script-src 'sha256-{ScriptHash}';"
+        + "base-uri 'none';form-action 'none'";
+
+    private const string DataTag = "<script type=\"application/json\">";
+
+    private static readonly string Script = Read("page.js");
+    private static readonly string Css = $":root{{{Colours(Palette.Light, "#f6f8fa", "#ffffff", "#dfe4ea")}}}"
+        + "@media screen and (prefers-color-scheme:dark)"
+        + $"{{:root{{{Colours(Palette.Dark, "#14181d", "#1d232a", "#333c46")}}}}}\n"
+        + string.Concat(Enum.GetValues<Tone>().Select(Name).Select(name => $".{name}{{color:var(--{name})}}"))
+        + Read("page.css");
+
+    public static string Write(Document document)
+    {
+        string look = document.Look switch { null => "", Look.Good => " good", Look.Bad => " bad", _ =>
+            " open" };
+        string answer = document.NeedsWord ? document.Answer
+            : ChartNames.Below(document.Title, document.Answer);
+        string body = Write(document.Blocks);
+        return "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
+            + $"<meta http-equiv=\"Content-Security-Policy\" content=\"{Policy}\">"
+            + "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">"
+            + "<meta name=\"color-scheme\" content=\"light dark\">"
+            + Element("title", $"{document.Title}: {document.Word}")
+                + $"<style>{Css}</style></head><body><main>\n"
+            + Element("h1", document.Title) + Element("p", document.Subtitle, "muted")
+            + $"<div class=\"verdict{look}\">{Element("b", document.Word)}"
+            + Each(document.Remarks.Prepend(answer), line => Element("p", line)) + $"</div>\n{body}</main>"
+            + (body.Contains(DataTag, StringComparison.Ordinal) ? $"<script>{Script}</script>" : "")
+            + "</body></html>\n";
+    }
+
+    private static string Write(IEnumerable<Block> blocks) =>
+        Each(Block.Shown(blocks, Media.Page), block => Write(block).TrimEnd('\n') + "\n");
+
+    private static string Write(Block block) => block switch
+    {
+        // The script folds it: without one, and on paper, it is open.
+        Section section when section.FoldedIn.HasFlag(Media.Page) =>
+            $"<details class=\"fold\" open>{Element("summary", section.Heading)}{Write(section.Blocks)}</details>",
+        Section section => Element("h2", section.Heading) + Write(section.Blocks),
+        Paragraphs { Style: ParagraphStyle.Bullets } list =>
+            $"<ul>{Each(list.Lines, l => Element("li", l))}</ul>",
+        Paragraphs text =>
+            Each(text.Lines, l => Element("p", l, text.Style == ParagraphStyle.Notes ? "muted" : "")),
+        LabelledList facts => $"<dl>{Each(facts.Items.Where(fact => fact.Lines.Count > 0), Write)}</dl>",
+        Listing listing => Element("pre", listing.Text),
+        Table table => Write(table.Columns(Media.Page), table.RowCount),
+        Chart chart => Write(chart),
+        Tiles tiles => "<div class=\"cards\">" + Each(tiles.Items, tile => "<div class=\"card\">"
+            + Element("span", tile.Name) + Element("b", tile.Value) + Element("i", tile.Context) + "</div>")
+                + "</div>",
+        LinkList links => "<ul>" + Each(links.Items, link =>
+            $"<li><a href=\"{WebUtility.HtmlEncode(link.Path)}\">{WebUtility.HtmlEncode(link.Text)}</a></li>") + "</ul>",
+        _ => throw new ArgumentException($"no way to write {block.GetType().Name}", nameof(block)),
+    };
+
+    private static string Write(Labelled fact) => Element("dt", fact.Label)
+        + Each(fact.Lines,
+            line => fact.IsCommand ? $"<dd>{Element("code", line)}</dd>" : Element("dd", line));
+
+    private static string Write(Chart chart) => $"<figure id=\"{chart.Figure.Name}\"><figcaption>"
+        + Element("b", chart.HasTitle ? chart.Figure.Title : "") + Element("p", chart.Note, "muted")
+        + $"</figcaption>{SvgRenderer.Render(chart.Figure)}"
+        + (FigureData.Json(chart.Figure) is { } data ? $"{DataTag}{data}</script>" : "") + "</figure>";
+
+    private static string Write(List<Column> all, int rows)
+    {
+        // A narrow screen shows the first columns, so verdicts come right after the names.
+        Column[] columns = [all[0], .. all.Skip(1).OrderBy(column => column.Tones is null)];
+        static string Cell(string tag, Column column, string html) =>
+            $"<{tag}{(column.IsLeft ? "" : " class=\"n\"")}>{html}</{tag}>";
+        string Row(int i) => Each(columns, column => Cell("td", column, column.Tones is null
+            ? WebUtility.HtmlEncode(column.Cells[i])
+                : Element("span", column.Cells[i], Mark(column.Tones[i]))));
+        return "<div class=\"scroll\"><table><thead><tr>"
+            + Each(columns, column => Cell("th", column, WebUtility.HtmlEncode(column.Header)))
+            + $"</tr></thead><tbody>{Each(Enumerable.Range(0, rows), i => $"<tr>{Row(i)}</tr>")}</tbody></table></div>";
+    }
+
+    private static string Mark(Tone tone) => tone switch
+    {
+        Tone.Green => "mark good",
+        Tone.Vermilion => "mark bad",
+        Tone.Blue => "mark same",
+        _ => "mark",
+    };
+
+    private static string Each<T>(IEnumerable<T> items, Func<T, string> html) =>
+        string.Concat(items.Select(html));
+
+    /// <summary>With its text encoded; nothing for an empty one.</summary>
+    private static string Element(string tag, string text, string cssClass = "") => text.Length == 0 ? ""
+        : $"<{tag}{(cssClass.Length == 0 ? "" : $" class=\"{cssClass}\"")}>{WebUtility.HtmlEncode(
+            text)}</{tag}>";
+
+    private static string Name(Tone tone) => tone.ToString().ToLowerInvariant();
+
+    private static string Colours(Func<Tone, string> colour, string ground, string card, string line) =>
+        Each(Enum.GetValues<Tone>(), tone => $"--{Name(tone)}:{colour(tone)};")
+        + $"--ground:{ground};--card:{card};--line:{line}";
+
+    /// <summary>A file that comes with the assembly, without what only its authors need.</summary>
+    private static string Read(string name)
+    {
+        using StreamReader reader = new(typeof(HtmlWriter).Assembly.GetManifestResourceStream(name)
+            ?? throw new InvalidOperationException($"{name} is not in the assembly"));
+        return string.Join('\n', reader.ReadToEnd().Split('\n').Select(line => line.Trim())
+            .Where(line => line.Length > 0 && !line.StartsWith("//", StringComparison.Ordinal)
+                && !line.StartsWith("/*", StringComparison.Ordinal)));
+    }
+}

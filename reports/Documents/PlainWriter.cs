@@ -1,0 +1,119 @@
+using System.Text;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// Writes a document for a terminal: no colour codes, and no control characters from outside.
+/// </summary>
+internal sealed class PlainWriter
+{
+    private const int LabelWidth = 10;
+    private const int MaxListingLines = 12;
+
+    private readonly StringBuilder text = new();
+    private readonly int width;
+
+    private PlainWriter(int width) => this.width = width;
+
+    /// <summary>At most so many columns; paths, commands and single cells may be longer.</summary>
+    public static string Write(Document document, int width = 100)
+    {
+        PlainWriter writer = new(width);
+        string word = document.NeedsWord ? document.Word + "  " : "";
+        writer.Wrap(word + document.Answer, Math.Max(2, word.Length));
+        writer.Write(new Paragraphs(document.Remarks));
+        writer.Write(new Section("", document.Blocks));
+        return writer.text.ToString();
+    }
+
+    private void Write(Block block)
+    {
+        switch (block)
+        {
+            case Section section:
+                foreach (Block part in Block.Shown(section.Blocks, Media.Text)
+                    .Where(part => part is not (Chart or Tiles or LinkList)))
+                {
+                    text.Append(part is Section ? "" : "\n");
+                    Write(part);
+                }
+
+                break;
+            case Paragraphs paragraphs:
+                paragraphs.Lines.ToList().ForEach(line => Wrap(line, 2));
+                break;
+            case LabelledList facts:
+                facts.Items.ToList().ForEach(Write);
+                break;
+            case Listing listing:
+                string[] lines = listing.Text.ReplaceLineEndings("\n").Trim().Split('\n');
+                Wrap(listing.Label, 0);
+                lines.Take(MaxListingLines).ToList().ForEach(line => Wrap("  " + line, 4));
+                text.Append(lines.Length > MaxListingLines ? "  ...\n" : "");
+                break;
+            case Table table:
+                List<Column> columns = table.Columns(Media.Text);
+                string[][] rows =
+                [
+                    [.. columns.Select(column => column.Header)],
+                    .. Enumerable.Range(0, table.RowCount)
+                        .Select(i => columns.Select(c => c.Cells[i]).ToArray()),
+                ];
+                TableLayout.Lines(rows, i => columns[i].IsLeft, width).ToList().ForEach(Line);
+                break;
+        }
+    }
+
+    private void Write(Labelled fact)
+    {
+        foreach ((int i, string line) in fact.Lines.Index())
+        {
+            string label = (i == 0 ? fact.Label : "").PadRight(LabelWidth);
+            if (fact.IsCommand)
+            {
+                Line(label + line);
+            }
+            else
+            {
+                Wrap(label + line, LabelWidth + 2);
+            }
+        }
+    }
+
+    private void Line(string line) => text.Append(TableLayout.Printable(line).TrimEnd()).Append('\n');
+
+    /// <summary>Breaks a line at spaces; further lines are indented by <paramref name="hang"/>.</summary>
+    private void Wrap(string line, int hang)
+    {
+        string rest = TableLayout.Printable(line);
+        while (rest.Length > width)
+        {
+            int cut = rest.LastIndexOf(' ', width);
+            while (cut > hang && PartsUnit(rest, cut))
+            {
+                cut = rest.LastIndexOf(' ', cut - 1);
+            }
+
+            // A word longer than the line (a path) stays whole: it is there to be copied.
+            cut = cut <= hang ? rest.IndexOf(' ', Math.Min(Math.Max(width, hang + 1), rest.Length)) : cut;
+            if (cut < 0 || string.IsNullOrWhiteSpace(rest[cut..]))
+            {
+                break;
+            }
+
+            Line(rest[..cut]);
+            rest = new string(' ', hang) + rest[cut..].TrimStart();
+        }
+
+        Line(rest);
+    }
+
+    /// <summary>The space between a number and its unit is no place for a break.</summary>
+    private static bool PartsUnit(string text, int space)
+    {
+        int end = text.AsSpan(space + 1).IndexOfAny(" ,;:)");
+        string next = end < 0 ? text[(space + 1)..] : text.Substring(space + 1, end);
+        return char.IsAsciiDigit(text[space - 1])
+            && (next is "ns" or "us" or "ms" or "s" or "B" or "kB" or "MB" or "GB" or "%");
+    }
+}

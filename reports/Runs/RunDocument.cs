@@ -1,0 +1,231 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The report of one run.</summary>
+internal static class RunDocument
+{
+    /// <summary>Faults and rebuilds that get a sentence, and a row on the page; the files have all.</summary>
+    private const int MaxSentences = 6;
+    private const int MaxFaultRows = 100;
+
+    public static Document Of(RunData run, bool withCharts = true)
+    {
+        Findings findings = new(run);
+        (Manifest m, Summary summary) = (run.Manifest, run.Summary);
+        string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
+        return new Document($"{RunWords.Store(m)}, {RunWords.Workload(m)}", summary.VerdictReason)
+        {
+            Subtitle = string.Join(" · ", subtitle.OfType<string>()),
+            Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
+            Remarks = findings.Shortened is { } shortened ? [shortened] : [],
+            Blocks =
+            [
+                new Section(
+                    "Counterexample", new Listing("counterexample", summary.Check.Counterexample ?? ""),
+                    new LinkList(Has(run, "checks/timeline.html")
+                        ? [("Counterexamples as timelines", "../checks/timeline.html")] : [])),
+                new Paragraphs(
+                    [RunWords.Setting(m) + string.Concat(m.Labels.Select(l => "; label " + l)),
+                    Rate(findings)])
+                {
+                    In = Media.Brief,
+                },
+                new Section("Limits", Limits(summary)),
+                new Tiles([.. Tiles(findings)]),
+                .. (withCharts ? Charts(findings) : []).Select(figure => new Chart(figure)),
+                Operations(findings),
+                Faults(findings),
+                new Section("Correctness and cost", Correctness(findings)),
+                Nodes(summary),
+                new Section("Notes", new LabelledList(new Labelled("note", [.. Notes(run)]))),
+                new LabelledList(
+                    new Labelled(
+                        "report", Has(run, "report/index.html") ? [In(run, "report/index.html")] : []),
+                    new Labelled(
+                        "data", run.Folder.Length > 0 ? [run.Folder + Path.DirectorySeparatorChar] : []),
+                    Provenance.Again(AgainCommand.Of(m))) { In = Media.Text },
+                new Section($"Run {m.RunId}", new LabelledList(Provenance.Again(AgainCommand.Of(m))))
+                {
+                    In = Media.Markdown, FoldedIn = Media.Markdown,
+                },
+                Provenance.NotTested([findings]),
+                Provenance.HowToRead([Provenance.Clock(findings.Clock), .. Provenance.Terms([findings])]),
+                Provenance.Of(m, "Provenance"),
+            ],
+        };
+    }
+
+    public static IReadOnlyList<Figure> Charts(Findings findings) =>
+    [
+        TimelineChart.Build(findings), LatencySpectrumChart.Build(findings), .. BytesChart.Build(findings),
+        ResourcesChart.Build(findings),
+    ];
+
+    private static string In(RunData run, string file) => Path.Combine([run.Folder, .. file.Split('/')]);
+
+    private static bool Has(RunData run, string file) => run.Folder.Length > 0 && File.Exists(In(run, file));
+
+    private static string Rate(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        string time = $"for {Units.Seconds(summary.MeasuredNs / 1e9)}";
+        string goodput = $"goodput {Units.Rate(findings.Goodput)}";
+        return findings.Run.Manifest.OfferedRate is not double offered
+            ? $"{goodput} closed loop {time}: latency leaves out what waited for a free client"
+            : $"offered {Units.Rate(offered)} {time}"
+                + (summary.AttemptedShare is double share ? $", attempted {Units.Percent(share)}" : "")
+                + $", {goodput}"
+                + (summary.ScheduleLagP99Ns is long lag ? $"; schedule lag p99 {Units.Nanos(lag)}" : "");
+    }
+
+    private static Table Limits(Summary summary) => Table.Of(summary.Limits).Text("limit", l => l.Limit)
+        .Verdict("result", l => l.IsMet switch { true => "met", false => "MISSED", null => "not judged" },
+            l => l.IsMet switch { true => Tone.Green, false => Tone.Vermilion, null => Tone.Muted })
+        .Text("found", l => l.Found);
+
+    private static IEnumerable<(string, string, string)> Tiles(Findings findings)
+    {
+        (Manifest m, Summary summary) = (findings.Run.Manifest, findings.Run.Summary);
+        yield return ("goodput", Units.Rate(findings.Goodput),
+            m.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
+        foreach (OperationFigures o in findings.Total)
+        {
+            double p99 = LatencyPoint.P99.Of(o);
+            yield return ($"p99 of {OperationWords.Plural(o.Operation)}", Units.Micros(p99),
+                double.IsFinite(p99)
+                ? $"median {Units.Micros(LatencyPoint.P50.Of(o))}"
+                : $"{Units.Count(o.Succeeded)} of {Units.Count(o.Offered)} succeeded");
+        }
+
+        yield return ("lost writes", LossText.Count(findings),
+            $"of {Units.Count(summary.Check.AcknowledgedWrites)} acknowledged"
+            + (summary.Check.UnreadWrites == 0 ? "" : $", {Units.Count(summary.Check.UnreadWrites)} never read"));
+        if (findings.Deepest is DownSpan down)
+        {
+            yield return ($"longest {(findings.Writes.IsEmpty ? "read" : "write")} stall",
+                Units.Nanos(findings.WriteStallNs ?? findings.ReadStallNs),
+                $"from the first fault on; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.Faults)}");
+        }
+
+        if (!m.SystemFacts.HidesStored)
+        {
+            yield return ("stored / logical", Units.Times(summary.Bytes.PayloadPerLogical),
+                $"theory {Units.Times(summary.Bytes.TheoryStoredPerLogical)}");
+        }
+
+        if (summary.Bytes.CpuMicrosPerOperation is double cpu)
+        {
+            yield return ("CPU per operation", Units.Micros(cpu), "all nodes");
+        }
+    }
+
+    private static Section Operations(Findings findings)
+    {
+        string[] phases = [.. findings.Phases.Where(PhaseNames.IsMeasured)];
+        return new Section("Operations",
+            new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
+            Outcomes(Table.Of(findings.Total)),
+            Table.Of(phases.Length > 1 ? findings.Total : []).Text("p99 by phase", o => o.Operation)
+                .Each(phases, (table, phase) => table.Number(phase, total => Units.Micros(
+                    findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
+            Section.Appendix("Each phase in full",
+                Outcomes(
+                    Table.Of(findings.Phases.SelectMany(findings.Ordered)).Text("phase", o => o.Phase))));
+    }
+
+    private static Table Outcomes(Table<OperationFigures> rows) => rows.Text("operation", o => o.Operation)
+        .Number("ok", o => Units.Count(o.Ok)).Number("not found", o => Rare(o.NotFound))
+        .Number("failed", o => Units.Count(o.Failed)).Number("unknown", o => Units.Count(o.Unknown))
+        .Number("corrupt", o => Rare(o.Corrupt)).Number("shed", o => Rare(o.Shed))
+        .Number("goodput", o => Units.Rate(o.GoodputPerSecond), Media.Page)
+        .Each([LatencyPoint.P50, LatencyPoint.P90, LatencyPoint.P99, LatencyPoint.P999],
+            (table, point) => table.Number(point.Name, o => Units.Micros(point.Of(o))))
+        .Number("max ok", o => Units.Micros(o.LatencyMaxUs))
+        .Number("service p99 ok", o => Units.Micros(o.ServiceP99Us), Media.Page)
+        .Number("degraded", o => Rare(o.Degraded), Media.Page);
+
+    private static string Rare(long count) => count == 0 ? "" : Units.Count(count);
+
+    private static Section Faults(Findings findings)
+    {
+        (IReadOnlyList<FaultRow> faults, Summary summary) = (findings.Run.Faults, findings.Run.Summary);
+        FaultFigures? Of(FaultRow fault) => summary.Faults.FirstOrDefault(f => f.Id == fault.Id);
+        string At(long? nanos) => nanos is long ns ? Units.Seconds(findings.Clock.Seconds(ns)) : Units.None;
+        Table<FaultRow> Rows() => Table.Of(faults.Take(MaxFaultRows)).Text("fault", f => $"{f.Kind} {f.Node}")
+            with { In = Media.Page };
+        return new Section("Faults and availability",
+            new LabelledList(
+                new Labelled("faults", faults.Count == 0 ? ["none planned"] :
+                [
+                    .. Few(faults, f => FaultSentences.Sentence(f, Of(f), findings.Clock), "faults.csv"),
+                    .. FaultSentences.Around(findings),
+                ]),
+                new Labelled("rebuilds", [.. Few(summary.Rebuilds, FaultSentences.Rebuild, "summary.json")])),
+            Rows().Number("applied", f => f.AppliedNs is null ? "NOT applied" : At(f.AppliedNs))
+                .Number("healed", f => At(f.HealedNs))
+                .Number("noticed", f => FaultSentences.WithinWindow(Of(f)?.DetectNs))
+                .Number("no reads for", f => Units.Nanos(Of(f)?.UnavailableReadNs))
+                .Number("no writes for", f => Units.Nanos(Of(f)?.UnavailableWriteNs))
+                .Number("first success", f => FaultSentences.WithinWindow(Of(f)?.FirstSuccessNs))
+                .Number("full service", f => FaultSentences.WithinWindow(Of(f)?.FullRecoveryNs))
+                .Number("caught up after", f => Units.Nanos(FaultSentences.CatchUpNs(Of(f))))
+                .Number("ok while down",
+                    f => Of(f) is { } known ? Units.Count(known.OkWhileDown) : Units.None),
+            Rows().Number("requested", f => At(f.RequestedNs)).Number("observed", f => At(f.ObservedNs))
+                .Text("evidence", f => f.Evidence).Text("evidence of healing", f => f.HealEvidence));
+    }
+
+    private static IEnumerable<string> Few<T>(IReadOnlyList<T> all, Func<T, string> sentence, string file) =>
+        all.Take(MaxSentences).Select(sentence)
+            .Concat(all.Count > MaxSentences ? [$"and {all.Count - MaxSentences} more in {file}"] : []);
+
+    private static LabelledList Correctness(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        (CheckFigures check, ByteFigures bytes) = (summary.Check, summary.Bytes);
+        string?[] writes =
+        [
+            LossText.Sentence(findings),
+            $"stale reads {Units.Count(check.StaleReads)}; corrupt reads {Units.Count(check.CorruptReads)}",
+            check.IndefiniteWrites == 0 ? null
+                : $"unknown {Units.Count(check.IndefiniteWrites)}: {Units.Count(check.IndefiniteSeen)} took effect, "
+                + $"{Units.Count(Math.Max(0, check.IndefiniteWrites - check.IndefiniteSeen))} were never seen",
+        ];
+        string?[] costs =
+        [
+            bytes.CpuMicrosPerOperation is double cpu ? $"{Units.Three(cpu)} us of node CPU" : null,
+            bytes.SentPerOperation is double sent ? $"{Units.Bytes(sent)} sent by clients and nodes" : null,
+        ];
+        return new LabelledList(
+            new Labelled("checked",
+                $"{Units.Count(check.Operations, "operation")} on {Units.Count(check.Keys, "key")} "
+                + $"in {Units.Seconds(check.CheckSeconds)}: "
+                + (summary.Verdict == VerdictKind.Found ? "not linearizable" : check.Result)),
+            new Labelled("writes", [.. writes.OfType<string>()]),
+            new Labelled("stored", bytes.StoredPayloadBytes is null ? [] :
+            [
+                bytes.PayloadPerLogical is null ? StoredWords.Sentence(summary)
+                    : $"{Units.Times(bytes.PayloadPerLogical)} the {Units.Bytes(bytes.LogicalBytes)} of logical bytes "
+                    + $"(theory {Units.Times(bytes.TheoryStoredPerLogical)}); {Units.Times(bytes.TotalPerLogical)} "
+                    + "with keys and metadata",
+            ]),
+            new Labelled("per op", costs is [null, null] ? [] : [string.Join(", ", costs.OfType<string>())]));
+    }
+
+    private static Section Nodes(Summary summary) => new("Nodes",
+        Table.Of(summary.Nodes).Text("node", n => n.Node).Text("state", n => n.State)
+            .Number("restarts", n => Units.Count(n.Restarts))
+            .Number("caught up", n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
+            .Each(NodeFigure.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),
+                (table, figure) => table.Number(figure.Header!, n => Units.Of(figure, n.Of(figure)))),
+        Section.Appendix("The client's own counters",
+            Provenance.Pairs(
+                summary.ClientCounters.Select(c => KeyValuePair.Create(c.Key, Units.Count(c.Value))))))
+    {
+        FoldedIn = Media.Markdown,
+    };
+
+    private static IEnumerable<string> Notes(RunData run) => run.Summary.Notes
+        .Concat(run.Manifest.SystemFacts is { IsLinearizable: false, Notes: { } about } ? [about] : []);
+}

@@ -1,0 +1,64 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>What titles and sentences call a run and its parts.</summary>
+internal static class RunWords
+{
+    /// <summary><c>ECC (5,3)</c> or <c>Raft (5 nodes)</c>.</summary>
+    public static string Store(Manifest m, string? label = null) =>
+        $"{label ?? m.SystemFacts.Title} ({Size(m)})";
+
+    /// <summary>
+    /// <c>workload b</c> for the shipped <c>workloadb</c>; the name alone where it says already what it is.
+    /// </summary>
+    public static string Workload(Manifest m)
+    {
+        const string Word = "workload";
+        bool isSaid = m.Workload.StartsWith(Word, StringComparison.OrdinalIgnoreCase);
+        return isSaid && m.Workload.Length == Word.Length + 1
+            ? $"{Word} {char.ToLowerInvariant(m.Workload[^1])}"
+            : isSaid ? m.Workload : $"{Word} {m.Workload}";
+    }
+
+    public static string Load(Manifest m) =>
+        m.OfferedRate is double rate ? $"open loop {Units.Rate(rate)}" : "closed loop";
+
+    /// <summary>What it ran under, for a subtitle.</summary>
+    public static string Conditions(Manifest m) =>
+        $"{Load(m)} · durability {m.Durability} · {m.Cluster} cluster";
+
+    /// <summary>Which run a chart shows.</summary>
+    public static string Line(Manifest m) => $"{Store(m)} · {Workload(m)} · {Conditions(m)} · seed {m.Seed}";
+
+    /// <summary>How many clients shared the load of each generator; the first release had one.</summary>
+    public static string Connections(Manifest m) => m.Options.GetValueOrDefault("connections") ?? "1";
+
+    /// <summary>What an external store says of itself; null for the built-in ones.</summary>
+    public static string? Version(Manifest m) => m.ClusterFacts.GetValueOrDefault("version");
+
+    /// <summary>All that a reader needs to know of what was run.</summary>
+    public static string Setting(Manifest m)
+    {
+        int ofCopies = (m.Nodes - 1) / 2;
+        string store = m.SystemFacts.Redundancy == Redundancy.Replication
+            ? $"{m.SystemFacts.Title}, {Size(m)}" + (m.Nodes == 0 ? "" : $", tolerates {m.Tolerance}")
+            : Store(m) + (m.Options.GetValueOrDefault("width") == "fixed" ? " of fixed width" : "")
+                + $", tolerates {m.Tolerance}"
+                + (m.Tolerance == ofCopies ? "" : $" (Raft with {m.Nodes} nodes: {ofCopies})");
+
+        // Without nodes nothing is known of whatever answers behind the client.
+        string?[] cluster = m.Nodes == 0 ? [] :
+        [
+            $"durability {m.Durability}",
+            m.Options.GetValueOrDefault("reads") == "lease" ? "reads by lease" : null,
+            $"{m.Cluster} cluster", m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : null,
+            Connections(m) == "1" ? null : $"{Connections(m)} connections", Version(m),
+        ];
+        return string.Join("; ", [store, Workload(m), .. cluster.OfType<string>(), $"seed {m.Seed}"]);
+    }
+
+    private static string Size(Manifest m) =>
+        m.SystemFacts.Redundancy == Redundancy.ErasureCoding ? $"{m.Nodes},{m.DataElements}"
+        : m.Nodes == 0 ? "no nodes started" : Units.Count(m.Nodes, "node");
+}
