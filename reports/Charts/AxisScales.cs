@@ -68,7 +68,6 @@ internal static class AxisScales
         return LogBetween(label, min, max, format);
     }
 
-    /// <summary>A log axis between the decimal logarithms given.</summary>
     public static Axis LogBetween(string label, double min, double max, Func<double, string> format)
     {
         // Decades alone leave a narrow axis without labels; then 2 and 5 (or every digit) are labelled too.

@@ -8,7 +8,6 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class BytesChart
 {
-    /// <summary>The chart of one run.</summary>
     public static IEnumerable<Figure> Build(Findings findings) => Build(
         "bytes", [(findings.Run.Manifest.SystemFacts.Title, findings.Run)],
         RunWords.Line(findings.Run.Manifest));

@@ -5,7 +5,6 @@ namespace Testbed.Reports;
 /// <summary>Words and colours that several charts share.</summary>
 internal static class ChartNames
 {
-    /// <summary>Colour of a phase.</summary>
     public static Tone PhaseTone(string phase) => phase switch
     {
         PhaseNames.Steady => Tone.Blue,

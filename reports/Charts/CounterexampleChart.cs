@@ -20,7 +20,6 @@ internal static class CounterexampleChart
     /// <summary>Width of a character of a label, as a share of the axis; generous.</summary>
     private const double LabelShare = 0.0068;
 
-    /// <summary>The figure of one counterexample.</summary>
     public static Figure Build(string name, Counterexample counterexample)
     {
         ViolationEntry violation = counterexample.Violation;

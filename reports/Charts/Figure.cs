@@ -19,13 +19,10 @@ internal sealed record Figure(
 /// <summary>One coordinate system.</summary>
 internal sealed record Panel
 {
-    /// <summary>What this panel shows.</summary>
     public required string Title { get; init; }
 
-    /// <summary>Horizontal axis.</summary>
     public required Axis X { get; init; }
 
-    /// <summary>Vertical axis.</summary>
     public required Axis Y { get; init; }
 
     /// <summary>Height of the plotting area in CSS pixels.</summary>
@@ -54,19 +51,14 @@ internal sealed record LegendEntry(string Label, Tone Tone, LegendShape Shape = 
 /// <summary>How a legend entry looks.</summary>
 internal enum LegendShape
 {
-    /// <summary>A solid line.</summary>
     Line,
 
-    /// <summary>A dashed line.</summary>
     Dashed,
 
-    /// <summary>A filled box.</summary>
     Box,
 
-    /// <summary>A pale line.</summary>
     Pale,
 
-    /// <summary>A dot.</summary>
     Dot,
 }
 
@@ -81,7 +73,6 @@ internal sealed record Axis(string Label, double Min, double Max, IReadOnlyList<
     /// <summary>Grid lines at the ticks.</summary>
     public bool Grid { get; init; } = true;
 
-    /// <summary>How a coordinate reads as a value.</summary>
     public Reading Reading { get; init; }
 }
 
@@ -132,7 +123,6 @@ internal sealed record LineMark(IReadOnlyList<double> Xs, IReadOnlyList<double> 
     /// <summary>Stroke width in CSS pixels.</summary>
     public double Width { get; init; } = 1.6;
 
-    /// <summary>Dashed.</summary>
     public bool Dashed { get; init; }
 
     /// <summary>Radius of a dot at every point, in CSS pixels; 0: none.</summary>
@@ -149,7 +139,6 @@ internal sealed record BoxMark(double X1, double X2, double Y1, double Y2, Tone 
 /// <summary>A straight line at a value, across the panel.</summary>
 internal sealed record RuleMark(bool Horizontal, double Value, Tone Tone) : Mark(Tone)
 {
-    /// <summary>Dashed.</summary>
     public bool Dashed { get; init; } = true;
 
     /// <summary>Stroke width in CSS pixels.</summary>
@@ -184,7 +173,6 @@ internal enum Anchor
     /// <summary>Left edge, vertically centred.</summary>
     Left,
 
-    /// <summary>Centre.</summary>
     Centre,
 
     /// <summary>Right edge, vertically centred.</summary>

@@ -6,7 +6,6 @@ namespace Testbed.Reports;
 /// <summary>Percentile spectra per phase: one panel for reads, one for writes.</summary>
 internal static class LatencySpectrumChart
 {
-    /// <summary>Builds the figure.</summary>
     public static Figure Build(Findings findings)
     {
         IReadOnlyList<string> phases = PhasesToDraw(findings);

@@ -11,7 +11,6 @@ internal static class ResourcesChart
     /// <summary>The legend's word for all nodes together.</summary>
     private const string All = "all";
 
-    /// <summary>Builds the figure.</summary>
     public static Figure Build(Findings findings)
     {
         TimeFrame frame = new(findings);

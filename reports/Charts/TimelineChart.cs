@@ -20,7 +20,6 @@ internal static class TimelineChart
     private static readonly LegendEntry Unknown = new("unknown", Tone.Purple, LegendShape.Box);
     private static readonly LegendEntry Shed = new("shed", Tone.Sky, LegendShape.Box);
 
-    /// <summary>Builds the figure.</summary>
     public static Figure Build(Findings findings)
     {
         TimeFrame frame = new(findings);
@@ -37,7 +36,6 @@ internal static class TimelineChart
         return new Figure("timeline", Finding(findings), RunWords.Line(findings.Run.Manifest), panels);
     }
 
-    /// <summary>The sentence over the timeline.</summary>
     public static string Finding(Findings findings)
     {
         if (findings.Total.Count == 0)

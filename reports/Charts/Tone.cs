@@ -11,22 +11,17 @@ internal enum Tone
     /// <summary>Secondary text, context lines.</summary>
     Muted,
 
-    /// <summary>Okabe-Ito blue.</summary>
     Blue,
 
-    /// <summary>Okabe-Ito orange.</summary>
     Orange,
 
-    /// <summary>Okabe-Ito bluish green.</summary>
     Green,
 
     /// <summary>Okabe-Ito vermilion; failures and faults.</summary>
     Vermilion,
 
-    /// <summary>Okabe-Ito sky blue.</summary>
     Sky,
 
-    /// <summary>Okabe-Ito reddish purple.</summary>
     Purple,
 
     /// <summary>Okabe-Ito yellow; only for areas.</summary>
@@ -36,7 +31,6 @@ internal enum Tone
 /// <summary>Tones as RGB, and the order series take them in.</summary>
 internal static class Palette
 {
-    /// <summary>Series order.</summary>
     public static readonly IReadOnlyList<Tone> Series =
         [Tone.Blue, Tone.Orange, Tone.Green, Tone.Purple, Tone.Sky, Tone.Vermilion, Tone.Yellow, Tone.Ink];
 

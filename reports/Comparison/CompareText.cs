@@ -107,7 +107,6 @@ internal static class CompareText
             .Where(w => w.Ratio is not null).Select(w => $"{Units.Times(w.Ratio)} {w.Name}"));
     }
 
-    /// <summary>The lines under the table.</summary>
     public static IEnumerable<string> Notes(ComparisonModel model) =>
     [
         $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; below 1 the candidate has less. lower in 2/3: it "

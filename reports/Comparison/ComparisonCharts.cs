@@ -11,7 +11,6 @@ internal static class ComparisonCharts
     private const Tone BaselineTone = Tone.Orange;
     private const Tone CandidateTone = Tone.Blue;
 
-    /// <summary>All figures, in the order of the page.</summary>
     public static IReadOnlyList<Figure> All(ComparisonModel model) =>
         [Ratios(model), Latency(model), Timeline(model), .. Bytes(model)];
 
@@ -282,7 +281,6 @@ internal static class ComparisonCharts
         [new LegendEntry(model.BaselineLabel, BaselineTone),
             new LegendEntry(model.CandidateLabel, CandidateTone)];
 
-    /// <summary>What is compared under what.</summary>
     internal static string Subtitle(ComparisonModel model)
     {
         Manifest m = model.Baseline[0].Run.Manifest;

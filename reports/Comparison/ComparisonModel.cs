@@ -7,7 +7,6 @@ namespace Testbed.Reports;
 /// </summary>
 internal sealed class ComparisonModel
 {
-    /// <summary>Compares paired runs.</summary>
     public ComparisonModel(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate,
         ComparisonRules rules)
     {
@@ -22,31 +21,24 @@ internal sealed class ComparisonModel
         Fails = [.. rules.FailOn.Select(rule => new FailFinding(rule, OutcomeOf(rule), PairsNeeded))];
     }
 
-    /// <summary>Baseline runs.</summary>
     public IReadOnlyList<Findings> Baseline { get; }
 
-    /// <summary>Candidate runs.</summary>
     public IReadOnlyList<Findings> Candidate { get; }
 
-    /// <summary>May they be compared?</summary>
     public Comparability Comparability { get; }
 
-    /// <summary>How strict.</summary>
     public ComparisonRules Rules { get; }
 
-    /// <summary>Pairs of runs.</summary>
     public int Pairs { get; }
 
     /// <summary>What the baseline is called: its strategy when that tells the two apart.</summary>
     public string BaselineLabel { get; }
 
-    /// <summary>What the candidate is called.</summary>
     public string CandidateLabel { get; }
 
     /// <summary>Metrics that have a value somewhere.</summary>
     public IReadOnlyList<Metric> Metrics { get; }
 
-    /// <summary>Outcomes per metric.</summary>
     public IReadOnlyList<MetricOutcome> Outcomes { get; }
 
     /// <summary>
@@ -61,7 +53,6 @@ internal sealed class ComparisonModel
     /// <summary>What became of each rule that makes the comparison fail.</summary>
     public IReadOnlyList<FailFinding> Fails { get; }
 
-    /// <summary>The metric of an outcome.</summary>
     public Metric MetricOf(MetricOutcome outcome) => Metrics.First(m => m.Key == outcome.Metric.Key);
 
     /// <summary>
@@ -85,13 +76,11 @@ internal sealed class ComparisonModel
             : null;
     }
 
-    /// <summary>All runs of both sides.</summary>
     public IEnumerable<Findings> Runs => Baseline.Concat(Candidate);
 
     public IEnumerable<(string Side, Findings Run)> Sides =>
         [.. Baseline.Select(run => (BaselineLabel, run)), .. Candidate.Select(run => (CandidateLabel, run))];
 
-    /// <summary>What the interval column holds.</summary>
     public string IntervalNote => Pairs switch
     {
         <= 1 => "one pair: no interval. Run more pairs (compare --repeat 4) for a verdict on what is timed; "
@@ -107,7 +96,6 @@ internal sealed class ComparisonModel
                 + "side counts only as far as they reach."),
     };
 
-    /// <summary>What the noise column holds.</summary>
     public string NoiseNote => Pairs < 2
         ? "noise floor: unknown, it needs two runs of the same configuration."
         : "noise floor: any two runs of the noisier side differ by less than this ratio in 95 % of cases.";

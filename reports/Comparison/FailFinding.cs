@@ -6,10 +6,8 @@ namespace Testbed.Reports;
 /// <param name="PairsNeeded">Pairs that would decide all figures that look changed.</param>
 internal sealed record FailFinding(FailRule Rule, MetricOutcome? Outcome, int? PairsNeeded)
 {
-    /// <summary>Failed, kept, or not certain.</summary>
     public FailState State => Outcome is null ? FailState.Open : Rule.Judge(Outcome);
 
-    /// <summary>One line for people.</summary>
     public string Sentence => Outcome is null ? $"{Rule}: these runs have no such figure"
         : State switch
         {

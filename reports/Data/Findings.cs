@@ -9,7 +9,6 @@ internal sealed class Findings
     /// <summary>Coming back disturbs too: stalls count until so long after the last heal.</summary>
     private const double AfterHealSeconds = 5;
 
-    /// <summary>Computes the facts of a run.</summary>
     public Findings(RunData run)
     {
         Run = run;
@@ -25,10 +24,8 @@ internal sealed class Findings
         Writes = WindowSeries.Of(run, Clock, OperationNames.IsWrite);
     }
 
-    /// <summary>The run.</summary>
     public RunData Run { get; }
 
-    /// <summary>Good, or why not.</summary>
     public Standing Standing { get; }
 
     /// <summary>What figures of a run that did not get to its end cover; null for one that did.</summary>
@@ -45,7 +42,6 @@ internal sealed class Findings
     /// </summary>
     public long? LostWrites => LostWritesOf(Run.Summary);
 
-    /// <summary>Its clock.</summary>
     public ReportClock Clock { get; }
 
     /// <summary>Faults that were applied.</summary>
@@ -63,10 +59,8 @@ internal sealed class Findings
     /// <summary>Phases that have figures, in order of time.</summary>
     public IReadOnlyList<string> Phases { get; }
 
-    /// <summary>Windows of reads and scans.</summary>
     public WindowSeries Reads { get; }
 
-    /// <summary>Windows of everything that writes.</summary>
     public WindowSeries Writes { get; }
 
     /// <summary>Ok and not found per second over the measured time.</summary>
@@ -83,7 +77,6 @@ internal sealed class Findings
     /// </summary>
     public long? ReadStallNs => Stall(Reads, Run.Summary.KeyOutage?.ReadNs);
 
-    /// <summary>Longest stall of writes.</summary>
     public long? WriteStallNs => Stall(Writes, Run.Summary.KeyOutage?.WriteNs);
 
     /// <summary>The same of a summary alone.</summary>
@@ -109,7 +102,6 @@ internal sealed class Findings
         return order.SelectMany(name => figures.Where(f => f.Operation == name));
     }
 
-    /// <summary>Figures of one operation in one phase.</summary>
     public OperationFigures? Of(string phase, string operation) =>
         Run.Summary.Operations.FirstOrDefault(o =>
             o.Phase == phase && o.Operation == operation && o.Offered > 0);

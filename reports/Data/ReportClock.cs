@@ -25,13 +25,11 @@ internal sealed class ReportClock
     /// <summary>Where the measured time begins, in seconds since the run's start.</summary>
     public double OriginSeconds => originNs / 1e9;
 
-    /// <summary>Seconds on the report's clock.</summary>
     public double Seconds(long nanos) => (nanos - originNs) / 1e9;
 
     /// <summary>Back from seconds on the report's clock to the run's.</summary>
     public long Nanos(double seconds) => originNs + (long)Math.Round(seconds * 1e9);
 
-    /// <summary>The clock of a run.</summary>
     public static ReportClock Of(Summary summary)
     {
         PhaseSpan? first = summary.Phases.FirstOrDefault(p => !PhaseNames.IsBefore(p.Name));

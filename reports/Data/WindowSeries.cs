@@ -8,7 +8,6 @@ namespace Testbed.Reports;
 /// </summary>
 internal sealed class WindowSeries
 {
-    /// <summary>Width of a window.</summary>
     public const long WindowNs = 100_000_000;
 
     /// <summary>Most windows kept: 27 hours. A folder that claims more is cut there.</summary>
@@ -45,7 +44,6 @@ internal sealed class WindowSeries
     /// <summary>Certainly no effect; corrupt answers count here too.</summary>
     public long[] Failed { get; }
 
-    /// <summary>Effect unknown.</summary>
     public long[] Unknown { get; }
 
     /// <summary>Never sent.</summary>
@@ -54,19 +52,15 @@ internal sealed class WindowSeries
     /// <summary>Median latency of ok operations; NaN without one.</summary>
     public double[] P50Us { get; }
 
-    /// <summary>99th percentile.</summary>
     public double[] P99Us { get; }
 
     /// <summary>The longest that an operation took, whatever became of it.</summary>
     public double[] MaxUs { get; }
 
-    /// <summary>No window at all.</summary>
     public bool IsEmpty => Seconds.Length == 0;
 
-    /// <summary>Good operations per second.</summary>
     public double[] GoodPerSecond => Rates(Good);
 
-    /// <summary>All operations per second.</summary>
     public double[] AllPerSecond => Rates(All);
 
     /// <summary>

@@ -9,7 +9,6 @@ namespace Testbed.Reports;
 /// <param name="Answer">What a reader needs first, in a sentence.</param>
 internal sealed record Document(string Title, string Answer)
 {
-    /// <summary>Below the title of the page.</summary>
     public string Subtitle { get; init; } = "";
 
     /// <summary>The answer in capitals, for the banner of the page.</summary>

@@ -8,7 +8,6 @@ internal static class GateDocument
 
     private const int MostCosts = 40;
 
-    /// <summary>The answer.</summary>
     public static string Sentence(GateFindings gate) => gate.Verdict switch
     {
         GateVerdict.Passed => "no regression" + (gate.Reason is string why ? $": {why}" : Reach(gate)),

@@ -3,7 +3,6 @@ namespace Testbed.Reports;
 /// <summary><c>gate.json</c>.</summary>
 internal sealed record GateFile
 {
-    /// <summary>Name and version of this form.</summary>
     public string Schema { get; init; } = "testbed.gate/1";
 
     /// <summary>passed, regression, undecided, invalid, void or missed.</summary>
@@ -12,10 +11,8 @@ internal sealed record GateFile
     /// <summary>The same as a sentence.</summary>
     public required string Sentence { get; init; }
 
-    /// <summary>What the candidate is held against.</summary>
     public required GateBuild Baseline { get; init; }
 
-    /// <summary>What is judged.</summary>
     public required GateBuild Candidate { get; init; }
 
     /// <summary>Counters that differ, per operation.</summary>
@@ -24,7 +21,6 @@ internal sealed record GateFile
     /// <summary>Why counters were not compared; null: they were.</summary>
     public string? NotCounted { get; init; }
 
-    /// <summary>Pairs of runs.</summary>
     public required int Pairs { get; init; }
 
     /// <summary>Runs that proved nothing and were made again.</summary>
@@ -39,13 +35,10 @@ internal sealed record GateFile
     /// <summary>Change that matters, as a share.</summary>
     public required double Allowed { get; init; }
 
-    /// <summary>How long it took.</summary>
     public required double Seconds { get; init; }
 
-    /// <summary>How long it might have taken.</summary>
     public required double BudgetSeconds { get; init; }
 
-    /// <summary>The file's content.</summary>
     public static GateFile Of(GateFindings gate) => new()
     {
         Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateDocument.Sentence(gate),
@@ -65,7 +58,6 @@ internal sealed record GateFigure(
     string Name, string Key, double? Baseline, double? Candidate, double? Ratio, double? RatioLow,
     double? RatioHigh, double? Detectable, string Verdict)
 {
-    /// <summary>The figure of an outcome.</summary>
     public static GateFigure Of(Metric metric, MetricOutcome outcome) => new(
         metric.Name, metric.Key, Units.Finite(outcome.BaselineMedian), Units.Finite(outcome.CandidateMedian),
         outcome.Ratio, outcome.RatioInterval?.Low, outcome.RatioInterval?.High, outcome.Detectable,

@@ -3,10 +3,8 @@ namespace Testbed.Reports;
 /// <summary>A rectangle in CSS pixels.</summary>
 internal readonly record struct Rect(double Left, double Top, double Right, double Bottom)
 {
-    /// <summary>Width.</summary>
     public double Width => Right - Left;
 
-    /// <summary>Height.</summary>
     public double Height => Bottom - Top;
 }
 
@@ -20,10 +18,8 @@ internal sealed record PlacedPanel(Panel Panel, Rect Header, Rect Data, bool XLa
 /// <summary>Places title, panels and legends of a PNG; in the page the browser does.</summary>
 internal sealed record FigureLayout(double Height, IReadOnlyList<PlacedPanel> Panels)
 {
-    /// <summary>Baseline of the title.</summary>
     public const double TitleBaseline = 30;
 
-    /// <summary>Baseline of the subtitle.</summary>
     public const double SubtitleBaseline = 51;
 
     /// <summary>Left edge of titles.</summary>
@@ -44,7 +40,6 @@ internal sealed record FigureLayout(double Height, IReadOnlyList<PlacedPanel> Pa
     private const double AxisHeight = 46;
     private const double GapWithoutLabels = 8;
 
-    /// <summary>Places a figure.</summary>
     public static FigureLayout Of(Figure figure)
     {
         double top = BelowTitle;

@@ -8,7 +8,6 @@ internal static class PngMarks
     /// <summary>Pixels between the name of a stretch of time and where that begins.</summary>
     public const int NameOffset = 4;
 
-    /// <summary>Adds a mark to a plot.</summary>
     public static void Add(Plot plot, Mark mark, Panel panel)
     {
         switch (mark)

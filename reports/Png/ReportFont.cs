@@ -9,7 +9,6 @@ namespace Testbed.Reports;
 /// </summary>
 internal sealed class ReportFont : IFontResolver
 {
-    /// <summary>Family name charts ask for.</summary>
     public const string Family = "Inter";
 
     private static readonly Lazy<ReportFont> Shared = new(Register);
@@ -21,10 +20,8 @@ internal sealed class ReportFont : IFontResolver
     {
     }
 
-    /// <summary>The regular face.</summary>
     public static SKTypeface Regular => Shared.Value.regular;
 
-    /// <summary>The semi-bold face.</summary>
     public static SKTypeface SemiBold => Shared.Value.semiBold;
 
     /// <inheritdoc/>

@@ -5,7 +5,6 @@ namespace Testbed.Reports;
 /// <summary>The report of a search for a rate.</summary>
 internal static class RateDocument
 {
-    /// <summary>The answer.</summary>
     public static string Headline(RateFindings search)
     {
         string limits = string.Join(" and ", search.Asked)

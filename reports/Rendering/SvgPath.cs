@@ -17,7 +17,6 @@ internal sealed class SvgPath
     private bool isAlone;
     private bool isLine;
 
-    /// <summary>Begins a line.</summary>
     public void Move(double toX, double toY)
     {
         End();
@@ -27,7 +26,6 @@ internal sealed class SvgPath
         (isAlone, isLine) = (true, false);
     }
 
-    /// <summary>Draws on to a point.</summary>
     public void Line(double toX, double toY)
     {
         (long nextX, long nextY) = (Whole(toX), Whole(toY));
@@ -42,7 +40,6 @@ internal sealed class SvgPath
         (x, y, isAlone, isLine) = (nextX, nextY, false, true);
     }
 
-    /// <summary>A filled box.</summary>
     public void Box(double left, double top, double right, double bottom)
     {
         text.Append(CultureInfo.InvariantCulture,
@@ -50,7 +47,6 @@ internal sealed class SvgPath
         isAlone = false;
     }
 
-    /// <summary>The data.</summary>
     public override string ToString()
     {
         End();

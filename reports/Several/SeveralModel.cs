@@ -40,7 +40,6 @@ internal sealed class SeveralModel
     /// <summary>Metrics that the first and any other have a value for.</summary>
     public IReadOnlyList<Metric> Metrics { get; }
 
-    /// <summary>All runs.</summary>
     public IEnumerable<Findings> Runs =>
         Others[0].Comparison.Baseline.Concat(Others.SelectMany(o => o.Comparison.Candidate));
 }

@@ -3,10 +3,8 @@ namespace Testbed.Reports;
 /// <summary>Between what a prediction lies; both ends the same where it is one number.</summary>
 internal readonly record struct Bounds(double Least, double Most)
 {
-    /// <summary>One number.</summary>
     public static Bounds Of(double value) => new(value, value);
 
-    /// <summary>Both ends together.</summary>
     public static Bounds operator +(Bounds left, Bounds right) =>
         new(left.Least + right.Least, left.Most + right.Most);
 

@@ -6,7 +6,6 @@ namespace Testbed.Reports;
 /// <summary>Bytes that one operation makes clients and nodes send, on their sockets.</summary>
 internal readonly record struct SentBounds(Bounds ByClients, Bounds ByNodes)
 {
-    /// <summary>Both.</summary>
     public Bounds Total => ByClients + ByNodes;
 }
 
@@ -34,7 +33,6 @@ internal sealed record BytePrediction
     /// <summary>Data elements k; Raft ignores it.</summary>
     public required int DataElements { get; init; }
 
-    /// <summary>Bytes of a key.</summary>
     public int KeyBytes { get; init; } = UsualKeyBytes;
 
     /// <summary>Raft's leaders answer reads by lease: without rounds.</summary>
@@ -49,7 +47,6 @@ internal sealed record BytePrediction
     /// <summary>Answers that form a quorum of ECC.</summary>
     private int Quorum => Nodes - Math.Min(Nodes - DataElements, (Nodes - 1) / 2);
 
-    /// <summary>The prediction for a run's cluster and keys.</summary>
     public static BytePrediction Of(Manifest manifest) => new()
     {
         Redundancy = manifest.SystemFacts.Redundancy,
@@ -87,7 +84,6 @@ internal sealed record BytePrediction
         ? RecordBytes.Element(KeyBytes, ElementBytes(valueBytes), valueBytes)
         : RecordBytes.Replica(KeyBytes, valueBytes));
 
-    /// <summary>Bytes sent for one put.</summary>
     public SentBounds Put(int valueBytes) =>
         Redundancy == Redundancy.ErasureCoding ? EccPut(valueBytes) : RaftPut(valueBytes);
 

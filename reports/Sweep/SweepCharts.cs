@@ -27,7 +27,6 @@ internal static class SweepCharts
         (SweepMetrics.Heap, "heap", Tone.Purple), (SweepMetrics.Rss, "RSS", Tone.Vermilion),
     ];
 
-    /// <summary>All figures, in the order of the page.</summary>
     public static IReadOnlyList<Figure> All(SweepModel model) => [Bytes(model), Cost(model)];
 
     /// <summary>Stored and sent bytes, and memory.</summary>
@@ -246,7 +245,6 @@ internal static class SweepCharts
         return facts.Length == 0 ? "Cost over value sizes" : facts;
     }
 
-    /// <summary>What is compared under what.</summary>
     private static string Subtitle(SweepModel model) => $"{SweepText.Sides(model)} · {Conditions(model)}";
 
     internal static string Conditions(SweepModel model)

@@ -53,23 +53,19 @@ internal static class SweepMetrics
         "Resident memory likewise: compiled code and buffers of all that ran are in it.",
         f => Over(f, m => m.RssBytes, m => m.EmptyRssBytes), Stored, Units.Times);
 
-    /// <summary>Bytes sent per put.</summary>
     public static readonly SweepMetric SentPerPut = Sent(
         "sent_per_put", "sent per put",
         "Bytes that clients and nodes sent per put, over the value's bytes; while the "
             + "records were loaded.", "put", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
-    /// <summary>Bytes sent per get.</summary>
     public static readonly SweepMetric SentPerGet = Sent(
         "sent_per_get", "sent per get", "The same per get; while every key was read once more in the end.",
         "get", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
-    /// <summary>Processor time of the nodes.</summary>
     public static readonly SweepMetric Cpu = Plain(
         "cpu_us_per_op", "node CPU per op", "Processor time of all nodes per operation of the measured time.",
         f => f.Run.Summary.Bytes.CpuMicrosPerOperation, Units.Micros);
 
-    /// <summary>Operations answered per second.</summary>
     public static readonly SweepMetric Goodput = Plain(
         "goodput_per_s", "goodput", "Operations answered per second of the measured time.",
         f => f.Total.Count == 0 ? null : f.Goodput, Units.Rate);

@@ -48,7 +48,6 @@ internal sealed class SweepModel
     /// <summary>By value size.</summary>
     public IReadOnlyList<SweepCell> Cells { get; }
 
-    /// <summary>All runs.</summary>
     public IReadOnlyList<Findings> Runs { get; }
 
     /// <summary>Metrics that have a value somewhere.</summary>
@@ -57,10 +56,8 @@ internal sealed class SweepModel
     /// <summary>Metric by metric, sizes within.</summary>
     public IReadOnlyList<SweepRow> Rows { get; }
 
-    /// <summary>What the baseline is called.</summary>
     public string BaselineLabel => Cells[0].Model.BaselineLabel;
 
-    /// <summary>What the candidate is called.</summary>
     public string CandidateLabel => Cells[0].Model.CandidateLabel;
 
     /// <summary>True when one side is ECC and the other Raft.</summary>

@@ -39,7 +39,6 @@ internal static class SweepText
             + $"{model.BaselineLabel}: {string.Join(", ", parts)}";
     }
 
-    /// <summary>The lines under the table.</summary>
     public static IEnumerable<string> Notes(SweepModel model)
     {
         yield return $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; stored, sent and memory are "

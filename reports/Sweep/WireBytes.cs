@@ -50,13 +50,11 @@ internal static class WireBytes
     /// <summary>An append without entries: four positions and the length of the entries.</summary>
     public const int AppendHead = MemberHead + (4 * Number) + ValueLength;
 
-    /// <summary>Answer to an append.</summary>
     public const int AppendReply = MemberHead + Flag + (3 * Number);
 
     /// <summary>A heartbeat, which also carries a read round.</summary>
     public const int Heartbeat = MemberHead + (4 * Number);
 
-    /// <summary>Answer to a heartbeat.</summary>
     public const int HeartbeatReply = MemberHead + Number;
 
     /// <summary>An element before it is finalised; the version it renames is there and zero.</summary>

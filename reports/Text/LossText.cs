@@ -11,7 +11,6 @@ internal static class LossText
     public static string Count(Findings findings) =>
         findings.LostWrites is long lost ? "at least " + Units.Count(lost) : "not known";
 
-    /// <summary>The whole of it.</summary>
     public static string Sentence(Findings findings)
     {
         Summary summary = findings.Run.Summary;
@@ -44,7 +43,8 @@ internal static class LossText
         if (check.UnreadWrites > 0)
         {
             yield return Units.Count(check.UnreadWrites)
-                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before anybody read them" : " never read");
+                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before anybody read them"
+                    : " never read");
         }
     }
 }

@@ -12,7 +12,7 @@ internal static class RunBytes
     public static ByteFigures Of(RunOptions options, RunFindings found, RunFigures figures)
     {
         var logical = found.FinalRead?.ReadBytes ?? 0;
-        var (payload, total) = options.System.IsOwn ? Stored(found) : ((long?)null, (long?)null);
+        var (payload, total) = options.System.HasStorageMetrics ? Stored(found) : ((long?)null, (long?)null);
         var operations = figures.Attempted;
         var usage = found.Usage.ToList();
         var sent = Sum(NodeFigure.Sent);
@@ -26,7 +26,8 @@ internal static class RunBytes
             operations == 0 ? null : (double?)(sent + (found.ClientSentBytes ?? 0)) / operations,
             operations == 0 || usage.Count == 0 ? null : cpuSeconds * 1e6 / operations);
 
-        long? Sum(NodeFigure figure) => options.System.IsOwn || usage.Exists(u => u.Known(figure) is not null)
+        long? Sum(NodeFigure figure) =>
+            options.System.HasStorageMetrics || usage.Exists(u => u.Known(figure) is not null)
             ? (long)usage.Sum(u => u[figure]) : null;
     }
 

@@ -18,6 +18,8 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     public bool IsLinearizable { get; set; } = true;
 
+    public Func<KvOperation, int> Millis { get; set; } = _ => 1;
+
     public override string Name => "memory-store";
 
     public override string Kind => "a dictionary";
@@ -41,7 +43,7 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     private async Task AnswerAsync(KvOperation operation)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(1), time).ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromMilliseconds(Millis(operation)), time).ConfigureAwait(false);
         if (host.IsServing(0))
         {
             Data.Submit(operation);

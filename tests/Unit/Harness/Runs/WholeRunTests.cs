@@ -5,6 +5,7 @@ using Testbed.Harness;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
@@ -92,6 +93,38 @@ public sealed class WholeRunTests : IDisposable
         Assert.InRange(Measured(summary).Ok, 800 - 331, 800 - 329);
         Assert.NotNull(Assert.Single(summary.Faults).CaughtUpNs);
         Assert.Equal([1, 0, 0], summary.Nodes.Select(node => node.Restarts));
+    }
+
+    [Theory]
+    [InlineData("kill:n0@2s for 2s", 2_000)]
+    [InlineData("kill:n1@2s for 3s", 3_000)]
+    public void Every_number_of_a_summary_follows_from_the_history(string fault, int awayMillis)
+    {
+        // Without n0 all fails at once. Without n1 a third of the keys time out, as those of a dead shard do.
+        var random = new Random(7);
+        bool IsDead(KvOperation operation) => !_host.IsServing(1) && operation.Key.Span[^1] % 3 == 0;
+        _store.Millis = operation => IsDead(operation) ? 300 : random.Next(1, 4) * random.Next(1, 9);
+        _store.Data.Script = operation => IsDead(operation) ? Outcome.Unknown : null;
+        var (summary, folder) = Run(With(fault) with { DurationNanos = 12 * Second });
+        var recomputed = new RecomputedSummary(folder.FullPath);
+        var findings = new Findings(RunData.Load(folder.FullPath));
+
+        Assert.Equal(VerdictKind.Valid, summary.Verdict);
+        Assert.False(recomputed.Disagreements().Any(), string.Join('\n', recomputed.Disagreements()));
+        Assert.Equal(recomputed.LongestWaits["read"], findings.ReadStallNs!.Value);
+        Assert.Equal(recomputed.LongestWaits["write"], findings.WriteStallNs!.Value);
+        Assert.InRange(findings.ReadStallNs.Value / Milli, awayMillis - 500, awayMillis + 700);
+        Assert.True(summary.Faults[0].FullRecoveryNs >= awayMillis * Milli * 0.8);
+    }
+
+    [Fact]
+    public void A_run_whose_updates_never_succeed_is_void()
+    {
+        var puts = 0;
+        _store.Data.Script = operation =>
+            operation.Kind == RequestKind.Put && ++puts > Records ? Outcome.Unknown : null;
+
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void, true), Ending(Run(Options).Summary));
     }
 
     [Fact]

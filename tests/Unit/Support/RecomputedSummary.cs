@@ -1,23 +1,27 @@
 using System.Globalization;
 using System.IO.Compression;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
-namespace Testbed.Tests.EndToEnd.Harness;
+namespace Testbed.Tests.Unit.Support;
 
 /// <summary>
 /// The numbers of summary.json by their definitions, from the history and the times of phases and faults. It
-/// uses nothing of the product, on purpose. For a closed loop of reads and updates with one fault.
+/// uses nothing of the product, on purpose. For reads and updates that start on time, with one fault.
 /// </summary>
-internal sealed class RecomputedSummary
+internal sealed partial class RecomputedSummary
 {
     private const long Window = 100_000_000;
     private readonly List<Operation> _all = [];
     private readonly List<(string Name, long From, long Until)> _phases;
+    private readonly JsonNode _summary;
     private readonly long _from;
     private readonly long _until;
 
-    public RecomputedSummary(string folder, JsonNode summary)
+    public RecomputedSummary(string folder)
     {
+        var summary = _summary = JsonNode.Parse(File.ReadAllText(Path.Combine(folder, "summary.json")))!;
         using var lines = new StreamReader(new GZipStream(
             File.OpenRead(Directory.GetFiles(folder, "history*.gz").Single()), CompressionMode.Decompress));
         Dictionary<long, long> invoked = [];
@@ -60,6 +64,37 @@ internal sealed class RecomputedSummary
 
     /// <summary>The longest time that a client got no answer, as the text has it.</summary>
     public Dictionary<string, double> LongestWaits { get; } = [];
+
+    /// <summary>
+    /// A number that is added to the summary is among them until it is recomputed, or said not to follow from
+    /// a history.
+    /// </summary>
+    public IEnumerable<string> Disagreements() => Numbers(_summary, "")
+        .Where(number => !NotOfAHistory().IsMatch(number.Path))
+        .Where(number => !Values.TryGetValue(number.Path, out var value)
+            || !Agree(number.Path, number.Value, value))
+        .Select(number => $"{number.Path} is {number.Value}, by the history "
+            + Values.GetValueOrDefault(number.Path, double.NaN));
+
+    /// <summary>Histograms keep three digits, and rates are rounded.</summary>
+    private static bool Agree(string path, double? said, double? value) => said == value
+        || ((path.EndsWith("_us", StringComparison.Ordinal)
+            || path.EndsWith("_second", StringComparison.Ordinal))
+            && said / value is > 0.998 and < 1.002);
+
+    private static IEnumerable<(string Path, double? Value)> Numbers(JsonNode? node, string path) =>
+        node switch
+    {
+        JsonObject fields => fields.SelectMany(field => Numbers(field.Value, $"{path}.{field.Key}")),
+        JsonArray items => items.SelectMany((item, i) => Numbers(item, $"{path}.{i}")),
+        null => [(path[1..], null)],
+        _ => node.GetValueKind() == JsonValueKind.Number ? [(path[1..], (double)node)] : [],
+    };
+
+    /// <summary>What nodes, the schedule or the harness's own clock tell.</summary>
+    [GeneratedRegex(@"^(exit_code|phases|bytes|memory|traffic|budget|nodes|client_counters|declared_lost"
+        + @"|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns))\b")]
+    private static partial Regex NotOfAHistory();
 
     private static double? Micros(IEnumerable<double> nanos, double share)
     {
