@@ -37,7 +37,7 @@ public static class TrendReport
                 + "another file, see --file");
         }
 
-        if (CsvRows.Columns(file).FirstOrDefault(c => !IsOwn(c)) is { } column)
+        if (CsvRows.Columns(file).FirstOrDefault(c => !IsKnown(c)) is { } column)
         {
             throw new ResultsException(
                 $"{file} has a column '{column}', which would be lost: keep it in another file");
@@ -46,7 +46,8 @@ public static class TrendReport
         int place = rows.FindLastIndex(r => !(TimeOf(r) > TimeOf(row))) + 1;
         rows.Insert(place, row);
         CsvRows.Write(file, rows);
-        return $"added {row.Run} to {file}, which now has {Runs(rows.Count)}";
+        return $"added {row.Run} to {file}, which now has {Runs(rows.Count)}"
+            + (SuccessRule.Failures(findings.Total) is { } failures ? $"; {failures}" : "");
     }
 
     /// <summary>The changes in a file, as text.</summary>
@@ -99,15 +100,21 @@ public static class TrendReport
             row.Time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
             ? time : null;
 
-    private static bool IsOwn(string column) => string.IsNullOrWhiteSpace(column)
+    private static bool IsKnown(string column) => string.IsNullOrWhiteSpace(column)
         || TrendRow.Metrics.Select(metric => metric.Column).Concat(["time", "commit", "run", "setup"])
             .Contains(column.Trim(), StringComparer.OrdinalIgnoreCase);
 
     private static TrendRow Row(Findings findings, string? commit)
     {
         Manifest m = findings.Run.Manifest;
+
+        // A latency without an answer is at least the timeout; an empty cell would hide it.
+        double timeoutMicros = long.TryParse(
+            m.Options.GetValueOrDefault("timeout_ns"), CultureInfo.InvariantCulture, out long nanos)
+                ? nanos / 1e3 : 1e6;
+        double? Bounded(double? value) => value is double.PositiveInfinity ? timeoutMicros : value;
         Dictionary<string, double?> values = Metrics.For([findings]).Where(f => f.IsPrimary)
-            .ToDictionary(f => f.Name, f => f.Value(findings), StringComparer.Ordinal);
+            .ToDictionary(f => f.Name, f => Bounded(f.Value(findings)), StringComparer.Ordinal);
         return new TrendRow(
             m.StartedUtc, commit ?? CommitOf(m), m.RunId, TrendSetup.Of(findings.Run),
             values.GetValueOrDefault("node-cpu"), values.GetValueOrDefault("goodput"),

@@ -20,6 +20,7 @@ internal static class ResourcesChart
                 new LegendEntry(All, Tone.Muted)] };
         bool isRebuilt = findings.Run.Summary.Rebuilds.Count > 0;
         Panel[] panels = [.. NodeFigure.All.Where(f => f.Panel is not null && (isRebuilt || !f.IsOfRebuilds))
+            .Where(f => f.Source == MetricSource.Host || !findings.Run.Manifest.SystemFacts.HidesStored)
             .Select(f => Over(f, frame, nodes))];
 
         // What no node told, such as a figure that came with a later release, is left out beside others.

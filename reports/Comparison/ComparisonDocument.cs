@@ -18,9 +18,10 @@ internal static class ComparisonDocument
             [
                 new Paragraphs(
                     model.Outcomes.Count > 0 ? [] : ["no metric has a value in both runs of a pair"]),
+                new Paragraphs([Setting(model)]) { In = Media.Brief },
                 Metrics(model, model.Outcomes) with { In = Media.Brief },
                 Metrics(model, isFirst[true]) with { In = Media.Page },
-                new Paragraphs([Setting(model), .. CompareText.Notes(model)], ParagraphStyle.Notes),
+                new Paragraphs([.. CompareText.Notes(model)], ParagraphStyle.Notes),
                 Section.Appendix(
                     $"{isFirst[false].Count()} more metrics, none of them decided",
                     Metrics(model, isFirst[false])),

@@ -56,8 +56,9 @@ internal static class HtmlWriter
         Section section => Element("h2", section.Heading) + Write(section.Blocks),
         Paragraphs { Style: ParagraphStyle.Bullets } list =>
             $"<ul>{Each(list.Lines, l => Element("li", l))}</ul>",
-        Paragraphs text =>
-            Each(text.Lines, l => Element("p", l, text.Style == ParagraphStyle.Notes ? "muted" : "")),
+        Paragraphs { Style: ParagraphStyle.Notes } notes =>
+            Each(notes.Lines, line => Element("p", Note(line), "muted")),
+        Paragraphs text => Each(text.Lines, line => Element("p", line)),
         LabelledList facts => $"<dl>{Each(facts.Items.Where(fact => fact.Lines.Count > 0), Write)}</dl>",
         Listing listing => Element("pre", listing.Text),
         Table table => Write(table.Columns(Media.Page), table.RowCount),
@@ -92,6 +93,12 @@ internal static class HtmlWriter
             + Each(columns, column => Cell("th", column, WebUtility.HtmlEncode(column.Header)))
             + $"</tr></thead><tbody>{Each(Enumerable.Range(0, rows), i => $"<tr>{Row(i)}</tr>")}</tbody></table></div>";
     }
+
+    /// <summary>
+    /// As a sentence, unless it begins with a label, which may be a name such as <c>etcd:</c>.
+    /// </summary>
+    private static string Note(string line) =>
+        line.Split(' ')[0].EndsWith(':') ? line : ChartNames.Sentence(line);
 
     private static string Mark(Tone tone) => tone switch
     {

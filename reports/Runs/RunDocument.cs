@@ -59,7 +59,7 @@ internal static class RunDocument
     public static IReadOnlyList<Figure> Charts(Findings findings) =>
     [
         TimelineChart.Build(findings), LatencySpectrumChart.Build(findings), .. BytesChart.Build(findings),
-        ResourcesChart.Build(findings),
+        .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Figure>() : [ResourcesChart.Build(findings)],
     ];
 
     private static string In(RunData run, string file) => Path.Combine([run.Folder, .. file.Split('/')]);

@@ -13,7 +13,6 @@ internal static class SeveralDocument
         (string Word, Look? Look)? spoiled = ComparisonModel.Spoiled(pairs);
         string?[] notes =
         [
-            ComparisonDocument.Setting(pairs[0]),
             $"ratio = a system / {model.First}; * is more than noise; intervals stand in the comparisons of two.",
             pairs[0].IntervalNote,
             pairs.Max(pair => pair.PairsNeeded) is int needed
@@ -23,6 +22,7 @@ internal static class SeveralDocument
         ];
         return new Document(title, $"{title}, {Units.Count(pairs[0].Pairs, "run")} of each")
         {
+            Remarks = [ComparisonDocument.Setting(pairs[0])],
             Word = spoiled?.Word ?? "COMPARED", Look = spoiled?.Look, NeedsWord = spoiled is not null,
             Blocks =
             [

@@ -26,7 +26,7 @@ internal static class RunWords
 
     /// <summary>What it ran under, for a subtitle.</summary>
     public static string Conditions(Manifest m) =>
-        $"{Load(m)} · durability {m.Durability} · {m.Cluster} cluster";
+        Load(m) + (m.Nodes == 0 ? "" : $" · durability {m.Durability} · {m.Cluster} cluster");
 
     /// <summary>Which run a chart shows.</summary>
     public static string Line(Manifest m) => $"{Store(m)} · {Workload(m)} · {Conditions(m)} · seed {m.Seed}";

@@ -144,7 +144,8 @@ public sealed record NodeFigure(string Name, Func<NodeRow, double?> Of, FigureUn
         Sent,
         Received,
         DiskWritten,
-        new("store_payload_bytes", r => r.StorePayloadBytes, FigureUnit.Bytes) { Panel = "Stored payload" },
+        new("store_payload_bytes", r => r.StorePayloadBytes, FigureUnit.Bytes)
+            { Panel = "Stored payload", Source = MetricSource.Store },
         new("slots_ready", r => r.SlotsReady, FigureUnit.Count)
             { Panel = "Slots that vote", Things = "slots", IsOfRebuilds = true },
     ];

@@ -191,13 +191,27 @@ public sealed class TrendTests : IDisposable
         Assert.Equal(before, File.ReadAllText(file));
     }
 
+    [Fact]
+    public void A_latency_without_an_answer_is_kept_as_the_timeout_and_the_failures_are_named()
+    {
+        string file = _temporary.In("trend.csv");
+        string run = Save(0, 50, fails: true, change: manifest => manifest with
+        {
+            Options = new Dictionary<string, string> { ["timeout_ns"] = "250000000" },
+        });
+
+        Assert.Contains(" updates failed", TrendReport.Add(file, run), StringComparison.Ordinal);
+        Assert.Equal(250_000, Assert.Single(CsvRows.Read<TrendRow>(file)).WriteP99Us);
+    }
+
     private string Save(
         int day, double cpu, VerdictKind verdict = VerdictKind.Valid, string strategy = "ecc",
-        Func<Manifest, Manifest>? change = null)
+        Func<Manifest, Manifest>? change = null, bool fails = false)
     {
         RunData run = new FakeRun(day + 1)
         {
-            Seconds = 3, Rate = 300, Verdict = verdict, Strategy = strategy,
+            Seconds = 3, Rate = 300, Verdict = verdict, Strategy = strategy, Kills = fails ? 2 : 0,
+            Gap = fails,
         }.Build();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddDays(day);
         RunFolder folder = RunFolder.Create(_temporary.In("runs"), time, strategy, "b", "none");
