@@ -45,9 +45,6 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Completed once the node serves; tests wait for it.</summary>
     public TaskCompletionSource Serving { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The pool's threads, if they are this node's alone.</summary>
-    public PoolWorkers? Workers { get; init; }
-
     /// <summary>Asks the node to stop.</summary>
     public void Stop(string reason) => End(NodeExit.Ok, reason);
 
@@ -168,7 +165,6 @@ internal sealed class NodeHost : IAsyncDisposable
             fault => End(NodeExit.Fault, fault is InvariantViolation ? fault.Message : fault.ToString()))
         {
             ReadsClockBeforeFlush = _options.Core.ReadsClockBeforeFlush(_options),
-            Workers = Workers,
             Slowdown = _options.TestSlow > 0 ? new Slowdown(_options.TestSlow) : null,
             TookPart = note =>
             {

@@ -95,9 +95,6 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     /// </summary>
     public Action<ulong, NodeId?>? NewReign { get; init; }
 
-    /// <summary>The pool's threads, to be fitted to the load; null: others use them, too.</summary>
-    public PoolWorkers? Workers { get; init; }
-
     /// <summary>Test only: what makes this node slower; null: nothing.</summary>
     public Slowdown? Slowdown { get; init; }
 
@@ -247,7 +244,6 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
             BatchTimes.Record(LoopClock.MonotonicMicros(_time) - begunMicros);
         }
 
-        Workers?.Look();
         TickAt(begunMicros + (_core.HasWorkLeft ? ShortestRestMicros
             : Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros)));
     }

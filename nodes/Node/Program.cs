@@ -39,7 +39,7 @@ try
     }
 
     var options = NodeOptions.Parse(args);
-    await using var host = new NodeHost(options, o => o.Core.Create(o)) { Workers = new PoolWorkers() };
+    await using var host = new NodeHost(options, o => o.Core.Create(o));
     using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Ask);
     using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Ask);
     if (options.ExitWithParent)

@@ -20,10 +20,9 @@ internal sealed class ByteCounters
 }
 
 /// <summary>A connected socket that counts its bytes.</summary>
-internal sealed class CountingStream(Socket socket, ByteCounters counters) : ConnectionStream
+internal sealed class CountingStream(Socket socket, ByteCounters counters)
+    : NetworkStream(socket, ownsSocket: true)
 {
-    private readonly NetworkStream _inner = new(socket, ownsSocket: true);
-
     /// <summary>A connect callback whose bytes nobody wants to know.</summary>
     public static ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context,
         CancellationToken cancel) =>
@@ -71,46 +70,41 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters) : Con
         }
     }
 
-    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
-    public override int Read(Span<byte> buffer)
+    // In a derived class, NetworkStream's overloads for spans call this and the next.
+    public override int Read(byte[] buffer, int offset, int count)
     {
-        var read = _inner.Read(buffer);
+        var read = base.Read(buffer, offset, count);
         counters.AddReceived(read);
         return read;
+    }
+
+    public override void Write(byte[] buffer, int offset, int count)
+    {
+        counters.AddSent(count);
+        base.Write(buffer, offset, count);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public override async ValueTask<int> ReadAsync(Memory<byte> buffer,
-        CancellationToken cancellationToken = default)
+    public override async ValueTask<int> ReadAsync(
+        Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var read = await _inner.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        var read = await base.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
         counters.AddReceived(read);
         return read;
     }
 
-    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    public override void Write(ReadOnlySpan<byte> buffer)
-    {
-        _inner.Write(buffer);
-        counters.AddSent(buffer.Length);
-    }
-
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer,
-        CancellationToken cancellationToken = default)
+    public override ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         counters.AddSent(buffer.Length);
-        return _inner.WriteAsync(buffer, cancellationToken);
+        return base.WriteAsync(buffer, cancellationToken);
     }
 
-    protected override void Dispose(bool disposing)
-    {
-        if (disposing)
-        {
-            _inner.Dispose();
-        }
+    public override Task<int> ReadAsync(
+        byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-        base.Dispose(disposing);
-    }
+    public override Task WriteAsync(
+        byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 }

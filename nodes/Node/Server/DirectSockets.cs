@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Testbed.Node.Sockets;
 using Testbed.Transport;
 
 namespace Testbed.Node.Server;
@@ -37,10 +36,6 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
         // The system has no room for one more connection now, such as for want of file handles.
         private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(10);
 
-        // Made at the start, while there are file handles for them.
-        private readonly IReadOnlyList<Epoll> _epolls = Epoll.All;
-        private uint _accepted;
-
         public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
@@ -50,7 +45,7 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
                 try
                 {
                     var accepted = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
-                    return new Connection(accepted, StreamOf);
+                    return new Connection(accepted, network);
                 }
                 catch (Exception unbound) when (unbound is ObjectDisposedException
                     or SocketException { SocketErrorCode: SocketError.OperationAborted })
@@ -71,19 +66,6 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
             socket.Dispose();
             return ValueTask.CompletedTask;
         }
-
-        // The thread that sees a socket's event handles it, up to the answer: nothing on the way blocks, and
-        // to wake a worker of the pool would cost more than the message.
-        private Stream StreamOf(Socket accepted)
-        {
-            if (_epolls.Count > 0)
-            {
-                return new PolledSocket(accepted, network, _epolls[(int)(_accepted++ % _epolls.Count)]);
-            }
-
-            EventThread.Serves(accepted);
-            return new CountingStream(accepted, network);
-        }
     }
 
     private sealed class Connection : DefaultConnectionContext
@@ -91,14 +73,18 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network)
         private readonly Socket _socket;
         private readonly Stream _bytes;
 
-        public Connection(Socket socket, Func<Socket, Stream> streamOf)
+        public Connection(Socket socket, ByteCounters network)
         {
             _socket = socket;
             try
             {
                 socket.NoDelay = true;
                 (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
-                _bytes = streamOf(socket);
+
+                // The thread that sees a socket's event handles it, up to the answer: nothing on the way
+                // blocks, and to wake a worker of the pool would cost more than the message.
+                EventThread.Serves(socket);
+                _bytes = new CountingStream(socket, network);
             }
             catch
             {

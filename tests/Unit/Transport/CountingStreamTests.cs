@@ -19,6 +19,27 @@ public sealed class CountingStreamTests
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
     }
 
+    [Fact]
+    public async Task Every_way_to_read_and_write_counts_its_bytes_once()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var counters = new ByteCounters();
+        var address = new DnsEndPoint("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
+        await using var stream = await CountingStream.ConnectAsync(address, counters, cancel);
+        using var other = await listener.AcceptSocketAsync(cancel);
+        await other.SendAsync(new byte[7], cancel);
+
+        stream.Write(new byte[1].AsSpan());
+        stream.WriteByte(0);
+        await stream.WriteAsync(new byte[4], cancel);
+        stream.ReadExactly(new byte[2]);
+        stream.ReadByte();
+        await stream.ReadExactlyAsync(new byte[4], cancel);
+        Assert.Equal((6, 7), (counters.Sent, counters.Received));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
