@@ -34,7 +34,8 @@ internal static class HelpText
 
         if (other is not null)
         {
-            var lacked = string.Join(", ", theirs.Except(command.Options.Select(o => o.Name)));
+            var lacked = string.Join(
+                ", ", theirs.Except(command.Options.Where(o => !o.Hidden).Select(o => o.Name)));
             text.Append("\nOptions:\n  ").AppendJoin("\n  ", Wrap(
                 $"those of {Path(other)}{(lacked.Length > 0 ? ", except " : "")}{lacked}", width - Gap))
                     .Append('\n');

@@ -88,32 +88,9 @@ internal static class DryRun
     /// <summary>What would keep the cluster from starting, as the run that ends with it says it.</summary>
     private static async Task<int> JudgeAsync(PreparedRun run, CliContext context, CancellationToken cancel)
     {
-        var options = run.Options;
         try
         {
-            RunNeeds.Require(options, run.Workload);
-            await ClusterFactory.CheckAsync(options.Cluster, new ClusterOptions
-            {
-                Strategy = options.Strategy,
-                System = options.System,
-                Nodes = options.Nodes,
-                DataElements = options.DataElements,
-                Settings = options.Settings,
-                Durability = options.Durability,
-
-                // Made for the run where none is given.
-                Certificates = options.Certificates ?? (options.Tls ? "" : null),
-                BasePort = options.BasePort,
-                NodeProgram = options.NodeProgram,
-                NodeImage = options.NodeImage,
-                NodeAccess = options.NodeAccess,
-                Kube = options.Kube,
-                Platform = options.Platform,
-                LinkProxy = run.Plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
-                LogFolder = "",
-                DataFolder = "",
-                Seed = options.Seed,
-            }, cancel).ConfigureAwait(false);
+            await run.CheckAsync(cancel).ConfigureAwait(false);
             return ExitCodes.Ok;
         }
         catch (ClusterStartException e)

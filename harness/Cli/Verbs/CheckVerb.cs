@@ -17,7 +17,6 @@ internal static class CheckVerb
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
     };
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var path = new Argument<string>("history")

@@ -11,7 +11,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// </summary>
 internal static class ClusterVerbs
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context) => new Verb(
         "cluster",
         "Starts, shows and ends a cluster to play with; makes images and tidies up after containers.",

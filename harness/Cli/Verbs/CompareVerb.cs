@@ -11,7 +11,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>compare</c>: finished runs, or runs made now.</summary>
 internal static class CompareVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var sides = new Argument<string[]>("runs")
@@ -37,7 +36,8 @@ internal static class CompareVerb
         ];
         verb.With(sides).With(CompareFlags.All.Select(flag => flag with { Section = "Comparison" })).With(
         [
-            .. Flags.All.Except(lacked).Select(flag => flag == Flags.ValueSize ? CompareFlags.Sizes : flag),
+            .. Flags.All.Except(lacked).Select(flag => flag == Flags.ValueSize ? CompareFlags.Sizes
+                : flag == Flags.Cluster ? CompareFlags.Cluster : flag),
             OptionSources.File,
         ]);
         return verb.Does(context, (spec, parse, cancel) =>

@@ -7,7 +7,6 @@ internal static class CompletionVerb
 {
     private static readonly string[] Shells = ["bash", "zsh", "fish", "pwsh"];
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var shell = new Argument<string>(

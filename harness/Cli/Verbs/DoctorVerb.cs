@@ -13,7 +13,6 @@ internal static class DoctorVerb
     private const long EnoughFiles = 1_024;
     private const long EnoughMemory = 2L << 30;
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var results = Values.Text("--results", "DIR", "Folder that holds the runs. [default: as for run]");

@@ -5,7 +5,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>gate init</c>: a gate for pull requests.</summary>
 internal static class GateInitVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var force = Values.Flag("--force", "Replaces files that are there.");

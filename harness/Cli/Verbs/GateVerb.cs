@@ -8,7 +8,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>gate</c>: is a build slower than another?</summary>
 internal static class GateVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var verb = new Verb(

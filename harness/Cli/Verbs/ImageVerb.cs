@@ -6,7 +6,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>image</c>: the harness itself as a container image.</summary>
 internal static class ImageVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var program = ContainerVerbs.NodeProgramOption();

@@ -10,7 +10,6 @@ internal static class ListVerb
     private const int DefaultCount = 20;
     private const int MaxCount = 100_000;
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var results = Values.Text("--results", "DIR", "Folder that holds the runs. [default: as for run]");

@@ -11,7 +11,6 @@ internal static class NodeVerbs
 {
     private const string Refusal = " Refused, with exit code 4, where that would lose data.";
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context) => new Verb(
         "node", "Acts on one node of the cluster that is up.", "harness node kill 2",
         "harness node start 2").With(

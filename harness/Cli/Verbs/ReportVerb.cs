@@ -10,7 +10,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>report</c>: makes the report of a finished run again, or prints its summary.</summary>
 internal static class ReportVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var folder = new Argument<string>("run") { HelpName = "RUN", Description = "It is " + RunChoice.Forms + "." };

@@ -10,7 +10,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>rerun</c>: a run again.</summary>
 internal static class RerunVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var verb = new Verb(

@@ -5,7 +5,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>cluster reset</c>: gives up the data of an ECC cluster that is LOST.</summary>
 internal static class ResetVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var yes = Values.Flag("--yes", "Confirms that all data of the cluster are given up.");

@@ -9,7 +9,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>run</c>: one run.</summary>
 internal static class RunVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var verb = new Verb(

@@ -20,7 +20,6 @@ internal static class SimulateVerb
     private static IEnumerable<SystemDescription> Simulated =>
         KnownSystems.All.Where(system => system.Simulated is not null);
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var strategy = Values.Word(

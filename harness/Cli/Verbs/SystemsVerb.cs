@@ -9,7 +9,6 @@ namespace Testbed.Harness.Cli.Verbs;
 /// <summary><c>systems</c>: the stores that can be put under test.</summary>
 internal static class SystemsVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var verb = new Verb(

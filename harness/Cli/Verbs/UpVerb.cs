@@ -21,7 +21,6 @@ internal sealed class UpVerb(CliContext context)
         "Folder of the cluster's data and logs; one that holds a cluster is taken up. [default: beside the state "
         + "file]");
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context) => new UpVerb(context).Make();
 
     private Verb Make()
@@ -134,7 +133,7 @@ internal sealed class UpVerb(CliContext context)
     private async Task<int> ResumeAsync(
         string path, ClusterState state, RunOptions options, CancellationToken cancel)
     {
-        KeptCluster.Match(state, options.Typed);
+        KeptCluster.Match(state, options.Spec);
         using var cluster = new DetachedCluster(path, KeptCluster.With(state, options));
         using (var line = new ProgressLine(context))
         {
@@ -182,19 +181,8 @@ internal sealed class UpVerb(CliContext context)
         }
     }
 
-    private static ClusterOptions Options(RunOptions options, string folder) => new()
+    private static ClusterOptions Options(RunOptions options, string folder) => options.ForCluster() with
     {
-        Strategy = options.Strategy,
-        Nodes = options.Nodes,
-        DataElements = options.DataElements,
-        Settings = options.Settings,
-        Durability = options.Durability,
-        NodeProgram = options.NodeProgram,
-        BasePort = options.BasePort,
-        Seed = options.Seed,
-        Metrics = true,
-        Certificates = options.Tls ? ClusterState.CertificatesIn(folder) : null,
-        LogFolder = "",
-        DataFolder = "",
+        Metrics = true, Certificates = options.Tls ? ClusterState.CertificatesIn(folder) : null,
     };
 }

@@ -10,7 +10,6 @@ internal static class WorkloadVerb
 {
     private const long DefaultCount = 20;
 
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var count = Values.Count("--count", "Operations to print. [default: 20]", 1, 100_000_000);

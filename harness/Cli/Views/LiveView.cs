@@ -47,13 +47,10 @@ internal sealed class LiveView : IRunView
         _drawing = DrawAsync();
     }
 
-    /// <inheritdoc/>
     public int Width { get; init; } = 100;
 
-    /// <inheritdoc/>
     public ChartPainter? Painter => new PngRenderer();
 
-    /// <inheritdoc/>
     public void Phase(string name)
     {
         lock (_lock)
@@ -68,7 +65,6 @@ internal sealed class LiveView : IRunView
         }
     }
 
-    /// <inheritdoc/>
     public void Status(LiveStatus status)
     {
         lock (_lock)
@@ -79,14 +75,11 @@ internal sealed class LiveView : IRunView
         }
     }
 
-    /// <inheritdoc/>
     public void FaultEvent(double seconds, string text) => Event(string.Create(
         CultureInfo.InvariantCulture, $"[red]{seconds:F1} s  {Markup.Escape(text)}[/]"));
 
-    /// <inheritdoc/>
     public void Note(string text) => Event(Markup.Escape(text));
 
-    /// <inheritdoc/>
     public void Done(string summary, string? path, string? line = null)
     {
         _stop.Cancel();
@@ -95,7 +88,6 @@ internal sealed class LiveView : IRunView
         SummaryOutput.Write(_output, summary, path);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);

@@ -13,10 +13,8 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
     private readonly Lock _lock = new();
     private long _last = -1;
 
-    /// <inheritdoc/>
     public int Width { get; init; } = 100;
 
-    /// <inheritdoc/>
     public ChartPainter? Painter => new PngRenderer();
 
     /// <summary>All that is done is said as well.</summary>
@@ -25,10 +23,8 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
     /// <summary>The end is one line.</summary>
     public bool IsBrief { get; init; }
 
-    /// <inheritdoc/>
     public void Phase(string name) => Line("phase: " + name);
 
-    /// <inheritdoc/>
     public void Status(LiveStatus status)
     {
         lock (_lock)
@@ -45,14 +41,11 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
         Line(StatusLine.Of(status));
     }
 
-    /// <inheritdoc/>
     public void FaultEvent(double seconds, string text) =>
         Line(string.Create(CultureInfo.InvariantCulture, $"fault: {seconds:F1} s  {text}"));
 
-    /// <inheritdoc/>
     public void Note(string text) => Line(text);
 
-    /// <inheritdoc/>
     public void Detail(string text)
     {
         if (IsVerbose)
@@ -61,7 +54,6 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
         }
     }
 
-    /// <inheritdoc/>
     public void Done(string summary, string? path, string? line = null)
     {
         if (IsBrief)
@@ -74,7 +66,6 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private void Line(string text)

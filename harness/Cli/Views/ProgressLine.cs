@@ -21,7 +21,6 @@ internal sealed class ProgressLine(CliContext context) : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         if (_shown.Length > 0)

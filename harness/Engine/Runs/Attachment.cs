@@ -1,7 +1,10 @@
 using System.Globalization;
 using Testbed.Client;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
+using Testbed.Operations;
+using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
@@ -22,7 +25,7 @@ internal static class Attachment
     /// </summary>
     public static async Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel)
     {
-        if (!options.System.IsOwn)
+        if (!options.System.HasStatusApi)
         {
             return await ResolveForeignAsync(options, cancel).ConfigureAwait(false);
         }
@@ -48,25 +51,24 @@ internal static class Attachment
         var founders = Number(Agreed(options.AttachTo, statuses, "founders"));
         var elements = Number(Agreed(options.AttachTo, statuses, "data_elements"));
         MatchCount(options.AttachTo, strategy, founders);
-        var typed = options.Typed;
-        Match("--strategy", typed.Strategy, strategy);
-        Match("--durability", typed.Durability, durability);
+        var spec = options.Spec;
+        Match("--strategy", spec.Has(Flags.Strategy) ? spec.Store.Name : null, strategy);
+        Match("--durability", spec.Find(Flags.Level)?.Word(), durability);
         var system = KnownSystems.Of(strategy);
-        if (typed.DataElements is not null && !system.Facts.IsCoded)
-        {
-            throw new UsageException($"--code is for an ecc cluster; this one is {strategy}");
-        }
-
-        Match("--code: k =", typed.DataElements?.ToString(CultureInfo.InvariantCulture),
-            elements.ToString(CultureInfo.InvariantCulture));
+        var isCoded = system.Facts.Redundancy == Redundancy.ErasureCoding;
+        UsageException.ThrowIf(spec.Has(Flags.Code) && !isCoded,
+            $"--code is for an ecc cluster; this one is {strategy}", Flags.Code);
+        UsageException.ThrowIf(spec.Find(Flags.Code) is { } code && code.DataElements != elements,
+            $"--code: k = {spec.Get(Flags.Code).DataElements}: the cluster says {elements}; leave "
+            + "the option out", Flags.Code);
         return options with
         {
             Strategy = strategy,
             Nodes = options.AttachTo.Count,
             Founders = founders,
-            DataElements = system.Facts.IsCoded ? elements : options.DataElements,
+            DataElements = isCoded ? elements : options.DataElements,
             Settings = Agreed(system, options.Settings, system.SettingsIn(statuses[0])),
-            Durability = durability,
+            Level = DurabilityWords.Parse(durability),
             NodeBuild = build,
             AttachTo = InNodeOrder(options.AttachTo, statuses),
         };
@@ -97,7 +99,7 @@ internal static class Attachment
             }
         }
 
-        return options with { Durability = options.Typed.Durability ?? "unknown" };
+        return options with { Level = options.Spec.Find(Flags.Level) };
     }
 
     private static async Task<IReadOnlyDictionary<string, string>> AskAsync(
@@ -207,7 +209,8 @@ internal static class Attachment
     {
         if (typed is not null && typed != actual)
         {
-            throw new UsageException($"{option} {typed}: the cluster says {actual}; leave the option out");
+            throw new UsageException($"{option} {typed}: the cluster says {actual}; leave the option out",
+                Flags.Find(option) is { } flag ? [flag] : []);
         }
     }
 

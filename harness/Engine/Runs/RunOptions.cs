@@ -71,9 +71,6 @@ internal sealed record RunOptions
     /// <summary>How many nodes founded the cluster to attach to, as they say; 0: all.</summary>
     public int Founders { get; init; }
 
-    /// <summary>What the user said of a cluster that is there already; its nodes must agree.</summary>
-    public TypedCluster Typed { get; init; } = new();
-
     /// <summary>Build of the node program as the nodes say it; null: known from the program itself.</summary>
     public string? NodeBuild { get; init; }
 
@@ -278,6 +275,34 @@ internal sealed record RunOptions
     /// </summary>
     public FaultPlan CompilePlan() => FaultPlanCompiler.Compile(Faults, FaultLimits, Seed);
 
+    /// <summary>What its cluster is started with; directories and certificates are the caller's.</summary>
+    public ClusterOptions ForCluster(FaultPlan? plan = null) => new()
+    {
+        Strategy = Strategy,
+        System = System,
+        AttachTo = AttachTo,
+        Nodes = Nodes,
+        DataElements = DataElements,
+        Settings = Settings,
+        Durability = Durability,
+        BasePort = BasePort,
+        LyingNodes = LyingNodes,
+        Plant = Plant,
+        TestArguments = TestArguments,
+        NodeProgram = NodeProgram,
+        Seed = Seed,
+        Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Distinct()],
+        NodeCpus = NodeCpus,
+        NodeMemoryBytes = NodeMemoryBytes,
+        NodeDiskBytes = NodeDiskBytes,
+        NodeAccess = NodeAccess,
+        NodeImage = NodeImage,
+        Kube = Kube,
+        Platform = Platform,
+        LogFolder = "",
+        DataFolder = "",
+    };
+
     /// <summary>Only for init accessors.</summary>
     private void Set<T>(Flag<T> flag, T? value) => _spec = _spec.With(flag, value, null);
 }
@@ -325,20 +350,4 @@ internal sealed record Thresholds
             ? DurationText.Format(time) : value.ToString(CultureInfo.InvariantCulture);
         return [Limit.Of(figure, comparison, value, shown) with { MayLack = true }];
     }
-}
-
-/// <summary>Words about a cluster that is attached to; null: not said.</summary>
-internal sealed record TypedCluster
-{
-    /// <summary>Name of the system.</summary>
-    public string? Strategy { get; init; }
-
-    /// <summary>Number of nodes n.</summary>
-    public int? Nodes { get; init; }
-
-    /// <summary>Data elements k.</summary>
-    public int? DataElements { get; init; }
-
-    /// <summary><c>memory</c>, <c>os</c> or <c>fsync</c>.</summary>
-    public string? Durability { get; init; }
 }

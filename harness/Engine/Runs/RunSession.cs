@@ -105,32 +105,11 @@ internal sealed class RunSession(
     private async Task<ICluster> StartClusterAsync(string? certificates, CancellationToken cancel)
     {
         RunNeeds.Require(options, workload.Spec);
-        var cluster = await ClusterFactory.StartAsync(options.Cluster, new ClusterOptions
+        var cluster = await ClusterFactory.StartAsync(options.Cluster, options.ForCluster(plan) with
         {
-            Strategy = options.Strategy,
-            System = options.System,
-            AttachTo = options.AttachTo,
-            Nodes = options.Nodes,
-            DataElements = options.DataElements,
-            Settings = options.Settings,
-            Durability = options.Durability,
             Certificates = certificates,
             LogFolder = folder.LogFolder,
             DataFolder = folder.In("data"),
-            BasePort = options.BasePort,
-            LyingNodes = options.LyingNodes,
-            Plant = options.Plant,
-            TestArguments = options.TestArguments,
-            NodeProgram = options.NodeProgram,
-            Seed = options.Seed,
-            Faults = [.. plan.Faults.Select(fault => fault.Kind).Distinct()],
-            NodeCpus = options.NodeCpus,
-            NodeMemoryBytes = options.NodeMemoryBytes,
-            NodeDiskBytes = options.NodeDiskBytes,
-            NodeAccess = options.NodeAccess,
-            NodeImage = options.NodeImage,
-            Kube = options.Kube,
-            Platform = options.Platform,
             Owner = folder.RunId,
             Tell = line => view.Detail(options.System.Redact(line)),
             Warn = line => view.Note(options.System.Redact(line)),

@@ -8,7 +8,6 @@ namespace Testbed.Harness.Cli.Verbs.Searches;
 /// <summary><c>find-rate</c>: how much load a cluster can take.</summary>
 internal static class FindRateVerb
 {
-    /// <summary>The verb.</summary>
     public static Verb Create(CliContext context)
     {
         var verb = new Verb(
@@ -22,7 +21,11 @@ internal static class FindRateVerb
             OptionsAsOf = "run",
         };
         verb.With(
-            [.. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary]), OptionSources.File]);
+        [
+            .. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary, Flags.MinGoodput]),
+            Flags.MinGoodput with { IsHidden = true }, // Refused, in words that say why.
+            OptionSources.File,
+        ]);
         return verb.Does(context, (spec, parse, cancel) =>
         {
             var run = SearchedRun.Of(spec, context.ForRuns(parse));

@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Operations;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Budgets;
@@ -19,7 +20,7 @@ internal sealed class BudgetWatch(
     private const int KnownAfter = 40;
 
     // Nodes of others do not say what they hold.
-    private readonly bool _isKnown = options.System.IsOwn;
+    private readonly bool _isKnown = options.System.HasStorageMetrics;
     private readonly FaultBudget _shown = new(options.System, options.Layout, IsVolatile(options));
     private readonly FaultBudget _kept = new(options.System, options.Layout, IsVolatile(options));
     private readonly Queue<Sample> _waiting = [];
@@ -74,7 +75,7 @@ internal sealed class BudgetWatch(
     private bool Empties(FaultKind kind) => kind.Empties || (IsVolatile(options) && kind.EndsNode);
 
     /// <summary>A node that ends forgets all.</summary>
-    private static bool IsVolatile(RunOptions options) => options.Durability == "memory";
+    private static bool IsVolatile(RunOptions options) => options.Level == Durability.Memory;
 
     private sealed record Sample(
         long TNs, IReadOnlyList<string> States, IReadOnlyList<IReadOnlyDictionary<string, string>?> Said);

@@ -13,28 +13,27 @@ internal static class CompareCommand
     public static async Task<int> ExecuteAsync(
         CompareOptions options, IRunView view, CancellationToken cancel)
     {
-        if (options.Strategies.Count > 2)
+        var (sides, worst) = options.Cells.Count == 0 ? ([options.Baseline, options.Candidate], ExitCodes.Ok)
+            : await MakeCellsAsync(options, view, cancel).ConfigureAwait(false);
+        if (options.Cells.Count > 0 && sides[0].Count == 0)
         {
-            return await SeveralCommand.ExecuteAsync(options, view, cancel).ConfigureAwait(false);
-        }
-
-        var (baseline, candidate, worst) = (options.Baseline, options.Candidate, ExitCodes.Ok);
-        if (options.Strategies.Count > 0)
-        {
-            (baseline, candidate, worst) = await MakeCellsAsync(options, view, cancel).ConfigureAwait(false);
-            if (baseline.Count == 0 || candidate.Count == 0)
-            {
-                view.Done("nothing to compare: the runs did not come to their end\n", null);
-                return worst;
-            }
+            view.Done("nothing to compare: the runs did not come to their end\n", null);
+            return worst;
         }
 
         var name = string.Create(
             CultureInfo.InvariantCulture, $"compare-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}");
         var folder = Path.Combine(options.Run.ResultsRoot, name);
         view.Phase("report");
+        if (sides.Count > 2)
+        {
+            var several = SeveralReport.Write(sides, folder, options.Force, view.Painter);
+            view.Done(several.TextFor(view.Width), several.Refused ? null : folder);
+            return several.Refused ? ExitCodes.Usage : worst;
+        }
+
         var limits = options.Run.Thresholds;
-        var result = ComparisonReport.Write(baseline, candidate, folder, options.Force,
+        var result = ComparisonReport.Write(sides[0], sides[1], folder, options.Force,
             options.Strategies.Count > 0 ? null : summary => Held(summary, limits),
             new ComparisonRules { FailOn = options.FailOn }, view.Painter);
         view.Done(result.TextFor(view.Width), result.Refused ? null : folder, result.Line);
@@ -64,61 +63,46 @@ internal static class CompareCommand
     }
 
     /// <summary>
-    /// Makes the runs of every cell. One that is void ends its cell; one that is invalid or interrupted ends
-    /// all.
+    /// Makes the runs of every cell in <see cref="Turns"/>, and returns those of whole rounds by side. One
+    /// that is void ends its cell; one that is invalid or interrupted ends all.
     /// </summary>
-    private static async Task<(IReadOnlyList<string> Baseline, IReadOnlyList<string> Candidate, int Worst)>
-        MakeCellsAsync(CompareOptions options, IRunView view, CancellationToken cancel)
+    private static async Task<(IReadOnlyList<IReadOnlyList<string>> Sides, int Worst)> MakeCellsAsync(
+        CompareOptions options, IRunView view, CancellationToken cancel)
     {
-        List<string> baseline = [];
-        List<string> candidate = [];
-        var worst = ExitCodes.Ok;
+        List<string>[] sides = [.. options.Strategies.Select(_ => new List<string>())];
+        var (count, worst) = (options.Repeat * sides.Length, ExitCodes.Ok);
         foreach (var cell in options.Cells)
         {
             if (options.Cells.Count > 1)
             {
-                view.Note(string.Create(CultureInfo.InvariantCulture, $"values of {cell[0].ValueBytes} bytes"));
+                view.Note($"values of {cell[0].ValueBytes} bytes");
             }
 
-            var made = await MakeRunsAsync(options, cell, view, cancel).ConfigureAwait(false);
-            baseline.AddRange(made.Baseline);
-            candidate.AddRange(made.Candidate);
-            worst = ExitCodes.Worse(worst, made.ExitCode);
-            if (made.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted)
+            for (var i = 0; i < count; i++)
+            {
+                var side = Turns.SideOf(i, sides.Length);
+                var run = cell[side] with { Seed = Turns.SeedOfPair(cell[side].Seed, i / sides.Length) };
+                view.Note($"run {i + 1} of {count}: {(sides.Length == 2 ? Sides[side] + ", " : "")}"
+                    + $"{run.ClusterName}, seed {run.Seed}");
+                var result = await RunCommand.MakeAsync(run, view, cancel).ConfigureAwait(false);
+                view.Note(Standing.Of(result.Summary).Word + ": " + result.Summary.VerdictReason);
+                worst = ExitCodes.Worse(worst, result.Summary.ExitCode);
+                if (result.Summary.ExitCode is not (ExitCodes.Ok or ExitCodes.Missed))
+                {
+                    break;
+                }
+
+                sides[side].Add(result.Folder);
+            }
+
+            var rounds = sides.Min(side => side.Count);
+            sides = [.. sides.Select(side => side[..rounds])];
+            if (worst is ExitCodes.Invalid or ExitCodes.Interrupted)
             {
                 break;
             }
         }
 
-        return (baseline, candidate, worst);
-    }
-
-    /// <summary>
-    /// Runs both sides in <see cref="Turns"/>. A run that is invalid, void or interrupted ends the series.
-    /// </summary>
-    private static async Task<(List<string> Baseline, List<string> Candidate, int ExitCode)> MakeRunsAsync(
-        CompareOptions options, IReadOnlyList<RunOptions> cell, IRunView view, CancellationToken cancel)
-    {
-        List<string>[] folders = [[], []];
-        var worst = ExitCodes.Ok;
-        for (var i = 0; i < options.Repeat * 2; i++)
-        {
-            var side = Turns.SideOf(i);
-            var run = cell[side] with { Seed = Turns.SeedOf(cell[side].Seed, i) };
-            view.Note(string.Create(CultureInfo.InvariantCulture,
-                $"run {i + 1} of {options.Repeat * 2}: {Sides[side]}, {run.ClusterName}, seed {run.Seed}"));
-            var result = await RunCommand.MakeAsync(run, view, cancel).ConfigureAwait(false);
-            view.Note(Standing.Of(result.Summary).Word + ": " + result.Summary.VerdictReason);
-            worst = ExitCodes.Worse(worst, result.Summary.ExitCode);
-            if (result.Summary.ExitCode is not (ExitCodes.Ok or ExitCodes.Missed))
-            {
-                break;
-            }
-
-            folders[side].Add(result.Folder);
-        }
-
-        var pairs = Math.Min(folders[0].Count, folders[1].Count);
-        return (folders[0][..pairs], folders[1][..pairs], worst);
+        return (sides, worst);
     }
 }

@@ -133,6 +133,11 @@ internal sealed record CompareOptions
                 [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]]);
         }
 
+        if (system.MostNodes == 0 && all.Any(each => each.MostNodes > 0))
+        {
+            spec = spec.Without(Flags.Nodes, Flags.BasePort);
+        }
+
         spec = spec.With(Flags.Strategy, system);
         return program is null ? spec : spec.With(Flags.NodeProgram, program);
     }
@@ -188,6 +193,13 @@ internal static class CompareFlags
         "Size of a record's value [default: 1KiB]. Several make a sweep: a pair of runs for each, charted "
         + $"beside what the design predicts; with {Sweep.Defaults} unless something else is said.")
     { Default = [], Section = Flags.OfWorkload };
+
+    /// <summary>Stands in place of <see cref="Flags.Cluster"/>, whose attach is refused.</summary>
+    public static readonly Flag Cluster = Flags.Cluster with
+    {
+        Help = "What the nodes run in: child processes, containers, or Pods of a Kubernetes.",
+        Typed = Flags.Cluster.Typed with { Placeholder = "process|docker|kubernetes", Words = [] },
+    };
 
     public static Flag[] All => [Systems, Programs, Repeat, FailOn, Force];
 

@@ -13,6 +13,10 @@ internal static class Turns
     /// <summary>0 for the baseline, 1 for the candidate.</summary>
     public static int SideOf(int run) => PairOf(run) % 4 is 1 or 2 ? 1 - (run % 2) : run % 2;
 
+    /// <summary>The same for any number of sides; more than two run there and back.</summary>
+    public static int SideOf(int run, int sides) =>
+        sides == 2 ? SideOf(run) : run / sides % 2 == 0 ? run % sides : sides - 1 - (run % sides);
+
     /// <summary>The pair that a run belongs to.</summary>
     public static int PairOf(int run) => run / 2;
 

@@ -56,6 +56,18 @@ internal sealed record PreparedRun
         };
     }
 
+    /// <summary>Throws what would keep the cluster from starting, without starting anything.</summary>
+    public Task CheckAsync(CancellationToken cancel)
+    {
+        RunNeeds.Require(Options, Workload);
+
+        // The certificate is made for the run where none is given.
+        return Clusters.ClusterFactory.CheckAsync(Options.Cluster, Options.ForCluster(Plan) with
+        {
+            Certificates = Options.Certificates ?? (Options.Tls ? "" : null),
+        }, cancel);
+    }
+
     /// <summary>
     /// YCSB sizes the set of popular records by the inserts to come, so the operation count follows from rate
     /// and time unless the user gives one.

@@ -86,6 +86,9 @@ internal static class RunResolver
         [
             .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
             .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates],
+            .. system.MostNodes > 0 ? [] : (Flag[])[Flags.BasePort],
+            .. system.UsesBundledNode ? [] : Flags.OfStores
+                .Where(own => spec.Get(own.Flag) == own.Option.Usual).Select(own => own.Flag),
         ];
         spec = spec.Without([.. others.Where(flag => !spec.IsMeant(flag))]);
         if (system.UsesBundledNode && kind is ClusterKind.Process or ClusterKind.Docker
@@ -111,13 +114,6 @@ internal static class RunResolver
             Level = level ?? system.DefaultDurability,
             Platform = context.Platforms(kind),
             AttachTo = named?.Addresses ?? [],
-            Typed = new TypedCluster
-            {
-                Strategy = spec.IsSaid(Flags.Strategy) ? system.Name : null,
-                Nodes = named?.Count ?? code?.Nodes,
-                DataElements = code?.DataElements,
-                Durability = level?.Word(),
-            },
             Seed = spec.Find(Flags.Seed) ?? context.Seed,
             ResultsRoot = spec.Get(Flags.Results) ?? context.ResultsRoot,
         };

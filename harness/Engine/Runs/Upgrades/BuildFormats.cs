@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Testbed.Harness.Clusters.Processes;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Runs.Upgrades;
 
@@ -33,7 +34,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
 
         var before = await AskAsync(options.NodeProgram, options.Strategy, cancel).ConfigureAwait(false);
         var after = await AskAsync(next, options.Strategy, cancel).ConfigureAwait(false);
-        if (after.WhyNotAfter(before, isStored: options.Durability != "memory") is { } why)
+        if (after.WhyNotAfter(before, isStored: options.Level != Durability.Memory) is { } why)
         {
             throw new UsageException($"--upgrade-to {next}: {why}");
         }

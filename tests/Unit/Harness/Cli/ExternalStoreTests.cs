@@ -91,7 +91,7 @@ public sealed class ExternalStoreTests : IDisposable
 
                 refusals.Add(Assert.Single(_cli.ErrorLines[errors..]));
                 Assert.True(
-                    option.Hidden || (verb.Name, option.Name) is ("find-rate", "--min-goodput")
+                    option.Hidden
                         || ((string[])["Built-in", .. Testbed.Harness.Systems.KnownSystems.Names]).Any(word =>
                             option.Description!.Contains(word, StringComparison.OrdinalIgnoreCase)),
                     $"the help of {verb.Name} promises {option.Name}: {_cli.ErrorLines[^1]}");
@@ -159,7 +159,7 @@ public sealed class ExternalStoreTests : IDisposable
         object?[] facts =
         [
             .. typeof(RunOptions).GetProperties()
-                .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Typed" or "Notes" or "Settings"))
+                .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
                 .Select(property => property.GetValue(run)),
             run.System.Program, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
             verb == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count)

@@ -1,3 +1,4 @@
+using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
@@ -290,16 +291,12 @@ public sealed class RunOptionTests
         var bare = await Parse("run", "--cluster", "attach", "--nodes", "h0:1, 10.0.0.2:2,[::1]:3");
         Assert.Equal(("attach", 3), (bare.Cluster, bare.Nodes));
         Assert.Equal(["h0:1", "10.0.0.2:2", "[::1]:3"], bare.AttachTo);
-        Assert.Equal(new TypedCluster { Nodes = 3 }, bare.Typed);
+        Assert.Equal([Flags.Cluster, Flags.Nodes], bare.Spec.Values.Select(value => value.Flag));
         var said = await Parse(
             "run", "--cluster", "attach", "--nodes", "a:1,a:2,a:3", "--strategy", "ecc", "--code", "3,2",
             "--durability", "fsync", "--width", "fixed");
-        Assert.Equal(
-            new TypedCluster
-            {
-                Strategy = "ecc", Nodes = 3, DataElements = 2, Durability = "fsync",
-            },
-            said.Typed);
+        Assert.Equal((true, (3, 2), DurabilityLevel.Fsync),
+            (said.Spec.Has(Flags.Strategy), said.Spec.Find(Flags.Code), said.Spec.Durability));
         Assert.Equal("fixed", said.Settings.Said(EccSystem.Width));
     }
 

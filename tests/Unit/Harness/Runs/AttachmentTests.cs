@@ -1,9 +1,11 @@
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;
 using Testbed.Injectors;
+using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -79,8 +81,9 @@ public sealed class AttachmentTests
         string? strategy, int? elements, string? durability, string? line)
     {
         var nodes = new SayingNodes(3, "ecc", 2);
-        var typed = new TypedCluster { Strategy = strategy, DataElements = elements,
-            Durability = durability };
+        var typed = RunSpec.Empty.With(Flags.Strategy, KnownSystems.Find(strategy ?? ""))
+            .With(Flags.Code, elements is { } k ? (3, k) : null)
+            .With(Flags.Level, DurabilityWords.Parse(durability));
         if (line is null)
         {
             Assert.Equal("ecc", (await nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"], typed)).Strategy);
@@ -148,11 +151,11 @@ public sealed class AttachmentTests
         public Dictionary<string, Dictionary<string, string>> Statuses { get; } = [];
 
         public Task<RunOptions> ResolveAsync(
-            string[] addresses, TypedCluster? typed = null, string? width = null) =>
+            string[] addresses, RunSpec? typed = null, string? width = null) =>
             Attachment.ResolveAsync(
                 new RunOptions
                 {
-                    Cluster = "attach", AttachTo = addresses, Typed = typed ?? new TypedCluster(),
+                    Spec = typed ?? RunSpec.Empty, Cluster = "attach", AttachTo = addresses,
                     Settings = SystemSettings.None.With(EccSystem.Width, width),
                 },
                 this, Patience, Cancel);
