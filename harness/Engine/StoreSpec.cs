@@ -1,6 +1,6 @@
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness;
 
@@ -22,18 +22,18 @@ public sealed class StoreSpec
             + $"describe yours for {nameof(FromFile)}"));
 
     /// <summary>The one that a JSON file describes.</summary>
-    public static StoreSpec FromFile(string path) => new(ForeignSystems.Load(path));
+    public static StoreSpec FromFile(string path) => new(ExternalSystems.Load(path));
 
     /// <summary>The same with a class as its client, so that the file needs none.</summary>
     /// <param name="path">The description.</param>
     /// <param name="connect">Makes a client from the addresses of the nodes, each host:port.</param>
     public static StoreSpec FromFile(string path, Func<IReadOnlyList<string>, IStoreClient> connect) =>
-        new(ForeignSystems.Load(path, connect));
+        new(ExternalSystems.Load(path, connect));
 
     /// <summary>
     /// One that promises linearizability and is reached by its client alone: no nodes are started, so no
     /// faults can be injected.
     /// </summary>
     public static StoreSpec FromClient(string name, Func<IStoreClient> connect) =>
-        new(ForeignSystems.OfClient(name, isLinearizable: true, _ => connect()));
+        new(ExternalSystems.OfClient(name, isLinearizable: true, _ => connect()));
 }

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Cli.Sources;
 

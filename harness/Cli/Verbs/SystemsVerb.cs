@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Cli.Verbs;
@@ -40,11 +40,11 @@ internal static class SystemsVerb
 
     private static Verb Show(CliContext context)
     {
-        string[] files = [.. ForeignSystems.Names, .. ForeignSystems.Examples];
+        string[] files = [.. ExternalSystems.Names, .. ExternalSystems.Examples];
         var name = new Argument<string>("system")
         {
             HelpName = "NAME",
-            Description = $"One of {string.Join(", ", ForeignSystems.Names)}, or an example, such as dictionary.py.",
+            Description = $"One of {string.Join(", ", ExternalSystems.Names)}, or an example, such as dictionary.py.",
         };
         name.CompletionSources.Add(files);
         return new Verb(
@@ -52,7 +52,7 @@ internal static class SystemsVerb
             "harness systems show etcd > mine.json").With(name).Does((parse, _) =>
             {
                 var wanted = (parse.GetValue(name) ?? "").ToLowerInvariant();
-                var text = ForeignSystems.TextOf(wanted) ?? ForeignSystems.ExampleOf(wanted);
+                var text = ExternalSystems.TextOf(wanted) ?? ExternalSystems.ExampleOf(wanted);
                 context.Out.Write(text ?? throw new UsageException(
                     KnownSystems.Names.Contains(wanted)
                         ? $"{wanted} is part of this program and needs no file; files there are for "

@@ -1,8 +1,8 @@
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// What nodes that run a program of others need beyond its arguments. Whoever starts them asks here; nodes
-/// of ours need none of it.
+/// What nodes of an external store need beyond their arguments. Whoever starts them asks here; the built-in
+/// stores need none of it.
 /// </summary>
 internal interface INodeNeeds
 {
@@ -18,7 +18,7 @@ internal interface INodeNeeds
     /// </summary>
     IReadOnlyDictionary<string, string?> Environment(NodeStart node);
 
-    /// <summary>Texts of files in a node's data folder that must be there when it first starts.</summary>
+    /// <summary>Texts of files in a node's data directory that must be there when it first starts.</summary>
     IReadOnlyDictionary<string, string> Files(NodeStart node);
 
     /// <summary>
@@ -27,12 +27,12 @@ internal interface INodeNeeds
     /// </summary>
     string? Shell(NodeStart node);
 
-    /// <summary>Programs that run beside a node as long as the cluster is there, by name.</summary>
-    IReadOnlyDictionary<string, IReadOnlyList<string>> Beside(NodeStart node);
+    /// <summary>Helper processes that run with a node as long as the cluster is there, by name.</summary>
+    IReadOnlyDictionary<string, IReadOnlyList<string>> Sidecars(NodeStart node);
 
     /// <summary>
-    /// What is done once after all nodes have started, such as forming the cluster. Null when it is done,
-    /// else one line that says why not.
+    /// Runs the setup steps after all nodes have started, such as forming the cluster. Null when they are
+    /// done, else one line that says why not.
     /// </summary>
     Task<string?> FormAsync(IReadOnlyList<NodePlace> places, CancellationToken cancel);
 }

@@ -1,18 +1,18 @@
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Simulator;
 
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// The systems that can be put under test: one line for each of ours. Others are described by files, see
-/// <see cref="ForeignSystems"/>.
+/// The systems that can be put under test: one line for each built-in one. Files describe external ones, see
+/// <see cref="ExternalSystems"/>.
 /// </summary>
 internal static class KnownSystems
 {
     /// <summary>The one that runs where none is named.</summary>
     public static SystemDescription Usual { get; } = new Ecc.EccSystem();
 
-    /// <summary>All of ours.</summary>
+    /// <summary>The built-in ones.</summary>
     public static IReadOnlyList<SystemDescription> All { get; } =
     [
         new Raft.RaftSystem(),
@@ -28,7 +28,7 @@ internal static class KnownSystems
 
     /// <summary>The system of a name; null when there is none.</summary>
     public static SystemDescription? Find(string name) =>
-        All.FirstOrDefault(system => system.Name == name) ?? ForeignSystems.Find(name);
+        All.FirstOrDefault(system => system.Name == name) ?? ExternalSystems.Find(name);
 
     /// <summary>The system of a name; throws <see cref="UsageException"/> when there is none.</summary>
     public static SystemDescription Of(string name) => Find(name) ?? throw new UsageException(

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems;
 
-/// <summary>Where a node that runs a program of others listens.</summary>
+/// <summary>Where a node of an external store listens.</summary>
 internal sealed record NodePlace
 {
     /// <summary>host:port for clients.</summary>

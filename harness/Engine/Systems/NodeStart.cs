@@ -9,7 +9,7 @@ internal sealed record NodeStart
     /// <summary>host:port of all nodes as this one sees them, its own included.</summary>
     public required IReadOnlyList<string> Addresses { get; init; }
 
-    /// <summary>Where all nodes listen; empty for nodes of ours, which need only the addresses.</summary>
+    /// <summary>Where all nodes listen; empty for built-in nodes, which need only the addresses.</summary>
     public IReadOnlyList<NodePlace> Places { get; init; } = [];
 
     /// <summary>The cluster.</summary>
@@ -21,22 +21,22 @@ internal sealed record NodeStart
     /// <summary>memory, os or fsync.</summary>
     public required string Durability { get; init; }
 
-    /// <summary>Folder of its data.</summary>
+    /// <summary>Directory of its data.</summary>
     public required string DataFolder { get; init; }
 
-    /// <summary>Seed of everything it draws.</summary>
+    /// <summary>Seed of its random choices.</summary>
     public required ulong Seed { get; init; }
 
     /// <summary>host:port of its metrics, or off.</summary>
     public required string Metrics { get; init; }
 
-    /// <summary>Folder with the cluster's certificate, as the node sees it; null: no TLS.</summary>
+    /// <summary>Directory with the cluster's certificate, as the node sees it; null: no TLS.</summary>
     public string? Certificates { get; init; }
 
     /// <summary>It ends with its standard input.</summary>
     public bool EndsWithParent { get; init; }
 
-    /// <summary>It harms itself when it is told to.</summary>
+    /// <summary>It injects faults into itself when it is told to.</summary>
     public bool AllowsFaults { get; init; }
 
     /// <summary>Test only: it answers wrongly.</summary>

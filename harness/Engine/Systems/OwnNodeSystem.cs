@@ -3,7 +3,7 @@ using Testbed.Client;
 
 namespace Testbed.Harness.Systems;
 
-/// <summary>A system whose nodes run our node program, and which our client library knows.</summary>
+/// <summary>A built-in store: its nodes run <c>testbed-node</c>, and <see cref="KvClients"/> knows it.</summary>
 internal abstract class OwnNodeSystem : SystemDescription
 {
     /// <summary>What carries the streams of clients and peers.</summary>
@@ -55,7 +55,7 @@ internal abstract class OwnNodeSystem : SystemDescription
         ];
         foreach (var option in Options)
         {
-            // What is usual is left out: node programs of earlier versions do not know every option.
+            // Defaults are left out: node programs of earlier versions do not know every option.
             if (node.Layout.Settings[option] is { } value && value != option.Usual)
             {
                 words.AddRange([option.Name, value]);

@@ -13,7 +13,7 @@ namespace Testbed.Harness.Systems;
 /// </summary>
 internal abstract class SystemDescription
 {
-    /// <summary>How commands, files and folders name it.</summary>
+    /// <summary>How commands, files and directories name it.</summary>
     public abstract string Name { get; }
 
     /// <summary>The file that describes it; null: it comes with this program.</summary>
@@ -47,12 +47,6 @@ internal abstract class SystemDescription
     /// <summary>The level where none is named.</summary>
     public Durability DefaultDurability =>
         DurabilityLevels.Contains(Durability.Memory) ? Durability.Memory : DurabilityLevels[0];
-
-    /// <summary>The words of <see cref="DurabilityLevels"/>.</summary>
-    public IReadOnlyList<string> Levels => [.. DurabilityLevels.Select(level => level.Word())];
-
-    /// <summary>The word of <see cref="DefaultDurability"/>.</summary>
-    public string UsualLevel => DefaultDurability.Word();
 
     /// <summary>Most nodes of a cluster; 0: there are none to be started.</summary>
     public virtual int MostNodes => 32;
@@ -100,7 +94,7 @@ internal abstract class SystemDescription
     /// <summary>What the simulator knows it as; null: it cannot be simulated.</summary>
     public virtual SimulatedStrategy? Simulated => null;
 
-    /// <summary>The program of its nodes, found on the PATH; null: our node program.</summary>
+    /// <summary>The program of its nodes, found on the PATH; null: <c>testbed-node</c>.</summary>
     public abstract string? Program { get; }
 
     /// <summary>
@@ -157,11 +151,11 @@ internal abstract class SystemDescription
     /// <summary>What its nodes need beyond their arguments; null: nothing.</summary>
     public virtual INodeNeeds? Needs => null;
 
-    /// <summary>How its nodes are asked how they are.</summary>
-    /// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+    /// <summary>How its nodes are probed.</summary>
+    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
     public abstract INodeProbe CreateProbe(string? certificates = null);
 
-    /// <summary>The same for nodes of others, by where they listen.</summary>
+    /// <summary>The same for external nodes, by where they listen.</summary>
     public virtual INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) =>
         CreateProbe(certificates);
 

@@ -4,7 +4,7 @@ using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Benchmarks.Support;
 

@@ -1,4 +1,4 @@
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Docker;
 
@@ -76,7 +76,7 @@ public sealed class EtcdTests
         RequireEtcd();
         using var results = new ResultsFolder();
         var path = Path.Combine(results.Root, "mine.json");
-        var text = ForeignSystems.TextOf("etcd")!;
+        var text = ExternalSystems.TextOf("etcd")!;
         await File.WriteAllTextAsync(
             path, text.Replace(right, wrong, StringComparison.Ordinal),
             TestContext.Current.CancellationToken);

@@ -4,7 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Cli.Verbs.Generators;
 
@@ -39,7 +39,7 @@ internal static class GeneratorVerb
     private static IKvClient Connect(GeneratorJob job, CliContext context)
     {
         job.RequireKey(context.Variables.GetValueOrDefault(IGeneratorPlaces.KeyVariable));
-        var system = job.Description is { } text ? ForeignSystems.Restore(job.SystemName, text)
+        var system = job.Description is { } text ? ExternalSystems.Restore(job.SystemName, text)
             : (SystemDescription)Flags.Strategy.Read(job.SystemName, context.Folder);
         return system.Connect(
             job.Client,

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Packets;

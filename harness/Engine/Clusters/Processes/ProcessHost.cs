@@ -132,7 +132,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         _version = await options.System.VersionAsync(cancel).ConfigureAwait(false);
         foreach (var node in _launches.Values.OrderBy(node => node.Node))
         {
-            foreach (var (index, (name, words)) in Needs!.Beside(node.Start).Index())
+            foreach (var (index, (name, words)) in Needs!.Sidecars(node.Start).Index())
             {
                 _ = ReportExitAsync(Start($"{name} of {node.Name}", $"{node.Name}-{name}", words, node, index + 1));
             }

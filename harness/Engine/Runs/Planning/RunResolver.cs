@@ -2,7 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Workloads;
 
@@ -105,8 +105,8 @@ internal static class RunResolver
             OptionVariables = context.OptionVariables,
             Notes = spec.Notes,
             Strategy = system.Name,
-            Described = system is ForeignSystem foreign && spec.Get(Flags.NodeProgram) is { } other
-                ? new ForeignSystem(foreign.File, other) : system,
+            Described = system is ExternalSystem foreign && spec.Get(Flags.NodeProgram) is { } other
+                ? new ExternalSystem(foreign.File, other) : system,
             Nodes = nodes,
             DataElements = code?.DataElements ?? Math.Max(1, nodes - ((nodes - 1) / 2)),
             Settings = Flags.OfStores.Aggregate(SystemSettings.None,

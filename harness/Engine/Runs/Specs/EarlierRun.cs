@@ -3,7 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -115,7 +115,7 @@ internal sealed class EarlierRun
     /// <summary>
     /// The description that the run kept, where its file no longer says the same; else null.
     /// </summary>
-    private ForeignSystem? StoredDescription(RunFolder run)
+    private ExternalSystem? StoredDescription(RunFolder run)
     {
         var kept = run.In(RunManifest.DescriptionName);
         if (Recorded("system_file") is not { } path || !File.Exists(kept))
@@ -124,8 +124,8 @@ internal sealed class EarlierRun
         }
 
         var text = File.ReadAllText(kept);
-        return IsUnchanged(path, () => ForeignSystems.Load(path).SourceText == text) ? null
-            : ForeignSystems.Restore(path, text);
+        return IsUnchanged(path, () => ExternalSystems.Load(path).SourceText == text) ? null
+            : ExternalSystems.Restore(path, text);
     }
 
     /// <summary>Random faults are taken from the plan: another version would pick others.</summary>

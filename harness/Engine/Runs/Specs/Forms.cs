@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Faults;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Specs;
@@ -77,7 +77,7 @@ internal static class Forms
     public static ValueForm<SystemDescription> Store { get; } = new(
         "NAME|FILE",
         (text, folder) => KnownSystems.Find(text.ToLowerInvariant())
-            ?? (Whole(text, folder) is var path && File.Exists(path) ? ForeignSystems.Load(path)
+            ?? (Whole(text, folder) is var path && File.Exists(path) ? ExternalSystems.Load(path)
                 : throw Wrong(
                 text, $"is not {string.Join(", ", StoreNames)}, nor a file that describes a system"
                     + Suggestions.Hint(text.ToLowerInvariant(), StoreNames))),
@@ -87,7 +87,7 @@ internal static class Forms
     };
 
     /// <summary>Of all stores that come with this program.</summary>
-    public static IReadOnlyList<string> StoreNames => [.. KnownSystems.Names, .. ForeignSystems.Names];
+    public static IReadOnlyList<string> StoreNames => [.. KnownSystems.Names, .. ExternalSystems.Names];
 
     /// <summary>A form that needs no directory and writes one text.</summary>
     public static ValueForm<T> Of<T>(

@@ -3,7 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Results;
 
@@ -88,7 +88,7 @@ public sealed class FoundTests
             { "title": "Redis-like", "promises": "{{promises}}", "start": { "program": "x" }, "client": "etcd" }
             """, _ => null);
         return Judge(
-            new RunOptions { Strategy = "mystore", Described = new ForeignSystem(file) }, history,
+            new RunOptions { Strategy = "mystore", Described = new ExternalSystem(file) }, history,
             found ?? Findings(), corrupt);
     }
 

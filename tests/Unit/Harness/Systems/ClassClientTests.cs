@@ -3,7 +3,7 @@ using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Systems;
@@ -76,13 +76,13 @@ public sealed class ClassClientTests
     [Fact]
     public void A_class_takes_the_place_of_the_client_of_a_description()
     {
-        var system = ForeignSystems.Find("etcd")!.WithClient(_ => new WholeStore());
+        var system = ExternalSystems.Find("etcd")!.WithClient(_ => new WholeStore());
         Assert.Equal(
             (true, false, true), (system.HasInProcessClient, system.CanScan, system.Facts.HasLeader));
     }
 
     private static IKvClient Connect(Func<IReadOnlyList<string>, IStoreClient> connect) =>
-        ForeignSystems.OfClient("mine", isLinearizable: true, connect).Connect(
+        ExternalSystems.OfClient("mine", isLinearizable: true, connect).Connect(
             new KvClientOptions { Strategy = "mine", Nodes = ["127.0.0.1:1"], Seed = 1 }, SystemSettings.None);
 
     private sealed class Scripted(Func<CancellationToken, Task<byte[]?>> answer) : IStoreClient

@@ -1,5 +1,5 @@
 using Testbed.Harness;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Systems;
@@ -42,8 +42,8 @@ public sealed class SecretsTests
     [MemberData(nameof(SystemFileTests.Shipped), MemberType = typeof(SystemFileTests))]
     public void A_description_without_secrets_is_copied_as_it_is(string name)
     {
-        Assert.False(ForeignSystems.Find(name)!.HasSecrets);
-        Assert.Equal(ForeignSystems.TextOf(name), ForeignSystems.Find(name)!.SourceText);
+        Assert.False(ExternalSystems.Find(name)!.HasSecrets);
+        Assert.Equal(ExternalSystems.TextOf(name), ExternalSystems.Find(name)!.SourceText);
     }
 
     [Fact]
@@ -79,9 +79,9 @@ public sealed class SecretsTests
         using var folder = new TemporaryFolder();
         File.WriteAllText(folder.In("mine.json"), """{ "like": "etcd" }""");
         File.SetUnixFileMode(folder.In("mine.json"), mine);
-        ForeignSystems.Load(folder.In("mine.json")).SaveSource(folder.In("copy.json"));
+        ExternalSystems.Load(folder.In("mine.json")).SaveSource(folder.In("copy.json"));
         Assert.Equal(mine, File.GetUnixFileMode(folder.In("copy.json")));
     }
 
-    private static ForeignSystem Read(string text) => new(SystemFile.Read("mine", text, ForeignSystems.TextOf));
+    private static ExternalSystem Read(string text) => new(SystemFile.Read("mine", text, ExternalSystems.TextOf));
 }

@@ -3,7 +3,8 @@ using System.Text;
 using Testbed.Harness;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Systems;
-using Testbed.Harness.Systems.Foreign;
+using Testbed.Harness.Systems.External;
+using Testbed.Operations;
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Results;
 
@@ -25,14 +26,14 @@ public sealed class SystemFileTests
         Place("127.0.0.1:7000", "127.0.0.1:7100"), Place("127.0.0.1:7001", "127.0.0.1:7101"),
     ];
 
-    public static TheoryData<string> Shipped => [.. ForeignSystems.Names];
+    public static TheoryData<string> Shipped => [.. ExternalSystems.Names];
 
     [Fact]
     public void A_few_lines_are_enough()
     {
-        var system = new ForeignSystem(Read(Least));
+        var system = new ExternalSystem(Read(Least));
         Assert.Equal(("mine", "mine", false), (system.Name, system.Facts.Title, system.Facts.IsLinearizable));
-        Assert.Equal(["memory"], system.Levels);
+        Assert.Equal([Durability.Memory], system.DurabilityLevels);
         Assert.Equal(["--port", "7001", "--dir", "/d/n1"], system.Arguments(Start(1, "memory")));
         Assert.False(system.Facts.HasLeader);
         Assert.Empty(system.MorePorts);
@@ -64,7 +65,7 @@ public sealed class SystemFileTests
         };
         File.WriteAllText(path, text, how == "utf-16" ? Encoding.Unicode : new UTF8Encoding(how == "utf-8 with mark"));
 
-        var system = ForeignSystems.Load(path);
+        var system = ExternalSystems.Load(path);
         Assert.Equal("mine", system.Name);
         Assert.Equal(["--port", "7000", "--dir", "/d/n0"], system.Arguments(Start(0, "memory")));
     }
@@ -93,7 +94,7 @@ public sealed class SystemFileTests
     [Fact]
     public void What_a_file_leaves_out_comes_from_the_one_it_is_like()
     {
-        var system = new ForeignSystem(Read("""
+        var system = new ExternalSystem(Read("""
             { "like": "etcd", "title": "etcd, slow", "start": { "program": "/opt/etcd/etcd" }, "levels": { "os": "--unsafe-no-fsync --debug" } }
             """));
         Assert.Equal(("etcd, slow", true, "/opt/etcd/etcd"),
@@ -106,9 +107,9 @@ public sealed class SystemFileTests
     [MemberData(nameof(Shipped))]
     public void Every_file_that_comes_with_this_program_can_be_read_and_starts_nodes(string name)
     {
-        var system = Assert.IsType<ForeignSystem>(KnownSystems.Find(name));
+        var system = Assert.IsType<ExternalSystem>(KnownSystems.Find(name));
         Assert.False(string.IsNullOrEmpty(system.Kind));
-        foreach (var level in system.Levels)
+        foreach (var level in system.DurabilityLevels.Select(known => known.Word()))
         {
             Assert.DoesNotContain(
                 system.Arguments(Start(0, level)), word => word.Contains('{', StringComparison.Ordinal));
@@ -130,7 +131,7 @@ public sealed class SystemFileTests
     [Fact]
     public void A_port_that_attached_nodes_do_not_have_is_refused_before_anything_is_dialled()
     {
-        var system = new ForeignSystem(Read("""
+        var system = new ExternalSystem(Read("""
             { "like": "etcd", "start": { "ready": { "http": "http://{host}:{peer_port}/" } } }
             """));
         var e = Assert.Throws<UsageException>(() => system.CreateProbe(NodePlace.Of(["127.0.0.1:1"])));
@@ -151,7 +152,7 @@ public sealed class SystemFileTests
     [Fact]
     public void A_program_that_is_not_there_is_named_with_what_to_do()
     {
-        var system = new ForeignSystem(Read(Least.Replace(
+        var system = new ExternalSystem(Read(Least.Replace(
             "\"promises\"", "\"install\": \"make install\", \"promises\"", StringComparison.Ordinal)));
         Assert.Equal(
             "there is no program 'mystore' on the PATH; install it with: make install; or name it with --node-program",
@@ -176,10 +177,10 @@ public sealed class SystemFileTests
         var path = folder.In("mystore");
         File.WriteAllText(path, "#!/bin/sh\n");
         Assert.Equal(
-            $"{path} may not be executed; allow it with: chmod +x {path}", ForeignSystems.Load(file).Missing);
+            $"{path} may not be executed; allow it with: chmod +x {path}", ExternalSystems.Load(file).Missing);
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        Assert.Null(ForeignSystems.Load(file).Missing);
-        Assert.Equal(path, ForeignSystems.Load(file).Program);
+        Assert.Null(ExternalSystems.Load(file).Missing);
+        Assert.Equal(path, ExternalSystems.Load(file).Program);
     }
 
     [Theory]
@@ -201,19 +202,19 @@ public sealed class SystemFileTests
         var path = folder.In("client.py");
         File.WriteAllText(path, "#!/usr/bin/env python3\n");
         Assert.Equal(
-            $"{path} may not be executed; allow it with: chmod +x {path}", ForeignSystems.Load(file).Missing);
+            $"{path} may not be executed; allow it with: chmod +x {path}", ExternalSystems.Load(file).Missing);
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        Assert.Null(ForeignSystems.Load(file).Missing);
+        Assert.Null(ExternalSystems.Load(file).Missing);
     }
 
     [Fact]
     public void Another_program_for_redis_is_started_wherever_the_one_described_would_be()
     {
-        var file = SystemFile.Read("redis", ForeignSystems.TextOf("redis")!, ForeignSystems.TextOf);
-        var system = new ForeignSystem(file, "/none/valkey-server");
+        var file = SystemFile.Read("redis", ExternalSystems.TextOf("redis")!, ExternalSystems.TextOf);
+        var system = new ExternalSystem(file, "/none/valkey-server");
         var node = Start(0, "memory");
         Assert.Equal("/none/valkey-server", system.Program);
-        Assert.Equal("/none/valkey-server", system.Beside(node)["sentinel"][0]);
+        Assert.Equal("/none/valkey-server", system.Sidecars(node)["sentinel"][0]);
         Assert.Equal("/d/n0/redis.conf", system.Arguments(node).First());
         Assert.EndsWith("exec \"$@\"", system.Shell(node), StringComparison.Ordinal);
         Assert.StartsWith(
@@ -223,7 +224,7 @@ public sealed class SystemFileTests
     [Fact]
     public void A_client_program_that_is_missing_does_not_call_for_the_store_to_be_installed()
     {
-        var system = new ForeignSystem(Read("""
+        var system = new ExternalSystem(Read("""
             { "promises": "nothing", "install": "make install", "client": { "kind": "exec", "program": "no-such-client" } }
             """));
         Assert.Equal("there is no program 'no-such-client' on the PATH", system.Missing);
@@ -247,18 +248,18 @@ public sealed class SystemFileTests
     public void Examples_come_with_the_program(string name)
     {
         var path = Path.Combine(ProjectReferenceTests.Root, "docs", "examples", name);
-        Assert.Equal(File.ReadAllText(path), ForeignSystems.ExampleOf(name));
-        Assert.Contains(name, ForeignSystems.Examples);
-        Assert.True(Path.GetExtension(name) != ".json" || ForeignSystems.Load(path).Facts.Title.Length > 0);
+        Assert.Equal(File.ReadAllText(path), ExternalSystems.ExampleOf(name));
+        Assert.Contains(name, ExternalSystems.Examples);
+        Assert.True(Path.GetExtension(name) != ".json" || ExternalSystems.Load(path).Facts.Title.Length > 0);
     }
 
     private static RunOptions OptionsWith(string part) => new()
     {
         Strategy = "mine",
-        Described = new ForeignSystem(Read("{ \"promises\": \"nothing\", " + part + " \"client\": \"etcd\" }")),
+        Described = new ExternalSystem(Read("{ \"promises\": \"nothing\", " + part + " \"client\": \"etcd\" }")),
     };
 
-    private static SystemFile Read(string text) => SystemFile.Read("mine", text, ForeignSystems.TextOf);
+    private static SystemFile Read(string text) => SystemFile.Read("mine", text, ExternalSystems.TextOf);
 
     private static NodePlace Place(string address, string reach) => new()
     {

@@ -1,4 +1,4 @@
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>Finds programs as a shell would, and where packages put those of servers.</summary>
 internal static class ProgramSearch

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>
 /// Placeholders such as <c>{port}</c> and <c>{env:PASSWORD}</c>, which are expanded for each node. Text that
@@ -16,6 +16,9 @@ internal static partial class Placeholders
 
     /// <summary>Before the name of an environment variable.</summary>
     public const string Variable = "env:";
+
+    /// <summary>Before the number of a secret that was taken out of a copy.</summary>
+    public const string Secret = Variable + "TESTBED_SECRET_";
 
     private const string PortEnding = "_port";
     private const string Reach = "reach";
@@ -40,7 +43,10 @@ internal static partial class Placeholders
     /// <summary>What is wrong with the placeholders of a text; null: nothing.</summary>
     public static string? Mistake(string text) => Names(text).Select(name =>
         name.StartsWith(Variable, StringComparison.Ordinal)
-            ? ValueOf(name) is null ? $"needs the environment variable {name[Variable.Length..]}; set it" : null
+            ? ValueOf(name) is not null ? null
+            : name.StartsWith(Secret, StringComparison.Ordinal)
+            ? $"is a secret, which the run did not keep; give it in the environment variable {name[Variable.Length..]}"
+            : $"needs the environment variable {name[Variable.Length..]}; set it"
         : Known.Contains(name) || name.EndsWith(PortEnding, StringComparison.Ordinal)
             || name.StartsWith(All, StringComparison.Ordinal) ? null
         : $"has an unknown placeholder {{{name}}}" + (Suggestions.Hint(name, Known) is [_, ..] hint ? hint

@@ -5,12 +5,12 @@ using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>An external store: a file describes it.</summary>
 /// <param name="file">The description.</param>
 /// <param name="program">Program of its nodes in place of the one described; null: that one.</param>
-internal sealed class ForeignSystem(SystemFile file, string? program = null) : SystemDescription, INodeNeeds
+internal sealed class ExternalSystem(SystemFile file, string? program = null) : SystemDescription, INodeNeeds
 {
     private static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
@@ -112,7 +112,7 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
 
     /// <summary>The same store with a class for its client.</summary>
     /// <param name="connect">Makes a client from the addresses of the nodes.</param>
-    public ForeignSystem WithClient(Func<IReadOnlyList<string>, IStoreClient> connect) =>
+    public ExternalSystem WithClient(Func<IReadOnlyList<string>, IStoreClient> connect) =>
         new(file with { Client = new ClientPart(ClassClient.KindOf(connect)) }, program);
 
     /// <inheritdoc/>
@@ -172,7 +172,7 @@ internal sealed class ForeignSystem(SystemFile file, string? program = null) : S
     public string? Shell(NodeStart node) => file.Shell is { } line ? Expanded([line], node)[0] : null;
 
     /// <inheritdoc/>
-    public IReadOnlyDictionary<string, IReadOnlyList<string>> Beside(NodeStart node) =>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> Sidecars(NodeStart node) =>
         file.Sidecars.ToDictionary(
             b => b.Key, b => ProgramSearch.Command(Expanded(b.Value, node), Here), StringComparer.Ordinal);
 

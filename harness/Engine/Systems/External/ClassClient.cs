@@ -4,7 +4,7 @@ using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Operations;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>Runs operations through a user's <see cref="IStoreClient"/>, whatever that throws or blocks.</summary>
 internal sealed class ClassClient : ExternalClient

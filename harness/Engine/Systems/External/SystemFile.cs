@@ -4,7 +4,7 @@ using Testbed.Clients;
 using Testbed.Operations;
 using Testbed.Results;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>
 /// An external store, as a JSON file describes it (docs/SYSTEMS.md). Those that come with this program are

@@ -1,6 +1,6 @@
 using Testbed.Clients;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>Probes external nodes as their description says, and answers as a built-in node would.</summary>
 /// <param name="ready">Whether a node serves and has caught up.</param>

@@ -7,7 +7,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Testbed.Clients;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>What a node said.</summary>
 /// <param name="Text">Its answer; null when there was none.</param>

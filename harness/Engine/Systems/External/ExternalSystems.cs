@@ -1,18 +1,18 @@
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>
 /// Makes external stores. The built-in descriptions are the JSON files of this directory.
 /// </summary>
-internal static class ForeignSystems
+internal static class ExternalSystems
 {
     private const string Prefix = "system.";
     private const string ExamplePrefix = "example.";
 
-    private static readonly IReadOnlyDictionary<string, Lazy<ForeignSystem>> Known =
+    private static readonly IReadOnlyDictionary<string, Lazy<ExternalSystem>> Known =
         NamesBehind(Prefix).ToDictionary(
             name => name,
-            name => new Lazy<ForeignSystem>(
-                () => new ForeignSystem(SystemFile.Read(name, TextOf(name)!, TextOf))));
+            name => new Lazy<ExternalSystem>(
+                () => new ExternalSystem(SystemFile.Read(name, TextOf(name)!, TextOf))));
 
     /// <summary>Their names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Known.Keys.Order(StringComparer.Ordinal)];
@@ -21,21 +21,17 @@ internal static class ForeignSystems
     public static IReadOnlyList<string> Examples { get; } = [.. NamesBehind(ExamplePrefix)];
 
     /// <summary>The one of a name; null when there is none.</summary>
-    public static ForeignSystem? Find(string name) => Known.GetValueOrDefault(name)?.Value;
+    public static ExternalSystem? Find(string name) => Known.GetValueOrDefault(name)?.Value;
 
     /// <summary>The one that a file describes; throws <see cref="UsageException"/> with one line.</summary>
     /// <param name="path">The file.</param>
     /// <param name="connect">Makes a client from the addresses of the nodes; null: the file names one.</param>
-    /// <param name="here">Where its relative paths begin, if it is a copy; null: where it lies.</param>
-    public static ForeignSystem Load(
-        string path, Func<IReadOnlyList<string>, IStoreClient>? connect = null, string? here = null)
-    {
-        var file = SystemFile.Load(path, TextOf, connect is null ? null : ClassClient.KindOf(connect));
-        return new(file with { Here = here ?? file.Here });
-    }
+    public static ExternalSystem Load(
+        string path, Func<IReadOnlyList<string>, IStoreClient>? connect = null) =>
+        new(SystemFile.Load(path, TextOf, connect is null ? null : ClassClient.KindOf(connect)));
 
     /// <summary>The one that a file described when it had this text.</summary>
-    public static ForeignSystem Restore(string path, string text) => new(
+    public static ExternalSystem Restore(string path, string text) => new(
         SystemFile.Read(Path.GetFileName(path), text, TextOf) with
         {
             Path = path, Here = Path.GetDirectoryName(path)!,
@@ -44,7 +40,7 @@ internal static class ForeignSystems
     /// <summary>
     /// A store without nodes to start: its client is all there is, or reaches it by itself.
     /// </summary>
-    public static ForeignSystem OfClient(
+    public static ExternalSystem OfClient(
         string name, bool isLinearizable, Func<IReadOnlyList<string>, IStoreClient> connect)
     {
         var text = $$"""{ "promises": "{{(isLinearizable ? "linearizable" : "nothing")}}" }""";
@@ -58,13 +54,13 @@ internal static class ForeignSystems
     public static string? ExampleOf(string name) => Read(ExamplePrefix + name);
 
     private static IEnumerable<string> NamesBehind(string prefix) =>
-        typeof(ForeignSystems).Assembly.GetManifestResourceNames()
+        typeof(ExternalSystems).Assembly.GetManifestResourceNames()
             .Where(name => name.StartsWith(prefix, StringComparison.Ordinal))
             .Select(name => name[prefix.Length..]).Order(StringComparer.Ordinal);
 
     private static string? Read(string resource)
     {
-        using var stream = typeof(ForeignSystems).Assembly.GetManifestResourceStream(resource);
+        using var stream = typeof(ExternalSystems).Assembly.GetManifestResourceStream(resource);
         if (stream is null)
         {
             return null;

@@ -2,7 +2,7 @@ using System.CommandLine.Parsing;
 using System.Text;
 using System.Text.Json;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>
 /// A value in a JSON file that people write, with the line where it stands. Comments and trailing commas are

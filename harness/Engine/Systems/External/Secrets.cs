@@ -3,7 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace Testbed.Harness.Systems.Foreign;
+namespace Testbed.Harness.Systems.External;
 
 /// <summary>
 /// What a description knows and its run must not tell: the values of its environment variables, and what
@@ -35,7 +35,7 @@ internal sealed partial class Secrets
             .. In("", description).Where(text => text is [not ('$' or '-'), ..] && !Placeholders.Names(text).Any())
                 .Distinct(),
         ];
-        var named = literals.Select((value, i) => (FormattableString.Invariant($"env:TESTBED_SECRET_{i + 1}"), value))
+        var named = literals.Select((value, i) => (FormattableString.Invariant($"{Placeholders.Secret}{i + 1}"), value))
             .Concat(variables.Select(variable => (variable.Key, variable.Value)));
         foreach (var (name, value) in named.Where(secret => secret.Item2.Length > 0))
         {
