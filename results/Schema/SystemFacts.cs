@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
@@ -21,12 +22,10 @@ public sealed record SystemFacts
     /// <summary>It promises that its histories are linearizable.</summary>
     public bool IsLinearizable { get; init; }
 
-    /// <summary>Nodes hold elements of a code (n,k); else they hold copies.</summary>
-    public bool IsCoded { get; init; }
-
     /// <summary>Whether nodes hold copies or elements of a code.</summary>
-    [JsonIgnore]
-    public Redundancy Redundancy => IsCoded ? Redundancy.ErasureCoding : Redundancy.Replication;
+    [JsonPropertyName("is_coded")]
+    [JsonConverter(typeof(RedundancyJson))]
+    public Redundancy Redundancy { get; init; }
 
     /// <summary>One of the nodes leads, and without it nothing is answered.</summary>
     public bool HasLeader { get; init; }
@@ -44,7 +43,21 @@ public sealed record SystemFacts
     public static SystemFacts OfName(string strategy) => strategy switch
     {
         "raft" => new() { Title = "Raft", IsLinearizable = true, HasLeader = true, IsPredicted = true },
-        "ecc" => new() { Title = "ECC", IsLinearizable = true, IsCoded = true, IsPredicted = true },
+        "ecc" => new()
+        {
+            Title = "ECC", IsLinearizable = true, Redundancy = Redundancy.ErasureCoding, IsPredicted = true,
+        },
         _ => new() { Title = strategy },
     };
+}
+
+/// <summary>Manifests say true for erasure coding and false for replication.</summary>
+internal sealed class RedundancyJson : JsonConverter<Redundancy>
+{
+    public override Redundancy Read(
+        ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        reader.GetBoolean() ? Redundancy.ErasureCoding : Redundancy.Replication;
+
+    public override void Write(Utf8JsonWriter writer, Redundancy value, JsonSerializerOptions options) =>
+        writer.WriteBooleanValue(value == Redundancy.ErasureCoding);
 }

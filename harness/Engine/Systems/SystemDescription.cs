@@ -97,11 +97,6 @@ internal abstract class SystemDescription
     /// <summary>The program of its nodes, found on the PATH; null: <c>testbed-node</c>.</summary>
     public abstract string? Program { get; }
 
-    /// <summary>
-    /// Its nodes run our node program: they take our options, answer our questions, and say what they store.
-    /// </summary>
-    public bool IsOwn => Program is null;
-
     /// <summary>What has to be installed first, in one line; null: nothing.</summary>
     public virtual string? Missing => null;
 

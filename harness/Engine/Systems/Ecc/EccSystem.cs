@@ -40,7 +40,7 @@ internal sealed class EccSystem : OwnNodeSystem
     /// <inheritdoc/>
     public override SystemFacts Facts { get; } = new()
     {
-        Title = "ECC", IsLinearizable = true, IsCoded = true, IsPredicted = true,
+        Title = "ECC", IsLinearizable = true, Redundancy = Redundancy.ErasureCoding, IsPredicted = true,
     };
 
     /// <inheritdoc/>
