@@ -1,7 +1,6 @@
 using Testbed.Checker;
 using Testbed.Ecc;
 using Testbed.Operations;
-using Testbed.Raft;
 using Testbed.Wire;
 using Testbed.Workloads;
 
@@ -78,11 +77,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
     /// <summary>Starts the process; its logical clients begin soon.</summary>
     public void Boot()
     {
-        var shape = Cluster.Shape;
-        var core = _number + (64 * _lives++);
-        _core = shape.Strategy == SimulatedStrategy.Raft
-            ? new RaftClientCore(shape.RaftClient(core))
-            : new EccClientCore(shape.EccClient(core));
+        _core = Cluster.Shape.Cores.NewClient(Cluster.Shape, _number + (64 * _lives++));
         Begin();
         Cluster.Network.OpenAll(Index);
         for (var slot = 0; slot < _slots.Length; slot++)
@@ -286,7 +281,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
             : dice < 98 ? KvKind.Delete
             : KvKind.Scan;
         slot.Key = (int)(slot.Random.OneIn(3) ? 0 : slot.Random.Below(shape.Keys));
-        if (shape.Strategy == SimulatedStrategy.Raft)
+        if (shape.Cores.HasCompareAndSet)
         {
             DrawCondition(slot);
         }

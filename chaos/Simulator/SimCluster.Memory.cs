@@ -25,21 +25,10 @@ internal sealed partial class SimCluster
             return true;
         }
 
-        if (Checks is RaftChecks raft)
-        {
-            return MayForget(raft, node, kind);
-        }
-
-        var all = kind == SimFaultKinds.KillOfAll;
-        var empty = 0;
-        foreach (var other in _nodes)
-        {
-            empty += all || other.Index == node || other.HasForgotten ? 1 : 0;
-        }
-
-        var within = empty <= Shape.Tolerated;
-        MayBeLost |= !within && Shape.MayLose;
-        return within || Shape.MayLose;
+        var survives = Checks.Survives(kind, node);
+        var may = (survives || Shape.MayLose) && !Checks.StartsAnew(kind, node);
+        MayBeLost |= may && !survives;
+        return may;
     }
 
     /// <summary>
@@ -116,66 +105,5 @@ internal sealed partial class SimCluster
         }
 
         return [before, after];
-    }
-
-    private bool MayForget(RaftChecks checks, int node, SimFaultKind kind)
-    {
-        var all = kind == SimFaultKinds.KillOfAll;
-        var survives = checks.Survives(node, all) && (checks.IsFounded || CanBeFounded(node, kind));
-        var may = (survives || Shape.MayLose) && !checks.StartsAnew(node, all);
-        MayBeLost |= may && !survives;
-        return may;
-    }
-
-    // A process that does not know what an earlier one did founds no cluster before enough others know that
-    // there never was one.
-    private bool CanBeFounded(int node, SimFaultKind kind)
-    {
-        var know = 0;
-        for (var founder = 0; founder < Shape.Founders; founder++)
-        {
-            var dies = founder == node || kind == SimFaultKinds.KillOfAll;
-            var knows = dies ? kind != SimFaultKinds.Wipe && _nodes[founder].NextMayFound
-                : _nodes[founder].Raft?.Protocol.MayFound ?? _nodes[founder].NextMayFound;
-            know += knows ? 1 : 0;
-        }
-
-        return know > (Shape.Founders - 1) / 2;
-    }
-
-    /// <summary>
-    /// True when the cluster says that it is LOST, and may be; a Raft cluster says so where its nodes keep
-    /// signs, else by its silence.
-    /// </summary>
-    private bool IsLost()
-    {
-        if (Checks is RaftChecks raft)
-        {
-            raft.SeeSilence();
-            return MayBeLost;
-        }
-
-        var (lost, refused, empty) = (0, 0, 0);
-        foreach (var node in _nodes)
-        {
-            lost += node.Ecc is { IsLost: true } ? 1 : 0;
-
-            // Its peers cannot tell whether another process came after it, so nobody may adopt what it holds.
-            refused += node.Ecc is { IsRefused: true } ? 1 : 0;
-            empty += node.Ecc is null or { Readiness.IsStarting: true } ? 1 : 0;
-        }
-
-        if (lost > 0 && !MayBeLost && (refused == 0 || refused + empty <= Shape.Tolerated))
-        {
-            throw new SimulationViolation(
-                $"{lost} nodes say LOST, but never were too many empty; {Checks.Describe()}");
-        }
-
-        if (lost > 0)
-        {
-            Note("lost", "the cluster is LOST, and says so");
-        }
-
-        return lost > 0;
     }
 }

@@ -38,11 +38,11 @@ internal sealed partial class SimCluster
         Heal();
         RunUntil(Now + GraceMicros);
         BeginAgain();
-        if (IsLost())
+        if (Checks.IsLost())
         {
             // It must not serve a guess: what was answered before is in the history, and nothing else is due.
             RunUntil(Now + ServeMicros);
-            if (Shape.Strategy == SimulatedStrategy.Raft)
+            if (!Shape.Cores.CanReset)
             {
                 return;
             }
@@ -58,7 +58,7 @@ internal sealed partial class SimCluster
 
     private void BeginAgain()
     {
-        if (Checks is not RaftChecks raft || !raft.IsUnborn())
+        if (!Checks.IsUnborn())
         {
             return;
         }

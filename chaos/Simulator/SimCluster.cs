@@ -39,9 +39,11 @@ internal sealed partial class SimCluster
         Options = options;
         Memory = memory;
         _trace = options.Trace;
-        Shape = ClusterShape.Draw(
-            options.Strategy, options.Seed, PlantedBugs.Parse(options.Strategy, options.Plant));
-        Shape = Shape with { Clients = options.Clients ?? Shape.Clients };
+        Shape = options.Scenario?.Shape ?? ClusterShape.Draw(options.Strategy, options.Seed, options.Plant);
+        Shape = Shape with
+        {
+            Seed = options.Seed, Plant = options.Plant, Clients = options.Clients ?? Shape.Clients,
+        };
         if (options.Plan is { } plan)
         {
             Shape = Shape with { FaultyMicros = EndOf(plan), Wipes = Shape.Wipes
@@ -58,7 +60,7 @@ internal sealed partial class SimCluster
 
         // One client more than the seed draws: it reads every key at the end.
         Network = new SimNetwork(this, Shape.Nodes + Shape.Clients + 1);
-        Checks = options.Strategy == SimulatedStrategy.Raft ? new RaftChecks(this) : new EccChecks(this);
+        Checks = Shape.Cores.NewChecks(this);
         _nodes = [.. Enumerable.Range(0, Shape.Nodes).Select(n => new SimNode(this, n))];
         _clients = [.. Enumerable.Range(0, Shape.Clients + 1)
             .Select(c => new SimClient(this, Shape.Nodes + c, c))];
@@ -214,7 +216,7 @@ internal sealed partial class SimCluster
         var all = options.Plan is { } plan
             ? [.. PlannedFaults.Translate(plan, Shape.FaultyMicros)
                 .SelectMany(fault => fault.Each(Shape.Nodes))]
-            : FaultDraw.Draw(Shape);
+            : options.Scenario?.Faults.ToList() ?? FaultDraw.Draw(Shape);
         return options.KeepFaults is { } kept ? all.FindAll(fault => kept.Contains(fault.Number)) : all;
     }
 

@@ -107,8 +107,8 @@ internal sealed partial class SimNode
                 WriteIsDurable = !Cluster.Shape.Fsync,
                 SegmentBytes = Cluster.Shape.SegmentBytes,
                 SpareSegments = 2,
-                TestAcceptTornTail = Cluster.Shape.Bugs.AcceptTornTail,
-                TestAcceptShortLog = Cluster.Shape.Bugs.AcceptShortLog,
+                TestAcceptTornTail = Cluster.Shape.Plant == "TornTailAccepted",
+                TestAcceptShortLog = Cluster.Shape.Plant == "ShortLogAccepted",
             },
             (type, payload) => records.Add((type, payload)));
         _recovered = records.Count;

@@ -14,8 +14,6 @@ internal sealed partial class SimNode
     private const long LongestClaimMicros = 1_000_000;
 
     private readonly SimRandom _nonces;
-    private bool _hasVoted;
-    private ReadOnlyMemory<byte> _note;
     private bool _isForgetful;
     private bool _claimedLate;
     private long _disks;
@@ -27,12 +25,17 @@ internal sealed partial class SimNode
     public long Memory => Cluster.Shape.Volatile ? Life : _disks;
 
     /// <summary>The first disk was lost: the node knows that it once had another one.</summary>
-    private bool HasLostDisk => _disks > 0;
+    public bool HasLostDisk => _disks > 0;
+
+    public bool HasVoted { get; private set; }
+
+    /// <summary>What the last process left for one that has lost its memory.</summary>
+    public ReadOnlyMemory<byte> Note { get; private set; }
 
     /// <summary>
     /// The node's next process would know that no earlier one ever voted, if that was so.
     /// </summary>
-    public bool NextMayFound => !HasLostDisk || !_note.IsEmpty;
+    public bool NextMayFound => !HasLostDisk || !Note.IsEmpty;
 
     /// <summary>The node is up and says of itself that it lacks nothing.</summary>
     public bool SaysCaughtUp
@@ -61,10 +64,10 @@ internal sealed partial class SimNode
         _disks++;
 
         // Nodes without memory that have no such sign are told by the others, unless all are new together.
-        _hasVoted &= Cluster.Shape.MayLose;
+        HasVoted &= Cluster.Shape.MayLose;
 
         // A log that is damaged is put aside, and the sign stays; a machine that is replaced has neither.
-        _note = Cluster.Shape is { KeepsSigns: true, Volatile: false } ? _note : default;
+        Note = Cluster.Shape is { KeepsSigns: true, Volatile: false } ? Note : default;
         Cluster.Checks.Wiped(Index);
     }
 
@@ -169,11 +172,11 @@ internal sealed partial class SimNode
     {
         if (Raft is { HasPart: true } raft && Cluster.Shape.KeepsSigns)
         {
-            (_hasVoted, _note) = (true, raft.PartNote);
+            (HasVoted, Note) = (true, raft.PartNote);
         }
         else if (_core is EccNodeCore ecc)
         {
-            _hasVoted |= ecc.HasPart;
+            HasVoted |= ecc.HasPart;
 
             // What was recovered counts once it is durable: before, a second death takes it away again.
             _readyAt = ecc.Readiness.IsReady ? Math.Min(_readyAt, _appended) : long.MaxValue;

@@ -170,15 +170,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
         Cluster.Memory.GiveBack(Store, Cluster.Keys);
         Store = Cluster.Memory.TakeStore();
         Store.LimitBytes = Cluster.StoreLimitBytes;
-        return Cluster.Shape.Strategy == SimulatedStrategy.Raft
-            ? new RaftNodeCore(
-                Cluster.Shape.RaftNode(
-                    Index, _nonces.Next(), HasLostDisk || (Cluster.Shape.Volatile && _hasVoted))
-                    with { FormerNote = _note },
-                Store)
-            : new EccNodeCore(
-                Cluster.Shape.EccNode(
-                    Index, _nonces.Next(), Cluster.Shape.Volatile ? _hasVoted : HasLostDisk), Store);
+        return Cluster.Shape.Cores.NewNode(Cluster.Shape, this, _nonces.Next());
     }
 
     // What a change of the members decides while it is applied is seen before anything of it leaves, too.

@@ -2,7 +2,7 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>The room's face: runs simulations, and makes failing ones small.</summary>
+/// <summary>Runs simulations, and makes failing ones small.</summary>
 public static class Simulation
 {
     /// <summary>
@@ -16,6 +16,11 @@ public static class Simulation
         if (options.Clients is < 0 or > 4)
         {
             throw new ArgumentException("a simulation has 0 to 4 client processes");
+        }
+
+        if (options.Plant is { } plant && !PlantNames(options.Strategy).Contains(plant))
+        {
+            throw new ArgumentException($"'{plant}' is not a planted bug of {options.Strategy}");
         }
 
         return new SimCluster(options, memory ?? new SimulationMemory()).Run();
@@ -36,5 +41,6 @@ public static class Simulation
         PhasesInLine.EndMicros(PhasesInLine.Of(plan)) <= SimulationLimits.LongestPlanMicros;
 
     /// <summary>Names of the bugs that can be planted in a strategy's cores.</summary>
-    public static IReadOnlyList<string> PlantNames(SimulatedStrategy strategy) => PlantedBugs.Names(strategy);
+    public static IReadOnlyList<string> PlantNames(SimulatedStrategy strategy) =>
+        SimStrategy.Of(strategy).PlantNames;
 }

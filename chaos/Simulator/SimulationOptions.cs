@@ -48,6 +48,9 @@ public sealed record SimulationOptions
     /// Test only: the name of a planted bug of the strategy, see docs/SIMULATION.md; null: none.
     /// </summary>
     public string? Plant { get; init; }
+
+    /// <summary>Cluster and faults instead of those the seed draws.</summary>
+    internal SimScenario? Scenario { get; init; }
 }
 
 /// <summary>Bounds of a simulation.</summary>

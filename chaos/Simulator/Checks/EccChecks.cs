@@ -131,6 +131,36 @@ internal sealed class EccChecks : IClusterChecks
         CheckKey(key);
     }
 
+    public bool Survives(SimFaultKind kind, int node) => _cluster.Shape.Tolerated >= _cluster.Nodes.Count(
+        other => kind == SimFaultKinds.KillOfAll || other.Index == node || other.HasForgotten);
+
+    public bool IsLost()
+    {
+        var (lost, refused, empty) = (0, 0, 0);
+        foreach (var node in _cluster.Nodes)
+        {
+            lost += node.Ecc is { IsLost: true } ? 1 : 0;
+
+            // Its peers cannot tell whether another process came after it, so nobody may adopt what it holds.
+            refused += node.Ecc is { IsRefused: true } ? 1 : 0;
+            empty += node.Ecc is null or { Readiness.IsStarting: true } ? 1 : 0;
+        }
+
+        if (lost > 0 && !_cluster.MayBeLost
+            && (refused == 0 || refused + empty <= _cluster.Shape.Tolerated))
+        {
+            throw new SimulationViolation(
+                $"{lost} nodes say LOST, but never were too many empty; {Describe()}");
+        }
+
+        if (lost > 0)
+        {
+            _cluster.Note("lost", "the cluster is LOST, and says so");
+        }
+
+        return lost > 0;
+    }
+
     public bool IsAtRest()
     {
         foreach (var node in _cluster.Nodes)
@@ -253,7 +283,7 @@ internal sealed class EccChecks : IClusterChecks
     }
 
     private Replica NewReplica(int node) =>
-        new(_code, _cluster.Memory.TakeStore(), _cluster.Shape.EccNode(node));
+        new(_code, _cluster.Memory.TakeStore(), SimulatedEcc.NodeOptions(_cluster.Shape, node));
 
     private void CheckKey(int key)
     {

@@ -40,6 +40,20 @@ internal interface IClusterChecks
     /// <summary>A client has a definite answer.</summary>
     void Completed(KvKind kind, int key, ulong identity, EccVersion version);
 
+    /// <summary>Whether enough nodes remember after this fault has taken memories away.</summary>
+    bool Survives(SimFaultKind kind, int node);
+
+    /// <summary>Whether the nodes would then found another, empty cluster, and could not know it.</summary>
+    bool StartsAnew(SimFaultKind kind, int node) => false;
+
+    /// <summary>Too few nodes know that the cluster is founded: all must start again.</summary>
+    bool IsUnborn() => false;
+
+    /// <summary>After everything healed: whether the cluster is LOST, and has reason to be.</summary>
+    bool IsLost();
+
+    bool IsMember(int node) => true;
+
     /// <summary>Whether all nodes agree and none has anything to do.</summary>
     bool IsAtRest();
 

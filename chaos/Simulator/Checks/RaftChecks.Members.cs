@@ -31,8 +31,24 @@ internal sealed partial class RaftChecks
     /// <summary>The promise by which the cluster was founded, once some process knows it.</summary>
     private ulong _founded;
 
-    /// <summary>Some process knows that the cluster is founded, or nobody need found it.</summary>
-    public bool IsFounded => _founded != 0 || !_cluster.Shape.Volatile;
+    public bool Survives(SimFaultKind kind, int node) => Survives(node, kind == SimFaultKinds.KillOfAll)
+        && (_founded != 0 || !_cluster.Shape.Volatile || CanBeFounded(node, kind));
+
+    // A process that does not know what an earlier one did founds no cluster before enough others know that
+    // there never was one.
+    private bool CanBeFounded(int node, SimFaultKind kind)
+    {
+        var know = 0;
+        for (var founder = 0; founder < _cluster.Shape.Founders; founder++)
+        {
+            var dies = founder == node || kind == SimFaultKinds.KillOfAll;
+            var knows = dies ? kind != SimFaultKinds.Wipe && _cluster.Nodes[founder].NextMayFound
+                : _cluster.Nodes[founder].Raft?.Protocol.MayFound ?? _cluster.Nodes[founder].NextMayFound;
+            know += knows ? 1 : 0;
+        }
+
+        return know > (_cluster.Shape.Founders - 1) / 2;
+    }
 
     /// <summary>
     /// Whether, with these nodes' memories gone, those that remember are still a quorum of all members that
@@ -81,11 +97,9 @@ internal sealed partial class RaftChecks
             known is { Configuration.Members.IsEmpty: false } && !Remain(known, node, all);
     }
 
-    /// <summary>
-    /// True when no founder would remember anything: they would found another, empty cluster.
-    /// </summary>
-    public bool StartsAnew(int node, bool all)
+    public bool StartsAnew(SimFaultKind kind, int node)
     {
+        var all = kind == SimFaultKinds.KillOfAll;
         for (var founder = 0; founder < _cluster.Shape.Founders && _founded != 0 && !all; founder++)
         {
             if (founder != node && _cluster.Nodes[founder].Raft is { Protocol.Incarnation: > 0 })
@@ -110,10 +124,10 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// Everything healed a while ago, the memories of most voters are gone, and no change of the members was
-    /// under way: some node must say so.
+    /// If the memories of most voters are gone, nodes keep signs, and no change of the members was under way,
+    /// some node must say so. Otherwise a cluster that is lost is silent.
     /// </summary>
-    public void SeeSilence()
+    public bool IsLost()
     {
         var protocols = _cluster.Nodes.Select(node => node.Raft?.Protocol).OfType<RaftProtocol>().ToList();
         if (protocols.Any(raft => raft.IsLost))
@@ -131,6 +145,8 @@ internal sealed partial class RaftChecks
 
             _cluster.Note("lost_in_silence", "the cluster is lost while its members changed");
         }
+
+        return _cluster.MayBeLost;
     }
 
     /// <summary>

@@ -44,9 +44,10 @@ internal sealed class RaftTruth
     {
         _cluster = cluster;
         var founders = cluster.Shape.Founders;
+        var options = SimulatedRaft.NodeOptions(cluster.Shape, 0, 0, false);
         _machine = new StateMachine(
-            cluster.Memory.TakeStore(), new SessionTable(cluster.Shape.RaftNode(0, 0, false).Sessions),
-            cluster.Shape.Bugs.Raft & RaftMutants.RetryAppliedTwice);
+            cluster.Memory.TakeStore(), new SessionTable(options.Sessions),
+            options.Mutants & RaftMutants.RetryAppliedTwice);
         _records = new ulong[cluster.Shape.Keys];
         Book = new MemberBook(founders);
         var voters = new MemberId[founders];

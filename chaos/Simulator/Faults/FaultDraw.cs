@@ -17,7 +17,7 @@ internal static class FaultDraw
         var faults = new List<SimFault>();
         var busyUntil = new List<(long Until, int Takes)>();
         var least = shape.LeadersSleep ? 3 * shape.ElectionMicros : 5_000;
-        var at = (shape.Volatile && shape.Strategy == SimulatedStrategy.Raft ? 0 : FirstMicros)
+        var at = (shape.Volatile && shape.Cores.ChangesMembers ? 0 : FirstMicros)
             + random.Below(shape.FaultGapMicros);
         for (var number = 1; at < shape.FaultyMicros && number <= MostFaults && kinds.Count > 0; number++)
         {
@@ -26,7 +26,7 @@ internal static class FaultDraw
             {
                 Number = number,
                 Kind = kind,
-                Target = (random.OneIn(2) || shape.LeadersSleep) && shape.Strategy == SimulatedStrategy.Raft
+                Target = (random.OneIn(2) || shape.LeadersSleep) && shape.Cores.HasLeader
                     ? FaultTarget.Leader
                     : FaultTarget.Node((int)random.Below(shape.Nodes)),
                 AtMicros = at,
@@ -106,7 +106,7 @@ internal static class FaultDraw
                 SimFaultKinds.LeaderTransfer]);
         }
 
-        if (shape.Strategy == SimulatedStrategy.Raft && (shape.Volatile || shape.Wipes))
+        if (shape.Cores.ChangesMembers && (shape.Volatile || shape.Wipes))
         {
             var forgets = shape.Volatile ? SimFaultKinds.Kill : SimFaultKinds.Wipe;
             kinds.AddRange([forgets, forgets, forgets]);

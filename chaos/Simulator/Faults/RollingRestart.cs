@@ -52,7 +52,7 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
 
     private static SimFaultKind Step(ClusterShape shape, ulong detail)
     {
-        var replaces = shape.Strategy == SimulatedStrategy.Ecc || shape.Volatile || shape.Wipes;
+        var replaces = shape.Volatile || SimFaultKinds.Wipe.Suits(shape);
         return (detail >> 2) % 4 == 0 && replaces ? SimFaultKinds.Wipe
             : (detail >> 4) % 2 == 0 ? SimFaultKinds.Kill : SimFaultKinds.Stop;
     }
@@ -89,7 +89,7 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
         }
     }
 
-    private bool IsMember(SimNode node) => cluster.Checks is not RaftChecks raft || raft.IsMember(node.Index);
+    private bool IsMember(SimNode node) => cluster.Checks.IsMember(node.Index);
 
     // Of two members none may forget.
     private bool AllHoldTheirShare() =>

@@ -46,13 +46,13 @@ public sealed partial class SystemNameTests
         && (TypeTest().IsMatch(line) || Comparison().Matches(line)
             .Any(match => !match.Groups["with"].Value.EndsWith("trategy", StringComparison.Ordinal)));
 
-    /// <summary>All but the simulator's: it hosts the cores, and has a type of its own for them.</summary>
+    /// <summary>All but those of the file in which the simulator finds a strategy's description.</summary>
     private static IEnumerable<(string File, string Text)> Lines() =>
         from folder in (string[])["chaos", "clients", "harness", "nodes", "reports", "results", "workloads"]
         from path in Directory.EnumerateFiles(
             Path.Combine(ProjectReferenceTests.Root, folder), "*.cs", SearchOption.AllDirectories)
         let file = Path.GetRelativePath(ProjectReferenceTests.Root, path).Replace('\\', '/')
-        where !SourceText.IsBuilt(path) && !file.StartsWith("chaos/Simulator/", StringComparison.Ordinal)
+        where !SourceText.IsBuilt(path) && file != "chaos/Simulator/SimStrategy.cs"
         from line in File.ReadLines(path)
         select (file, line.Trim());
 

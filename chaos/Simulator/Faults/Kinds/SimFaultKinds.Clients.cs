@@ -16,7 +16,7 @@ internal static partial class SimFaultKinds
         {
             if (ClientOf(acting) is { } client)
             {
-                client.Die(acting.Cluster.Shape.Strategy == SimulatedStrategy.Ecc
+                client.Die(acting.Cluster.Shape.Cores.ClientsCoordinate
                     && (acting.Fault.Detail & WithMachine) != 0);
                 client.Boot();
             }
@@ -45,7 +45,7 @@ internal static partial class SimFaultKinds
     {
         Name = "ClientStall",
         Place = 31,
-        Suits = shape => shape.Volatile || shape.Strategy == SimulatedStrategy.Ecc,
+        Suits = shape => shape.Volatile || shape.Cores.ClientsCoordinate,
         Whom = Nobody,
         KeepsStreams = true,
         Act = Block,
@@ -67,7 +67,7 @@ internal static partial class SimFaultKinds
     {
         Name = "ClientDoze",
         Place = 35,
-        Suits = shape => shape.Strategy == SimulatedStrategy.Ecc,
+        Suits = shape => shape.Cores.ClientsCoordinate,
         Whom = Nobody,
         Act = acting => Doze(acting, acting.Cluster.Shape.FaultMicros),
         Undo = acting => Doze(acting, 0),

@@ -110,7 +110,7 @@ internal static partial class SimFaultKinds
     {
         Name = "LeaderHunt",
         Place = 25,
-        Suits = shape => shape.Strategy == SimulatedStrategy.Raft,
+        Suits = shape => shape.Cores.HasLeader,
 
         // A hunt is about leaders in a row, and each needs an election first.
         MostMicros = _ => HuntMicros,
@@ -147,7 +147,7 @@ internal static partial class SimFaultKinds
     {
         Name = "Wipe",
         Place = 30,
-        Suits = shape => shape.Strategy == SimulatedStrategy.Ecc || shape.Wipes,
+        Suits = shape => !shape.Cores.ChangesMembers || shape.Wipes,
         MostMicros = MostOfDeath,
         Takes = One,
         Forgets = _ => true,

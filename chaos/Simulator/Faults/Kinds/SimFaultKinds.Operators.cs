@@ -66,8 +66,7 @@ internal static partial class SimFaultKinds
 
     private static SimFaultKind[] ByOperators => [MemberAdd, MemberRemove, LeaderTransfer, RollingRestart];
 
-    private static bool IsMember(ActingFault acting, int node) =>
-        ((RaftChecks)acting.Cluster.Checks).IsMember(node);
+    private static bool IsMember(ActingFault acting, int node) => acting.Cluster.Checks.IsMember(node);
 
     private static void GoOn(ActingFault acting)
     {

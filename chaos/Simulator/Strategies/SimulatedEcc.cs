@@ -1,0 +1,211 @@
+using Testbed.Ecc;
+using Testbed.Wire;
+
+namespace Testbed.Simulator;
+
+internal sealed class SimulatedEcc : SimStrategy
+{
+    private const int WidthDraw = 101;
+    private const int OrphanDraw = 102;
+    private const int LateDraw = 103;
+    private const int HotDraw = 104;
+    private const int PullDraw = 105;
+    private const int ClaimDraw = 106;
+
+    public override IReadOnlyList<string> PlantNames => EccPlants.Names;
+
+    public override bool HasLeader => false;
+
+    public override bool HasCompareAndSet => false;
+
+    public override bool ClientsCoordinate => true;
+
+    public override bool ChangesMembers => false;
+
+    public override bool CanReset => true;
+
+    public override (int Nodes, int DataElements) DrawSize(SimRandom random) =>
+        random.Of((3, 2), (5, 3), (5, 3), (5, 2), (6, 4), (4, 2), (7, 4), (9, 6));
+
+    public override ClusterShape DrawCorner(ClusterShape shape, SimRandom random) => WithMemory(shape);
+
+    public override string Describe(ClusterShape shape) =>
+        $"ecc ({shape.Nodes},{shape.DataElements}){(shape.FixedWidth ? " of fixed width" : "")}";
+
+    public override IClusterChecks NewChecks(SimCluster cluster) => new EccChecks(cluster);
+
+    public override INodeCore NewNode(ClusterShape shape, SimNode node, ulong nonce) => new EccNodeCore(
+        NodeOptions(shape, node.Index, nonce, shape.Volatile ? node.HasVoted : node.HasLostDisk), node.Store);
+
+    public override IClientCore NewClient(ClusterShape shape, int client) => new EccClientCore(new()
+    {
+        Nodes = shape.Nodes,
+        DataElements = shape.DataElements,
+        Seed = SimRandom.Seed(shape.Seed, Concern.Core, 1_000 + client),
+        MaxInFlight = shape.Slots,
+        TinyValueBytes = TinyValueBytes(shape),
+        FixedWidth = shape.FixedWidth,
+        Mutants = EccPlants.Parse(shape.Plant),
+    });
+
+    public static EccOptions NodeOptions(ClusterShape shape, int node, ulong nonce = 0, bool amnesia = false)
+    {
+        var options = new EccOptions
+        {
+            Self = new NodeId((byte)node),
+            Nodes = shape.Nodes,
+            DataElements = shape.DataElements,
+            Seed = SimRandom.Seed(shape.Seed, Concern.Core, node),
+            TinyValueBytes = TinyValueBytes(shape),
+            FixedWidth = shape.FixedWidth,
+            DigestIntervalMicros = shape.ElectionMicros,
+            Volatile = shape.Volatile,
+            Nonce = nonce,
+            Amnesia = amnesia,
+            RebuildBytesPerSecond = shape.RebuildBytesPerSecond,
+            RebuildBytesPerPull = shape.RebuildBytesPerPull,
+            RebuildPagesAtOnce = shape.RebuildPagesAtOnce,
+            CheckpointBytes = shape.CheckpointBytes,
+            OrphanAgeMicros = shape.OrphanAgeMicros,
+            Mutants = EccPlants.Parse(shape.Plant),
+        };
+        return shape.SmallLimits
+            ? options with
+            {
+                FillsInFlight = 1, WidensInFlight = 1, WidensPerSecond = 50, GatewaySlots = 4,
+                RebuildKeysPerPage = 1,
+                CheckpointBytesPerTick = 300,
+            }
+            : options;
+    }
+
+    // Level memory for a part of the seeds, and what belongs to it; drawn apart from all else.
+    private static ClusterShape WithMemory(ClusterShape shape)
+    {
+        var random = SimRandom.For(shape.Seed, Concern.Memory, 0);
+        var isVolatile = random.OneIn(2);
+        var pulls = SimRandom.For(shape.Seed, Concern.Shape, PullDraw);
+        shape = shape with
+        {
+            Volatile = isVolatile,
+            Fsync = shape.Fsync && !isVolatile,
+            MayLose = isVolatile && random.OneIn(6),
+            RebuildBytesPerSecond = random.Of(1_000L, 20_000, 1_000_000_000),
+            RebuildBytesPerPull = pulls.Of(1, 256 * 1024),
+            RebuildPagesAtOnce = pulls.Of(1, 2, 4),
+            FixedWidth = SimRandom.For(shape.Seed, Concern.Shape, WidthDraw).OneIn(8),
+            CheckpointBytes = random.Of(2_000L, 20_000),
+            OrphanAgeMicros = SimRandom.For(shape.Seed, Concern.Shape, OrphanDraw).Of(2_000_000L, 5_000_000),
+        };
+        var late = SimRandom.For(shape.Seed, Concern.Shape, LateDraw);
+        return isVolatile && late.OneIn(4) ? WithLateWriters(shape, late)
+            : !isVolatile && SimRandom.For(shape.Seed, Concern.Shape, HotDraw).OneIn(8) ? WithHotKey(shape)
+            : WithAmnesia(shape, random);
+    }
+
+    /// <summary>
+    /// The corner where everybody writes one key without a pause, and each message takes longer than a writer
+    /// needs to finalise the next version: reads are overtaken until they pin what they read.
+    /// </summary>
+    private static ClusterShape WithHotKey(ClusterShape shape) => shape with
+    {
+        Keys = 1,
+        Clients = 4,
+        Slots = 3,
+        ThinkMicros = 1,
+        ReadPercent = 30,
+        LinkMicros = 3_000,
+        WakeMicros = 0,
+        WriteMicros = 5,
+        SyncMicros = 100,
+        FaultyMicros = 2_000_000,
+    };
+
+    /// <summary>
+    /// The corner where writers and readers come back long after the nodes took them for dead: clients sleep
+    /// and stall in the middle of operations, nodes lose their memory meanwhile, and pre-writes are old
+    /// almost at once.
+    /// </summary>
+    private static ClusterShape WithLateWriters(ClusterShape shape, SimRandom random)
+    {
+        var (nodes, dataElements) = random.Of((3, 2), (3, 2), (4, 2), (5, 3), (5, 2));
+        var clients = (int)random.Between(2, 4);
+        return shape with
+        {
+            Nodes = nodes,
+            DataElements = dataElements,
+            FixedWidth = false,
+            MayLose = false,
+            RebuildBytesPerSecond = 1_000_000_000,
+            OrphanAgeMicros = random.Of(40_000L, 100_000),
+            Clients = clients,
+
+            // Often so little goes on that nobody else comes by a key for a while.
+            Keys = random.Of(2, 5, 20),
+            FaultyMicros = random.Between(10, 20) * 1_000_000,
+            ThinkMicros = clients * shape.Slots * random.Of(2_000L, 10_000, 30_000),
+            TimeoutMicros = 3_000_000,
+            ReadPercent = random.Of(30, 60),
+            ValueBytes = random.Of(60, 200),
+            LinkMicros = random.Of(200L, 800),
+            LossOneIn = 0,
+            WakeMicros = 0,
+            SmallLimits = false,
+            FaultKinds = Bits(
+                    SimFaultKinds.Kill, SimFaultKinds.ClientStall, SimFaultKinds.ClientDoze,
+                    SimFaultKinds.ClientKill)
+                | (random.Next() & Bits(SimFaultKinds.ClientPause, SimFaultKinds.PartitionOfAll)),
+            FaultGapMicros = random.Of(60_000L, 150_000),
+            FaultMicros = random.Of(300_000L, 1_000_000),
+            KillMicros = random.Of(10_000L, 30_000),
+            KillsWhoKnowsAlone = random.OneIn(2),
+            WithinTolerance = false,
+        };
+    }
+
+    /// <summary>
+    /// The corner where nodes lose their memory one after another while much is under way: few keys, short
+    /// kills, and clients whose messages wait. What needs an acknowledgement before a restart and one after
+    /// the recovery from it, in one operation, happens only here.
+    /// </summary>
+    private static ClusterShape WithAmnesia(ClusterShape shape, SimRandom random)
+    {
+        if (!shape.Volatile || random.OneIn(2))
+        {
+            return shape;
+        }
+
+        var (nodes, dataElements) = random.Of((3, 2), (5, 3), (5, 3), (4, 2), (5, 2), (6, 4));
+        var kinds = Bits(SimFaultKinds.Kill, SimFaultKinds.Wipe, SimFaultKinds.ClientStall);
+        var others = Bits(
+            SimFaultKinds.Stop, SimFaultKinds.Pause, SimFaultKinds.Partition, SimFaultKinds.PartitionOfAll,
+            SimFaultKinds.PartitionIn, SimFaultKinds.PartitionOut, SimFaultKinds.Stall, SimFaultKinds.Freeze,
+            SimFaultKinds.SlowLinks,
+            SimFaultKinds.HalfOpen, SimFaultKinds.Reset, SimFaultKinds.ClientPause, SimFaultKinds.ClientKill,
+            SimFaultKinds.SlowProcess);
+        return shape with
+        {
+            Nodes = nodes,
+            DataElements = dataElements,
+            FixedWidth = false,
+            Keys = random.Of(1, 1, 2, 3),
+            FaultyMicros = random.Between(4, 10) * 1_000_000,
+            ThinkMicros = shape.Clients * shape.Slots * random.Of(2_000L, 8_000),
+            TimeoutMicros = random.Of(1_000_000L, 3_000_000),
+            ReadPercent = random.Of(20, 40),
+            LinkMicros = random.Of(200L, 800, 3_000),
+
+            // Many values too small to be coded: what they lack cannot be made up for by a narrower encoding.
+            ValueBytes = random.Of(40, 60, 200),
+            FaultKinds = kinds | (random.Next() & random.Next() & others),
+            FaultGapMicros = random.Of(60_000L, 200_000),
+            FaultMicros = random.Of(200_000L, 600_000, 1_500_000),
+            KillMicros = random.Of(10_000L, 50_000, 300_000),
+            KillsClaimants = SimRandom.For(shape.Seed, Concern.Shape, ClaimDraw).OneIn(6),
+            WithinTolerance = false,
+        };
+    }
+
+    // Half of the shapes code values that the other half takes for too small.
+    private static int TinyValueBytes(ClusterShape shape) => (shape.Seed & 1) == 0 ? 16 : 64;
+}
