@@ -14,6 +14,7 @@ public sealed class ChaosPlanTests
         ClusterName = "raft (5 nodes)", HasLeader = true, ChangesMembers = true,
     };
 
+    [Slow]
     [Theory]
     [InlineData((int)SimulatedStrategy.Raft, true)]
     [InlineData((int)SimulatedStrategy.Ecc, false)]

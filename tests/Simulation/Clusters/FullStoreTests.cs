@@ -12,6 +12,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
     private const int Seeds = 40;
     private const int StoreBytes = 400;
 
+    [Slow]
     [Theory]
     [InlineData((int)SimulatedStrategy.Raft)]
     [InlineData((int)SimulatedStrategy.Ecc)]

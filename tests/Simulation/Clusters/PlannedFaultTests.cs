@@ -44,6 +44,7 @@ public sealed partial class PlannedFaultTests
             lines.Select(line => Begun().Match(line)).Where(m => m.Success).Select(m => m.Groups[1].Value));
     }
 
+    [Slow]
     [Theory]
     [InlineData((int)SimulatedStrategy.Raft)]
     [InlineData((int)SimulatedStrategy.Ecc)]
@@ -75,6 +76,7 @@ public sealed partial class PlannedFaultTests
             ["PowerOff", "SlowDisk", "SlowProcess", "SyncError", "WrongClock", "all at once"], met.Order(StringComparer.Ordinal));
     }
 
+    [Slow]
     [Fact]
     public void Members_hand_over_leave_and_come_back_whatever_the_seed()
     {
@@ -156,6 +158,7 @@ public sealed partial class PlannedFaultTests
         }
     }
 
+    [Slow]
     [Theory]
     [InlineData((int)SimulatedStrategy.Raft)]
     [InlineData((int)SimulatedStrategy.Ecc)]

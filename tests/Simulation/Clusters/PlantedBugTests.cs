@@ -5,14 +5,7 @@ namespace Testbed.Tests.Simulation.Clusters;
 
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
-    private const ulong MostSeeds = 1_000;
-
-    // Where the search begins for bugs that few seeds show. After the last seed it goes on with the first.
-    private static readonly Dictionary<string, ulong> s_firstSeeds = new()
-    {
-        ["OrphansDroppedAtQuorum"] = 929,
-        ["RecoveryCopiesFinalisedOnly"] = 212,
-    };
+    private const int MaxSeeds = 1_000;
 
     /// <summary>Every bug that can be planted: a new one is in the table without being asked.</summary>
     public static TheoryData<string, string> Bugs()
@@ -30,30 +23,42 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [InlineData("Raft", "AckBeforeDurable")]
+    [InlineData("Raft", "ShortLogAccepted")]
+    [InlineData("Ecc", "CompleteAtQuorumAtAnyWidth")]
+    [InlineData("Ecc", "BlindClockTags")]
+    public void A_few_planted_bugs_are_found(string strategy, string bug) =>
+        A_planted_bug_is_found(strategy, bug);
+
+    /// <summary>A bug that few seeds show has a scenario; the others are left to the seeds' draws.</summary>
+    [Slow]
+    [Theory]
     [MemberData(nameof(Bugs))]
     public void A_planted_bug_is_found(string strategy, string bug)
     {
-        var options = new SimulationOptions
-        {
-            Strategy = Enum.Parse<SimulatedStrategy>(strategy), Seed = 1, Plant = bug,
-        };
-        var seed = s_firstSeeds.GetValueOrDefault(bug, 1UL);
-        for (var tried = 0UL; tried < MostSeeds; tried++, seed = (seed % MostSeeds) + 1)
-        {
-            if (Testbed.Simulator.Simulation.Run(options with { Seed = seed }).Violation is { } violation)
+        var scenario = $"planted-{strategy.ToLowerInvariant()}-{bug}";
+        var tries = ScenarioFile.Names.Contains(scenario)
+            ? ScenarioFile.Variants(scenario)
+            : Enumerable.Range(1, MaxSeeds).Select(seed => new SimulationOptions
             {
-                output.WriteLine($"{strategy} {bug}: seed {seed}: {violation}");
+                Strategy = Enum.Parse<SimulatedStrategy>(strategy), Seed = (ulong)seed,
+            });
+        foreach (var options in tries.Take(MaxSeeds))
+        {
+            if (Testbed.Simulator.Simulation.Run(options with { Plant = bug }).Violation is { } violation)
+            {
+                output.WriteLine($"{strategy} {bug}: seed {options.Seed}: {violation}");
 
                 // The bug was found, not something else.
-                Assert.Null(
-                    Testbed.Simulator.Simulation.Run(options with { Seed = seed, Plant = null }).Violation);
+                Assert.Null(Testbed.Simulator.Simulation.Run(options).Violation);
                 return;
             }
         }
 
-        Assert.Fail($"{bug} survives {MostSeeds} seeds");
+        Assert.Fail($"{bug} survives {MaxSeeds} seeds");
     }
 
+    [Slow]
     [Fact]
     public void A_violation_shrinks_to_one_that_replays()
     {

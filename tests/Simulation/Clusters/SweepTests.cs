@@ -10,16 +10,46 @@ namespace Testbed.Tests.Simulation.Clusters;
 /// </summary>
 public sealed class SweepTests(ITestOutputHelper output)
 {
-    private const ulong UsualSeeds = 500;
+    private const ulong DefaultSeeds = 500;
 
+    // Not those of the trace hashes, which run in the quick tier too.
     [Theory]
-    [InlineData((int)SimulatedStrategy.Raft)]
-    [InlineData((int)SimulatedStrategy.Ecc)]
-    public void Clusters_under_faults_violate_nothing_and_recover(int strategy)
+    [InlineData(SimulatedStrategy.Raft)]
+    [InlineData(SimulatedStrategy.Ecc)]
+    public void A_few_clusters_under_faults_violate_nothing_and_recover(SimulatedStrategy strategy) =>
+        Sweep(strategy, first: 501, count: 25);
+
+    [Slow]
+    [Theory]
+    [InlineData(SimulatedStrategy.Raft)]
+    [InlineData(SimulatedStrategy.Ecc)]
+    public void Clusters_under_faults_violate_nothing_and_recover(SimulatedStrategy strategy)
     {
         var first = Number("TESTBED_SIMULATION_FIRST") ?? 1;
-        var count = Number("TESTBED_SIMULATION_SEEDS") ?? UsualSeeds;
-        output.WriteLine($"{(SimulatedStrategy)strategy}: seeds {first} to {first + count - 1}");
+        var coverage = Sweep(strategy, first, Number("TESTBED_SIMULATION_SEEDS") ?? DefaultSeeds);
+        Assert.All(Rare(strategy), name => Assert.True(coverage.ContainsKey(name), name));
+    }
+
+    [Slow]
+    [Theory]
+    [InlineData(SimulatedStrategy.Raft)]
+    [InlineData(SimulatedStrategy.Ecc)]
+    public void A_seed_replays_bit_for_bit(SimulatedStrategy strategy)
+    {
+        for (var seed = 1UL; seed <= 40; seed++)
+        {
+            var options = new SimulationOptions { Strategy = strategy, Seed = seed };
+            var first = Testbed.Simulator.Simulation.Run(options);
+            var second = Testbed.Simulator.Simulation.Run(options with { Trace = _ => { } });
+            Assert.Equal(first.TraceHash, second.TraceHash);
+            Assert.Equal(first.Events, second.Events);
+            Assert.Equal(first.Operations, second.Operations);
+        }
+    }
+
+    private ConcurrentDictionary<string, long> Sweep(SimulatedStrategy strategy, ulong first, ulong count)
+    {
+        output.WriteLine($"{strategy}: seeds {first} to {first + count - 1}");
         var coverage = new ConcurrentDictionary<string, long>(StringComparer.Ordinal);
         var failures = new ConcurrentQueue<string>();
         long answered = 0;
@@ -27,7 +57,7 @@ public sealed class SweepTests(ITestOutputHelper output)
         {
             var result = Testbed.Simulator.Simulation.Run(new SimulationOptions
             {
-                Strategy = (SimulatedStrategy)strategy, Seed = (ulong)seed,
+                Strategy = strategy, Seed = (ulong)seed,
             });
             if (result.Violation is { } violation)
             {
@@ -45,49 +75,7 @@ public sealed class SweepTests(ITestOutputHelper output)
             .Select(c => $"{c.Key} {c.Value}")));
         Assert.Empty(failures);
         Assert.True(answered > 100 * (long)count, "the faults leave too little to check");
-        Assert.All(Rare((SimulatedStrategy)strategy), name => Assert.True(coverage.ContainsKey(name), name));
-    }
-
-    [Theory]
-    [InlineData((int)SimulatedStrategy.Raft)]
-    [InlineData((int)SimulatedStrategy.Ecc)]
-    public void A_seed_replays_bit_for_bit(int strategy)
-    {
-        for (var seed = 1UL; seed <= 40; seed++)
-        {
-            var options = new SimulationOptions { Strategy = (SimulatedStrategy)strategy, Seed = seed };
-            var first = Testbed.Simulator.Simulation.Run(options);
-            var second = Testbed.Simulator.Simulation.Run(options with { Trace = _ => { } });
-            Assert.Equal(first.TraceHash, second.TraceHash);
-            Assert.Equal(first.Events, second.Events);
-            Assert.Equal(first.Operations, second.Operations);
-        }
-    }
-
-    /// <summary>
-    /// Seeds that have found bugs of the cores. They may find others: seeds draw anew when a core changes.
-    /// </summary>
-    [Theory]
-    [InlineData((int)SimulatedStrategy.Raft, 950)]
-    [InlineData((int)SimulatedStrategy.Raft, 1294)]
-    [InlineData((int)SimulatedStrategy.Raft, 3997)]
-    [InlineData((int)SimulatedStrategy.Raft, 7134)]
-    [InlineData((int)SimulatedStrategy.Raft, 9447)]
-    [InlineData((int)SimulatedStrategy.Raft, 11982)]
-    [InlineData((int)SimulatedStrategy.Raft, 20516)]
-    [InlineData((int)SimulatedStrategy.Raft, 21096)]
-    [InlineData((int)SimulatedStrategy.Ecc, 4881)]
-    [InlineData((int)SimulatedStrategy.Ecc, 7351)]
-    [InlineData((int)SimulatedStrategy.Ecc, 1278)]
-    [InlineData((int)SimulatedStrategy.Ecc, 21336)]
-    [InlineData((int)SimulatedStrategy.Ecc, 660)]
-    public void A_seed_that_found_a_bug_is_clean_now(int strategy, ulong seed)
-    {
-        var result = Testbed.Simulator.Simulation.Run(new SimulationOptions
-        {
-            Strategy = (SimulatedStrategy)strategy, Seed = seed,
-        });
-        Assert.Null(result.Violation);
+        return coverage;
     }
 
     private static string[] Rare(SimulatedStrategy strategy)

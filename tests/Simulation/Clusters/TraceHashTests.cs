@@ -9,7 +9,7 @@ namespace Testbed.Tests.Simulation.Clusters;
 
 /// <summary>
 /// Equal seeds give equal runs on every machine: what one machine recorded in trace-hashes.txt, each one that
-/// runs these tests computes again, also with the instruction sets of lesser processors.
+/// runs these tests computes again, also with the instruction sets of lesser CPUs.
 /// </summary>
 public sealed class TraceHashTests(ITestOutputHelper output)
 {
@@ -21,7 +21,7 @@ public sealed class TraceHashTests(ITestOutputHelper output)
         $"{RewriteVariable}=1 dotnet run -c Release --project tests/Simulation -- -method "
             + $"'*.{nameof(Trace_hashes_are_those_that_were_recorded)}'";
 
-    private static readonly TimeSpan ChildPatience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ChildTimeout = TimeSpan.FromMinutes(10);
 
     [Fact]
     public void Trace_hashes_are_those_that_were_recorded()
@@ -30,8 +30,9 @@ public sealed class TraceHashTests(ITestOutputHelper output)
         var computed = Compute();
         if (Environment.GetEnvironmentVariable(RewriteVariable) == "1")
         {
-            File.WriteAllText(SourceFile(), Header() + string.Join('\n', computed) + "\n");
-            output.WriteLine($"{SourceFile()} is rewritten");
+            var path = SourceTree.PathOf("Clusters", FileName);
+            File.WriteAllText(path, Header() + string.Join('\n', computed) + "\n");
+            output.WriteLine($"{path} is rewritten");
             return;
         }
 
@@ -46,6 +47,7 @@ public sealed class TraceHashTests(ITestOutputHelper output)
             + "differently: that is a bug.");
     }
 
+    [Slow]
     [Theory]
     [InlineData("EnableAVX2=0")]
     [InlineData("EnableHWIntrinsic=0")]
@@ -70,14 +72,14 @@ public sealed class TraceHashTests(ITestOutputHelper output)
         }
 
         using var child = Process.Start(start)!;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(
             TestContext.Current.CancellationToken);
-        patience.CancelAfter(ChildPatience);
+        timeout.CancelAfter(ChildTimeout);
         try
         {
-            var said = child.StandardOutput.ReadToEndAsync(patience.Token);
-            var complained = child.StandardError.ReadToEndAsync(patience.Token);
-            await child.WaitForExitAsync(patience.Token);
+            var said = child.StandardOutput.ReadToEndAsync(timeout.Token);
+            var complained = child.StandardError.ReadToEndAsync(timeout.Token);
+            await child.WaitForExitAsync(timeout.Token);
             Assert.True(child.ExitCode == 0, $"with {settings}: {await said}{await complained}");
             Assert.Contains("Total: 1,", await said, StringComparison.Ordinal);
         }
@@ -133,17 +135,5 @@ public sealed class TraceHashTests(ITestOutputHelper output)
         return [.. reader.ReadToEnd().Split(
             '\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .Where(line => line[0] != '#')];
-    }
-
-    private static string SourceFile()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Testbed.sln")))
-        {
-            folder = folder.Parent;
-        }
-
-        Assert.True(folder is not null, "the file can only be rewritten from within the source tree");
-        return Path.Combine(folder.FullName, "tests", "Simulation", "Clusters", FileName);
     }
 }
