@@ -9,7 +9,6 @@ internal sealed record ClusterShape
     /// <summary>Everything was drawn from it.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Whose cores.</summary>
     public required SimulatedStrategy Strategy { get; init; }
 
     /// <summary>Nodes, spare ones included.</summary>
@@ -91,7 +90,6 @@ internal sealed record ClusterShape
     /// <summary>Logical clients in each, one operation at a time each.</summary>
     public required int Slots { get; init; }
 
-    /// <summary>Keys.</summary>
     public required int Keys { get; init; }
 
     /// <summary>How long faults act.</summary>
@@ -109,7 +107,6 @@ internal sealed record ClusterShape
     /// <summary>Of 100 operations so many read; a few of the rest delete and scan.</summary>
     public required int ReadPercent { get; init; }
 
-    /// <summary>Longest value.</summary>
     public required int ValueBytes { get; init; }
 
     /// <summary>Usual delay of a link.</summary>
@@ -127,7 +124,6 @@ internal sealed record ClusterShape
     /// <summary>Usual time of a sync.</summary>
     public required long SyncMicros { get; init; }
 
-    /// <summary>Bytes of a log segment.</summary>
     public required int SegmentBytes { get; init; }
 
     /// <summary>Greatest difference of a clock's rate.</summary>
@@ -148,7 +144,6 @@ internal sealed record ClusterShape
     /// <summary>Longest time between two faults.</summary>
     public required long FaultGapMicros { get; init; }
 
-    /// <summary>Longest fault.</summary>
     public required long FaultMicros { get; init; }
 
     /// <summary>Faults never take more nodes away than the cluster tolerates.</summary>
@@ -160,7 +155,6 @@ internal sealed record ClusterShape
     /// </summary>
     public bool LeadersSleep { get; init; }
 
-    /// <summary>Raft's leaders read by lease.</summary>
     public bool LeaseReads { get; init; }
 
     /// <summary>
@@ -180,7 +174,6 @@ internal sealed record ClusterShape
     /// <summary>Nodes that may be away while the cluster serves.</summary>
     public int Tolerated => Math.Min(Founders - DataElements, (Founders - 1) / 2);
 
-    /// <summary>Draws a shape.</summary>
     public static ClusterShape Draw(SimulatedStrategy strategy, ulong seed, string? plant)
     {
         var random = SimRandom.For(seed, Concern.Shape, (int)strategy);
@@ -224,7 +217,6 @@ internal sealed record ClusterShape
         return shape.Cores.DrawCorner(shape, random);
     }
 
-    /// <summary>The shape in a line.</summary>
     public override string ToString()
     {
         var level = Volatile ? "memory" : Fsync ? "fsync" : "os";

@@ -69,7 +69,6 @@ internal enum EventKind : byte
     LateClaim,
 }
 
-/// <summary>One event.</summary>
 internal struct SimEvent
 {
     public long Time;
@@ -89,8 +88,8 @@ internal sealed class EventQueue
     // A key is a time and, below it, the number of the adding: 19 hours, and more events than a run may have.
     private const int OrderBits = 28;
     private const long LatestMicros = (1L << (63 - OrderBits)) - 1;
-    private const long MostAdded = (1L << OrderBits) - 1;
-    private const int MostWaiting = 1 << 20;
+    private const long MaxAdded = (1L << OrderBits) - 1;
+    private const int MaxWaiting = 1 << 20;
 
     private (long Key, int Slot)[] _heap = new (long, int)[256];
     private SimEvent[] _events = new SimEvent[256];
@@ -102,10 +101,9 @@ internal sealed class EventQueue
     /// <summary>Events not taken.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Adds an event.</summary>
     public void Add(long time, EventKind kind, int a, int b = 0, long c = 0, object? subject = null)
     {
-        if (time > LatestMicros || _added == MostAdded)
+        if (time > LatestMicros || _added == MaxAdded)
         {
             throw new InvalidOperationException(
                 "the simulation runs away: it is too late, or too much happens");
@@ -127,7 +125,6 @@ internal sealed class EventQueue
         Up(Count++, (time << OrderBits) | ++_added, slot);
     }
 
-    /// <summary>Takes the next event.</summary>
     public bool TryTake(out SimEvent taken)
     {
         if (Count == 0)
@@ -153,7 +150,7 @@ internal sealed class EventQueue
     {
         if (_used == _events.Length)
         {
-            if (_used >= MostWaiting)
+            if (_used >= MaxWaiting)
             {
                 throw new InvalidOperationException("too many events wait: the cluster piles up messages");
             }
@@ -195,16 +192,16 @@ internal sealed class EventQueue
             }
 
             var least = child;
-            var leastKey = heap[child].Key;
+            var minKey = heap[child].Key;
             var end = Math.Min(child + 4, heap.Length);
             for (child++; child < end; child++)
             {
                 var next = heap[child].Key;
-                least = next < leastKey ? child : least;
-                leastKey = Math.Min(next, leastKey);
+                least = next < minKey ? child : least;
+                minKey = Math.Min(next, minKey);
             }
 
-            if (leastKey >= key)
+            if (minKey >= key)
             {
                 break;
             }

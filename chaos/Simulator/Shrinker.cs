@@ -53,7 +53,7 @@ internal sealed class Shrinker(SimulationResult failing, int mostRuns)
 
     private void ShrinkOperations()
     {
-        var high = _best.Operations.MostOfOneClient;
+        var high = _best.Operations.MaxPerClient;
         for (var low = 0; low < high && _left > 0;)
         {
             var middle = (low + high) / 2;

@@ -290,7 +290,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         slot.Identity = sets
             ? RecordValue.Identity((uint)(_number + 1 + (64 * _lives)), ++_writes)
             : 0;
-        var timeout = Cluster.Healed ? SimCluster.PatienceMicros
+        var timeout = Cluster.Healed ? SimCluster.HealedTimeoutMicros
             : slot.Random.OneIn(8) ? 5_000 + slot.Random.Below(60_000)
             : 50_000 + slot.Random.Below(shape.TimeoutMicros);
         var bytes = RecordValue.HeaderBytes

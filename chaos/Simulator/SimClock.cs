@@ -16,7 +16,6 @@ internal sealed class SimClock
     private long _wallOffsetMicros;
     private long _ratePpm;
 
-    /// <summary>A clock.</summary>
     public SimClock(long startMicros, long wallOffsetMicros, long ratePpm)
     {
         _localMicros = startMicros;
@@ -32,7 +31,6 @@ internal sealed class SimClock
         return new CoreTime(local, WallBaseMicros + local + _wallOffsetMicros);
     }
 
-    /// <summary>The wall clock jumps.</summary>
     public void Jump(long micros) => _wallOffsetMicros += micros;
 
     /// <summary>The clock runs that much faster than virtual time from now on.</summary>

@@ -55,7 +55,7 @@ internal sealed partial class SimCluster
             RunUntil(Now + 1 + random.Below(1L << (int)random.Below(15)));
         }
 
-        var end = Now + PatienceMicros;
+        var end = Now + HealedTimeoutMicros;
         while (!_nodes.All(node => node.IsGivenUp && node.Ecc!.Readiness.IsReady))
         {
             if (Now >= end)

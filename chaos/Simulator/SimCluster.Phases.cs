@@ -4,7 +4,7 @@ namespace Testbed.Simulator;
 internal sealed partial class SimCluster
 {
     /// <summary>Timeout of operations that must succeed.</summary>
-    public const long PatienceMicros = 10_000_000;
+    public const long HealedTimeoutMicros = 10_000_000;
 
     // After everything healed a cluster may need this long to find a leader, streams and suspects again.
     private const long GraceMicros = 5_000_000;
@@ -12,7 +12,6 @@ internal sealed partial class SimCluster
     private const long RestLimitMicros = 120_000_000;
     private const long RestStepMicros = 100_000;
 
-    /// <summary>Everything has healed.</summary>
     public bool Healed { get; private set; }
 
     /// <summary>Logical clients begin operations.</summary>
@@ -107,7 +106,7 @@ internal sealed partial class SimCluster
         ServingSince = Now;
         RunUntil(Now + ServeMicros);
         Submits = false;
-        var end = Now + PatienceMicros + GraceMicros;
+        var end = Now + HealedTimeoutMicros + GraceMicros;
         while (Now < end && _clients.Any(client => client.Busy > 0))
         {
             RunUntil(Now + RestStepMicros);
@@ -149,8 +148,8 @@ internal sealed partial class SimCluster
         for (var key = 0; key < Shape.Keys; key++)
         {
             var answered = reader.ServedLate;
-            reader.Read(key, PatienceMicros);
-            var end = Now + PatienceMicros + 1_000_000;
+            reader.Read(key, HealedTimeoutMicros);
+            var end = Now + HealedTimeoutMicros + 1_000_000;
             while (Now < end && reader.Busy > 0)
             {
                 Step();

@@ -69,32 +69,25 @@ internal sealed partial class SimCluster
         _faults = new FaultActor(this, KeptFaults(options));
     }
 
-    /// <summary>What was asked for.</summary>
     public SimulationOptions Options { get; }
 
-    /// <summary>What the seed drew.</summary>
     public ClusterShape Shape { get; }
 
     /// <summary>Virtual time.</summary>
     public long Now { get; private set; }
 
-    /// <summary>Stores come from it.</summary>
     public SimulationMemory Memory { get; }
 
     /// <summary>What a node's store takes now.</summary>
     public long StoreLimitBytes =>
         Healed || Options.StoreBytes is not { } bytes ? KvStore.UsualLimitBytes : bytes;
 
-    /// <summary>What will happen.</summary>
     public EventQueue Queue { get; } = new();
 
-    /// <summary>The network.</summary>
     public SimNetwork Network { get; }
 
-    /// <summary>Checks over the whole cluster.</summary>
     public IClusterChecks Checks { get; }
 
-    /// <summary>The nodes.</summary>
     public IReadOnlyList<SimNode> Nodes => _nodes;
 
     /// <summary>The client processes of the seed; the last one, which only reads at the end, apart.</summary>
@@ -106,16 +99,13 @@ internal sealed partial class SimCluster
     /// <summary>Folds every event.</summary>
     public ulong TraceHash { get; private set; } = HashStep;
 
-    /// <summary>Events handled.</summary>
     public long Events { get; private set; }
 
     /// <summary>A process by number: nodes first, then clients.</summary>
     public SimProcess Process(int index) => _processes[index];
 
-    /// <summary>The bytes of all keys.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys => _keys;
 
-    /// <summary>The bytes of a key.</summary>
     public ReadOnlyMemory<byte> Key(int key) => _keys[key];
 
     /// <summary>What values of a key carry.</summary>
@@ -138,7 +128,6 @@ internal sealed partial class SimCluster
         _failed += outcome == Outcome.Failed ? 1 : 0;
     }
 
-    /// <summary>A node was elected.</summary>
     public void Elected()
     {
         _faults.Elected();

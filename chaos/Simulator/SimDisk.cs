@@ -33,7 +33,6 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     /// <summary>The last record that was durable when the node last marked its log.</summary>
     public ulong MarkedSequence { get; set; }
 
-    /// <summary>Syncs fail while true.</summary>
     public bool FailSyncs
     {
         get => _disk.FailSyncs;
@@ -77,7 +76,6 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
         _beforeDamage.Clear();
     }
 
-    /// <summary>The process is gone.</summary>
     public void Kill() => _disk.Kill();
 
     /// <summary>

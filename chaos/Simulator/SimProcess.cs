@@ -18,7 +18,6 @@ internal enum SimInputKind : byte
     /// <summary>Such a stream ended.</summary>
     Closed,
 
-    /// <summary>The log has advanced.</summary>
     LogAdvanced,
 
     /// <summary>The operator gives up what the node holds.</summary>
@@ -31,7 +30,6 @@ internal enum SimInputKind : byte
     LateClaim,
 }
 
-/// <summary>One input of a process.</summary>
 internal struct SimInput
 {
     public SimStream? Stream;
@@ -68,7 +66,6 @@ internal abstract class SimProcess(SimCluster cluster, int index)
     /// <summary>It stands still until then.</summary>
     public long PausedUntil { get; private set; }
 
-    /// <summary>True while it stands still.</summary>
     public bool IsPaused => PausedUntil > cluster.Now;
 
     /// <summary>Longest additional delay before it handles what came.</summary>
@@ -80,13 +77,10 @@ internal abstract class SimProcess(SimCluster cluster, int index)
     /// <summary>What it sees of time.</summary>
     public SimClock Clock { get; protected init; } = null!;
 
-    /// <summary>Its draws.</summary>
     protected SimRandom Random { get; } = SimRandom.For(cluster.Shape.Seed, Concern.Process, index);
 
-    /// <summary>The cluster.</summary>
     protected SimCluster Cluster => cluster;
 
-    /// <summary>Takes an input.</summary>
     public void Deliver(in SimInput input)
     {
         if (!Alive)
@@ -120,14 +114,12 @@ internal abstract class SimProcess(SimCluster cluster, int index)
     /// <summary>True when it handled the input and ended: others live on to sleep.</summary>
     protected virtual bool DiesInstead(in SimInput input) => false;
 
-    /// <summary>Stands still until a time.</summary>
     public void Pause(long until)
     {
         PausedUntil = Math.Max(PausedUntil, until);
         cluster.Network.Paused(index);
     }
 
-    /// <summary>Goes on.</summary>
     public void Resume()
     {
         if (IsPaused)

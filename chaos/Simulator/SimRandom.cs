@@ -57,7 +57,6 @@ internal sealed class SimRandom(ulong seed)
     public static ulong Seed(ulong seed, Concern concern, int index) =>
         Mix(seed + Mix(((ulong)concern * Step) + Mix((ulong)index + Step)));
 
-    /// <summary>The next 64 bits.</summary>
     public ulong Next() => Mix(_state += Step);
 
     /// <summary>A number from 0 to <paramref name="bound"/> - 1; 0 for bounds below 1.</summary>
@@ -66,10 +65,8 @@ internal sealed class SimRandom(ulong seed)
     /// <summary>A number from one to another, both included.</summary>
     public long Between(long least, long most) => least + Below(most - least + 1);
 
-    /// <summary>True once in so many draws.</summary>
     public bool OneIn(long draws) => Below(draws) == 0;
 
-    /// <summary>One of some choices.</summary>
     public T Of<T>(params ReadOnlySpan<T> choices) => choices[(int)Below(choices.Length)];
 
     /// <summary>The finaliser: a bijection of 64-bit words.</summary>

@@ -8,7 +8,7 @@ namespace Testbed.Simulator;
 /// </summary>
 public sealed class SimulationMemory
 {
-    private const int MostStores = 64;
+    private const int MaxStores = 64;
 
     private readonly Stack<KvStore> _stores = new();
 
@@ -24,7 +24,7 @@ public sealed class SimulationMemory
             store.Delete(key.Span);
         }
 
-        if (store.Count == 0 && _stores.Count < MostStores)
+        if (store.Count == 0 && _stores.Count < MaxStores)
         {
             _stores.Push(store);
         }

@@ -38,8 +38,8 @@ public sealed record SimulationResult
 /// <param name="Ok">With a definite answer.</param>
 /// <param name="Unknown">Perhaps with an effect.</param>
 /// <param name="Failed">Certainly without an effect.</param>
-/// <param name="MostOfOneClient">Most that one logical client began while faults acted.</param>
-public readonly record struct SimulatedOperations(long Ok, long Unknown, long Failed, int MostOfOneClient);
+/// <param name="MaxPerClient">Most that one logical client began while faults acted.</param>
+public readonly record struct SimulatedOperations(long Ok, long Unknown, long Failed, int MaxPerClient);
 
 /// <summary>One fault of a simulation.</summary>
 /// <param name="Number">Its number within the seed's plan.</param>

@@ -6,9 +6,8 @@ namespace Testbed.Simulator;
 /// <summary>Events as lines for people.</summary>
 internal static class TraceText
 {
-    private const int MostMessages = 6;
+    private const int MaxMessages = 6;
 
-    /// <summary>One event.</summary>
     public static string Of(SimCluster cluster, in SimEvent happened)
     {
         switch (happened.Kind)
@@ -39,7 +38,7 @@ internal static class TraceText
         var messages = new FrameReader(frame);
         for (var i = 0; messages.TryNext(out var message); i++)
         {
-            if (i == MostMessages)
+            if (i == MaxMessages)
             {
                 text.Append(", ...");
                 break;

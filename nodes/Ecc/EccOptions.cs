@@ -115,7 +115,7 @@ public sealed record EccOptions
     /// </summary>
     public bool TestRot { get; init; }
 
-    /// <summary>The codec's kernel; null: the best this processor has. All give the same bytes.</summary>
+    /// <summary>The codec's kernel; null: the best this CPU has. All give the same bytes.</summary>
     public Kernel? Kernel { get; init; }
 
     /// <summary>Test only: planted bugs.</summary>
@@ -181,7 +181,7 @@ public sealed record EccClientOptions
     /// </summary>
     public long LeastHedgeMicros { get; init; }
 
-    /// <summary>The codec's kernel; null: the best this processor has. All give the same bytes.</summary>
+    /// <summary>The codec's kernel; null: the best this CPU has. All give the same bytes.</summary>
     public Kernel? Kernel { get; init; }
 
     /// <summary>Test only: planted bugs.</summary>

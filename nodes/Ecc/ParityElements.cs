@@ -14,7 +14,7 @@ internal sealed class ParityElements(EccCode code)
     /// the value for each, straight into the messages, costs less than the copies. Measured: 0.65 to 1.1 of
     /// the speed at widths 2 to 4, 1.1 to 1.8 at 6 and 8.
     /// </summary>
-    internal const int LeastWidth = 5;
+    internal const int MinWidth = 5;
 
     private byte[] _buffer = [];
     private int _elementBytes;
@@ -27,7 +27,7 @@ internal sealed class ParityElements(EccCode code)
     internal void Compute(ReadOnlySpan<byte> value, int width)
     {
         var count = code.Nodes - width;
-        if (value.IsEmpty || width < LeastWidth || count < 2)
+        if (value.IsEmpty || width < MinWidth || count < 2)
         {
             return;
         }

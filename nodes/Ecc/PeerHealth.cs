@@ -24,7 +24,7 @@ internal sealed class PeerHealth
     private readonly ulong[] _probeIds;
     private readonly long[] _recoveringUntil;
     private readonly long[] _scratch;
-    private readonly long _leastHedgeMicros;
+    private readonly long _minHedgeMicros;
 
     /// <summary>Nodes whose last probe was a write.</summary>
     private uint _writeProbes;
@@ -36,10 +36,10 @@ internal sealed class PeerHealth
     private bool _stale = true;
 
     /// <summary>No hedge comes sooner than after that time, whatever the response times say.</summary>
-    internal PeerHealth(int nodes, long leastHedgeMicros = 0)
+    internal PeerHealth(int nodes, long minHedgeMicros = 0)
     {
-        _leastHedgeMicros = leastHedgeMicros;
-        ReadHedgeMicros = WriteHedgeMicros = Math.Max(InitialHedgeMicros, leastHedgeMicros);
+        _minHedgeMicros = minHedgeMicros;
+        ReadHedgeMicros = WriteHedgeMicros = Math.Max(InitialHedgeMicros, minHedgeMicros);
         _reads = new LatencyWindow[nodes];
         _writes = new LatencyWindow[nodes];
         for (var i = 0; i < nodes; i++)
@@ -212,7 +212,7 @@ internal sealed class PeerHealth
     }
 
     private long Clamp(long micros, long floorMicros) =>
-        Math.Max(_leastHedgeMicros, Math.Clamp(micros, floorMicros, HedgeCeilingMicros));
+        Math.Max(_minHedgeMicros, Math.Clamp(micros, floorMicros, HedgeCeilingMicros));
 
     private long Median(LatencyWindow[] windows)
     {

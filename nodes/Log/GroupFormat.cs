@@ -21,10 +21,8 @@ namespace Testbed.Log;
 /// </summary>
 internal static class GroupFormat
 {
-    /// <summary>Bytes of a group's header.</summary>
     public const int HeaderBytes = 40;
 
-    /// <summary>Bytes of a record's header.</summary>
     public const int RecordHeaderBytes = 8;
 
     /// <summary>All groups and records begin at a multiple of this.</summary>

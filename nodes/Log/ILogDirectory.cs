@@ -1,8 +1,8 @@
 namespace Testbed.Log;
 
 /// <summary>
-/// The only door of the log to a disk: the node host opens it on a real folder, the simulator on a simulated
-/// one.
+/// The only door of the log to a disk: the node host opens it on a real directory, the simulator on a
+/// simulated one.
 /// </summary>
 public interface ILogDirectory
 {

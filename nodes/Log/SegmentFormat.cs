@@ -14,7 +14,6 @@ namespace Testbed.Log;
 /// </summary>
 internal static class SegmentFormat
 {
-    /// <summary>Bytes of a segment's header.</summary>
     public const int HeaderBytes = 64;
 
     /// <summary>The format that is written and read: of segments, groups and the frame of records.</summary>
@@ -29,7 +28,6 @@ internal static class SegmentFormat
     private const string SpareSuffix = ".spare";
     private const int NameDigits = 10;
 
-    /// <summary>The file's name.</summary>
     public static string Name(long number) => number.ToString("d10", CultureInfo.InvariantCulture) + Suffix;
 
     /// <summary>The file's name while it waits for its next use.</summary>

@@ -8,7 +8,6 @@ internal sealed class SegmentReader(ILogFile file)
     private byte[] _chunk = [];
     private long _chunkOffset;
 
-    /// <summary>The file's length.</summary>
     public long Length { get; } = file.Length;
 
     /// <summary>

@@ -34,7 +34,7 @@ public sealed class WriteAheadLog : IDisposable
     private long _filled;
 
     // A mean in which the last eight groups or so count.
-    private int _usualGroupBytes;
+    private int _meanGroupBytes;
 
     // The last sequence that is durable at the node's level. Written into each group, see
     // LogOptions.WriteIsDurable.
@@ -148,8 +148,8 @@ public sealed class WriteAheadLog : IDisposable
         }
 
         var bytes = group.Seal(_nextSequence, _durable, _chain, _salt, _extentFile is not null, out var crc);
-        _usualGroupBytes += (bytes.Length - _usualGroupBytes) / 8;
-        if (_usualGroupBytes < LargeGroupBytes)
+        _meanGroupBytes += (bytes.Length - _meanGroupBytes) / 8;
+        if (_meanGroupBytes < LargeGroupBytes)
         {
             Prefill(_position + bytes.Length);
         }

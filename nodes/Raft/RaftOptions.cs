@@ -90,7 +90,7 @@ public sealed record RaftOptions
     /// <summary>
     /// A confirmation round asks no more members than a quorum takes; all of them once answers are this late.
     /// </summary>
-    public long ReadPatienceMicros { get; init; } = 10_000;
+    public long ReadTimeoutMicros { get; init; } = 10_000;
 
     /// <summary>
     /// Reads by lease: a leader answers them without a round while a quorum has heard it lately. Rests on the
@@ -142,7 +142,7 @@ public sealed record RaftOptions
     /// <summary>
     /// A snapshot that makes no progress for this long is given up and begun anew when the member is heard.
     /// </summary>
-    public long SnapshotPatienceMicros { get; init; } = 10_000_000;
+    public long SnapshotTimeoutMicros { get; init; } = 10_000_000;
 
     /// <summary>
     /// Levels <c>os</c> and <c>fsync</c>: a checkpoint is written, and the log before it released, when the
@@ -217,12 +217,12 @@ public sealed record RaftOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SnapshotChunkBytes, Limits.ValueBytes);
         ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotWindowChunks, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotBytesPerSecond, 1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotPatienceMicros, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotTimeoutMicros, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(CheckpointBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(CheckpointBatchBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(LogChunkBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(Sessions, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Sessions, SessionTable.MostSessions);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Sessions, SessionTable.MaxSessions);
         ArgumentOutOfRangeException.ThrowIfLessThan(ScanReplyBytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(ScanReplyBytes, Limits.ValueBytes);
     }

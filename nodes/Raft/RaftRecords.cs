@@ -109,7 +109,7 @@ internal static class RaftRecords
         else
         {
             throw new InvariantViolation(
-                $"record type {type} is not Raft's: the data folder belongs to another kind of node");
+                $"record type {type} is not Raft's: the data directory belongs to another kind of node");
         }
     }
 }

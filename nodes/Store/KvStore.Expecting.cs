@@ -1,19 +1,19 @@
 namespace Testbed.Store;
 
 /// <content>
-/// Gets records into the processor's cache before they are needed. Each search waits for memory twice or
-/// more, one wait after the other; for many keys at once the processor waits for all of them together.
+/// Gets records into the CPU's cache before they are needed. Each search waits for memory twice or
+/// more, one wait after the other; for many keys at once the CPU waits for all of them together.
 /// </content>
 public sealed partial class KvStore
 {
-    private const int MostExpected = 64;
+    private const int MaxExpected = 64;
     private const int LineBytes = 64;
 
-    // Further on in a record the processor reads ahead by itself.
-    private const int MostFetchedBytes = 8 * LineBytes;
+    // Further on in a record the CPU reads ahead by itself.
+    private const int MaxFetchedBytes = 8 * LineBytes;
 
     // Hashes; while they are fetched, references.
-    private readonly uint[] _expected = new uint[MostExpected];
+    private readonly uint[] _expected = new uint[MaxExpected];
     private int _expectedCount;
 
     /// <summary>A sum of what was fetched, so that the compiler does not leave the reading out.</summary>
@@ -23,7 +23,7 @@ public sealed partial class KvStore
     public void Expect(ReadOnlySpan<byte> key)
     {
         _expected[_expectedCount++] = Hash(key);
-        if (_expectedCount == MostExpected)
+        if (_expectedCount == MaxExpected)
         {
             FetchExpected();
         }
@@ -55,7 +55,7 @@ public sealed partial class KvStore
             }
         }
 
-        var usualBytes = (int)Math.Min(((_keyBytes + _payloadBytes) / Count) + LineBytes, MostFetchedBytes);
+        var usualBytes = (int)Math.Min(((_keyBytes + _payloadBytes) / Count) + LineBytes, MaxFetchedBytes);
         foreach (var reference in expected[..found])
         {
             var memory = _records.From(reference);

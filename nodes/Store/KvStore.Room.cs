@@ -34,7 +34,7 @@ public sealed partial class KvStore
         }
 
         Array.Sort(order, places);
-        var packed = new RecordMemory(_mostSegments);
+        var packed = new RecordMemory(_maxSegments);
         for (var i = 0; i < count; i++)
         {
             _index[places[i]] = packed.CopyFrom(_records, _index[places[i]]);

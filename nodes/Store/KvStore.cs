@@ -13,7 +13,7 @@ public sealed partial class KvStore
     // most half full, one move per freed block keeps up. Two are allowed because it may be fuller than most.
     private const int MovesPerChange = 2;
 
-    private readonly int _mostSegments;
+    private readonly int _maxSegments;
     private RecordMemory _records;
     private HashIndex _index = new();
 
@@ -24,15 +24,15 @@ public sealed partial class KvStore
 
     /// <summary>An empty store.</summary>
     public KvStore()
-        : this(SlabAllocator.MostSegments)
+        : this(SlabAllocator.MaxSegments)
     {
     }
 
     /// <summary>The same with less memory to fill, for tests.</summary>
-    internal KvStore(int mostSegments)
+    internal KvStore(int maxSegments)
     {
-        _mostSegments = mostSegments;
-        _records = new RecordMemory(mostSegments);
+        _maxSegments = maxSegments;
+        _records = new RecordMemory(maxSegments);
         _ordered = new OrderedIndex(_records);
     }
 
@@ -65,8 +65,8 @@ public sealed partial class KvStore
     /// </summary>
     public void Put(ReadOnlySpan<byte> key, in RecordHeader header, ReadOnlySpan<byte> payload)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, RecordMemory.MostKeyBytes);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(payload.Length, RecordMemory.MostPayloadBytes);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(key.Length, RecordMemory.MaxKeyBytes);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(payload.Length, RecordMemory.MaxPayloadBytes);
         if (_records.IsScattered)
         {
             Pack();
@@ -123,7 +123,7 @@ public sealed partial class KvStore
     public void Clear()
     {
         _snapshotSink = null;
-        _records = new RecordMemory(_mostSegments);
+        _records = new RecordMemory(_maxSegments);
         _index = new HashIndex();
         _ordered = new OrderedIndex(_records);
         _payloadBytes = 0;

@@ -9,7 +9,7 @@ namespace Testbed.Store;
 internal sealed class OrderedIndex(RecordMemory records)
 {
     // 16 levels of at least 8 entries hold more than the 2^32 references that exist.
-    private const int MostLevels = 16;
+    private const int MaxLevels = 16;
 
     private readonly NodePool _nodes = new();
     private uint _root;
@@ -377,7 +377,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         public int Place = place;
     }
 
-    [InlineArray(MostLevels)]
+    [InlineArray(MaxLevels)]
     private struct Path
     {
         private Step _first;

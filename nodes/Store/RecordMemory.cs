@@ -1,15 +1,15 @@
 namespace Testbed.Store;
 
 /// <summary>Records in slab memory; <see cref="RecordShape"/> is how they look.</summary>
-internal sealed class RecordMemory(int mostSegments)
+internal sealed class RecordMemory(int maxSegments)
 {
     /// <summary>Longest key.</summary>
-    public const int MostKeyBytes = ushort.MaxValue;
+    public const int MaxKeyBytes = ushort.MaxValue;
 
     /// <summary>Longest payload: the record's size stays an int.</summary>
-    public const int MostPayloadBytes = 1 << 30;
+    public const int MaxPayloadBytes = 1 << 30;
 
-    private readonly SlabAllocator _allocator = new(mostSegments);
+    private readonly SlabAllocator _allocator = new(maxSegments);
 
     /// <summary>Bytes of all memory held, used or free.</summary>
     public long AllocatedBytes => _allocator.AllocatedBytes;

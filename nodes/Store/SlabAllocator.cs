@@ -8,11 +8,11 @@ namespace Testbed.Store;
 /// at most; it is never 0. Small records lie in slabs of equal blocks, larger ones in spans of units, the
 /// largest in arrays of their own. A free slab serves every class. A record's first byte must be below 128.
 /// </summary>
-/// <param name="mostSegments">Segments it may have, number 0 included, which stays empty.</param>
-internal sealed class SlabAllocator(int mostSegments)
+/// <param name="maxSegments">Segments it may have, number 0 included, which stays empty.</param>
+internal sealed class SlabAllocator(int maxSegments)
 {
     /// <summary>As many segments as a reference can tell apart.</summary>
-    public const int MostSegments = 1 << (32 - PlaceBits);
+    public const int MaxSegments = 1 << (32 - PlaceBits);
 
     /// <summary>References of 64 segments.</summary>
     public const uint StretchReferences = 64u << PlaceBits;
@@ -53,7 +53,7 @@ internal sealed class SlabAllocator(int mostSegments)
     /// <summary>
     /// No segment is left, although the records would fit into fewer: they lie too scattered.
     /// </summary>
-    public bool IsScattered => _segments == mostSegments - 1
+    public bool IsScattered => _segments == maxSegments - 1
         && OccupiedBytes < _segments * (long)SizeClasses.SegmentBytes / 32 * 31;
 
     /// <summary>The memory from the reference on.</summary>
@@ -315,12 +315,12 @@ internal sealed class SlabAllocator(int mostSegments)
         if (number < 0)
         {
             number = _memory.Length;
-            if (number == mostSegments)
+            if (number == maxSegments)
             {
                 throw new InsufficientMemoryException("the store is full: who writes has to ask first");
             }
 
-            ResizeTables(Math.Min(number * 2, mostSegments));
+            ResizeTables(Math.Min(number * 2, maxSegments));
         }
 
         _memory[number] = GC.AllocateUninitializedArray<byte>(bytes);

@@ -60,7 +60,6 @@ internal interface IClusterChecks
     /// <summary>Compares the nodes once they are at rest.</summary>
     void AtRest();
 
-    /// <summary>The nodes in a line.</summary>
     string Describe();
 
     /// <summary>The simulation has ended: stores go back to its memory.</summary>

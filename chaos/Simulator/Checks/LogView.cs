@@ -30,10 +30,8 @@ internal sealed class LogView
     /// <summary>A snapshot, or nothing, stands for the entries up to <see cref="Base"/>.</summary>
     public bool IsAnchored { get; private set; } = true;
 
-    /// <summary>The last entry.</summary>
     public ulong Last => Base + (ulong)_entries.Count;
 
-    /// <summary>Votes by term.</summary>
     public Dictionary<ulong, MemberId> Votes { get; } = [];
 
     /// <summary>Nothing is known; which life it is stays.</summary>

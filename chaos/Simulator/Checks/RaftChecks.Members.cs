@@ -167,7 +167,6 @@ internal sealed partial class RaftChecks
     public bool IsStale(int node) =>
         !IsMember(node) && _cluster.Nodes[node].Raft is { Protocol.Incarnation: > 0 };
 
-    /// <summary>The change that removes a node.</summary>
     public MembershipEntry Removal(int node) => new(
         new ConfigurationChange(
             Transition.Automatic,

@@ -62,7 +62,6 @@ internal sealed class RaftTruth
         _states.Add(new StateDigest(0, _machine.Sessions.Digest(), _membersDigest));
     }
 
-    /// <summary>Entries committed.</summary>
     public ulong Count => (ulong)_entries.Count;
 
     /// <summary>The members, when all of it is applied.</summary>
@@ -71,10 +70,8 @@ internal sealed class RaftTruth
     /// <summary>What is noted of nodes.</summary>
     public MemberBook Book { get; }
 
-    /// <summary>An entry's bytes.</summary>
     public ReadOnlySpan<byte> Entry(ulong index) => _entries[(int)index - 1];
 
-    /// <summary>An entry's checksum.</summary>
     public ulong Hash(ulong index) => _hashes[(int)index - 1];
 
     /// <summary>The term of the node that first took an entry for committed.</summary>
@@ -116,7 +113,6 @@ internal sealed class RaftTruth
         _states.Add(new StateDigest(_recordsDigest, _machine.Sessions.Digest(), _membersDigest));
     }
 
-    /// <summary>The state of a node.</summary>
     public StateDigest StateOf(RaftNodeCore core)
     {
         var records = 0UL;
@@ -136,7 +132,6 @@ internal sealed class RaftTruth
             ? next
             : members;
 
-    /// <summary>The store goes back.</summary>
     public void GiveBack() => _cluster.Memory.GiveBack(_machine.Store, _cluster.Keys);
 
     private void Change(in RaftEntryView entry)

@@ -28,7 +28,6 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
     /// <summary>The node it met.</summary>
     public int Node { get; set; }
 
-    /// <summary>The same, itself.</summary>
     public SimNode Met => cluster.Nodes[Node];
 
     /// <summary>Bit by bit, which processes are on one side of a partition.</summary>
@@ -44,7 +43,6 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
     /// <summary>The operator who restarts all nodes.</summary>
     public RollingRestart? Restarts { get; set; }
 
-    /// <summary>The node is no member any more.</summary>
     public bool Left { get; set; }
 
     /// <summary>Once it has left it is to become a member again.</summary>
@@ -64,9 +62,9 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
     /// <summary>
     /// A time of which all scales are equally likely: from the least one on, over so many doublings.
     /// </summary>
-    public long AnyScale(long leastMicros, int doublings)
+    public long AnyScale(long minMicros, int doublings)
     {
-        var scale = leastMicros << (int)Random.Below(doublings);
+        var scale = minMicros << (int)Random.Below(doublings);
         return scale + Random.Below(scale);
     }
 
@@ -144,7 +142,6 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
         }
     }
 
-    /// <summary>Lets everything pass again.</summary>
     public void Unblock()
     {
         foreach (var (from, to) in _blocked)

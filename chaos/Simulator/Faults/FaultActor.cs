@@ -12,7 +12,6 @@ internal sealed class FaultActor
         _plan = [.. plan.Select((fault, place) => new ActingFault(this, cluster, fault, place))];
     }
 
-    /// <summary>Faults that began.</summary>
     public IEnumerable<SimFault> Begun => _plan.Where(acting => acting.Begun).Select(acting => acting.Fault);
 
     /// <summary>Puts all begins into the queue.</summary>
@@ -24,7 +23,6 @@ internal sealed class FaultActor
         }
     }
 
-    /// <summary>Begins a fault.</summary>
     public void Begin(int place)
     {
         var acting = _plan[place];
@@ -49,7 +47,6 @@ internal sealed class FaultActor
         kind.Act(acting);
     }
 
-    /// <summary>Undoes a fault.</summary>
     public void End(int place)
     {
         var acting = _plan[place];
@@ -87,7 +84,6 @@ internal sealed class FaultActor
         }
     }
 
-    /// <summary>Undoes everything.</summary>
     public void EndAll()
     {
         foreach (var acting in _plan)

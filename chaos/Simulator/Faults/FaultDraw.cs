@@ -5,11 +5,10 @@ namespace Testbed.Simulator;
 /// <summary>Draws the faults of a run from its seed.</summary>
 internal static class FaultDraw
 {
-    private const int MostFaults = 400;
+    private const int MaxFaults = 400;
     private const int MaxRestartRounds = 2;
     private const long FirstMicros = 300_000;
 
-    /// <summary>The faults of a shape.</summary>
     public static List<SimFault> Draw(ClusterShape shape)
     {
         var random = SimRandom.For(shape.Seed, Concern.Faults, (int)shape.Strategy);
@@ -19,7 +18,7 @@ internal static class FaultDraw
         var least = shape.LeadersSleep ? 3 * shape.ElectionMicros : 5_000;
         var at = (shape.Volatile && shape.Cores.ChangesMembers ? 0 : FirstMicros)
             + random.Below(shape.FaultGapMicros);
-        for (var number = 1; at < shape.FaultyMicros && number <= MostFaults && kinds.Count > 0; number++)
+        for (var number = 1; at < shape.FaultyMicros && number <= MaxFaults && kinds.Count > 0; number++)
         {
             var kind = kinds[(int)random.Below(kinds.Count)];
             var fault = new SimFault
@@ -59,7 +58,7 @@ internal static class FaultDraw
             var at = FirstMicros + random.Below(shape.FaultyMicros / 2);
             yield return new SimFault
             {
-                Number = MostFaults + round,
+                Number = MaxFaults + round,
                 Kind = SimFaultKinds.RollingRestart,
                 Target = FaultTarget.Node((int)random.Below(shape.Nodes)),
                 AtMicros = at,
@@ -78,7 +77,7 @@ internal static class FaultDraw
         {
             yield return new SimFault
             {
-                Number = MostFaults + MaxRestartRounds + i,
+                Number = MaxFaults + MaxRestartRounds + i,
                 Kind = SimFaultKinds.ShortLog,
                 Target = FaultTarget.Node((int)random.Below(shape.Nodes)),
                 AtMicros = random.Between(FirstMicros, shape.FaultyMicros - 1),

@@ -8,7 +8,6 @@ namespace Testbed.Simulator;
 /// </summary>
 internal static class LeaderHunter
 {
-    /// <summary>A node was elected.</summary>
     public static void Elected(ActingFault acting)
     {
         if (acting.Random.OneIn(3))

@@ -4,7 +4,7 @@ namespace Testbed.Simulator;
 
 /// <summary>
 /// An operator who restarts or replaces all members, one after the other. A patient one goes on only while
-/// every member says of itself that it holds its share, as <c>harness node restart</c> does, and asks nobody
+/// every member says of itself that it has caught up, as <c>harness node restart</c> does, and asks nobody
 /// else: so what nodes say must suffice. One without patience goes on after a while, where the seed allows
 /// it.
 /// </summary>
@@ -26,7 +26,7 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
             End();
             _goOnAt = cluster.Now + Any(1_000, 10);
         }
-        else if (_isPatient ? !AllHoldTheirShare() : cluster.Now < _goOnAt)
+        else if (_isPatient ? !AllCaughtUp() : cluster.Now < _goOnAt)
         {
             return LookMicros;
         }
@@ -92,14 +92,14 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
     private bool IsMember(SimNode node) => cluster.Checks.IsMember(node.Index);
 
     // Of two members none may forget.
-    private bool AllHoldTheirShare() =>
+    private bool AllCaughtUp() =>
         cluster.Nodes.All(node => !IsMember(node) || node.SaysCaughtUp)
         && (cluster.Nodes.Count(IsMember) > 2 || !cluster.Forgets(_step));
 
     // A time of which all scales are equally likely.
-    private long Any(long leastMicros, int doublings)
+    private long Any(long minMicros, int doublings)
     {
-        var scale = leastMicros << (int)random.Below(doublings);
+        var scale = minMicros << (int)random.Below(doublings);
         return scale + random.Below(scale);
     }
 }

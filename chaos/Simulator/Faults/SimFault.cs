@@ -3,22 +3,18 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>One fault of a plan.</summary>
 internal sealed record SimFault
 {
     /// <summary>Number within the whole plan, from 1; kept when others are left out.</summary>
     public required int Number { get; init; }
 
-    /// <summary>What it does.</summary>
     public required SimFaultKind Kind { get; init; }
 
     /// <summary>To whom, where it is for one node.</summary>
     public required FaultTarget Target { get; init; }
 
-    /// <summary>When.</summary>
     public required long AtMicros { get; init; }
 
-    /// <summary>For how long.</summary>
     public required long ForMicros { get; init; }
 
     /// <summary>Sides, strength, the other process: what the kind makes of it.</summary>

@@ -36,7 +36,6 @@ internal sealed class SimFaultKind
     /// <summary>For how long it acts before it is undone.</summary>
     public Func<ActingFault, long> Lasts { get; init; } = acting => acting.Fault.ForMicros;
 
-    /// <summary>Does it.</summary>
     public required Action<ActingFault> Act { get; init; }
 
     /// <summary>What it does when it wanted to be called again.</summary>
@@ -45,7 +44,6 @@ internal sealed class SimFaultKind
     /// <summary>Whether it can end when its time is over; one that cannot ends with all others.</summary>
     public Func<ActingFault, bool> CanEnd { get; init; } = _ => true;
 
-    /// <summary>Undoes it.</summary>
     public Action<ActingFault> Undo { get; init; } = acting => acting.Unblock();
 
     /// <summary>After how long it begins anew once it is undone; null: it does not.</summary>

@@ -9,7 +9,7 @@ internal sealed class SimNetwork
 {
     private const long FirstPauseMicros = 20_000;
     private const long LongestPauseMicros = 500_000;
-    private const long PatienceMicros = 1_000_000;
+    private const long DialTimeoutMicros = 1_000_000;
     private const long KeepAliveMicros = 3_000_000;
     private const long RetransmitMicros = 200_000;
     private const long SlowestMicros = 100_000;
@@ -35,10 +35,8 @@ internal sealed class SimNetwork
     /// <summary>Streams, by number.</summary>
     public IReadOnlyList<SimStream> Streams => _streams;
 
-    /// <summary>Frames that were delivered.</summary>
     public long Delivered { get; private set; }
 
-    /// <summary>Streams that broke.</summary>
     public long Breaks { get; private set; }
 
     /// <summary>The way from one process to another.</summary>
@@ -220,7 +218,6 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>Handles a network event.</summary>
     public void Handle(in SimEvent happened)
     {
         var stream = _streams[happened.A];
@@ -362,15 +359,16 @@ internal sealed class SimNetwork
         }
         else if (IsBlocked(stream) || _cluster.Process(stream.Target).IsPaused)
         {
-            _cluster.Queue.Add(_cluster.Now + PatienceMicros, EventKind.AttemptFailed, stream.Index, c: life);
+            _cluster.Queue.Add(
+                _cluster.Now + DialTimeoutMicros, EventKind.AttemptFailed, stream.Index, c: life);
         }
         else
         {
             var takes = Hop(stream, 0) + Hop(stream, 1) + Hop(stream, 0);
-            if (takes >= PatienceMicros)
+            if (takes >= DialTimeoutMicros)
             {
                 _cluster.Queue.Add(
-                    _cluster.Now + PatienceMicros, EventKind.AttemptFailed, stream.Index, c: life);
+                    _cluster.Now + DialTimeoutMicros, EventKind.AttemptFailed, stream.Index, c: life);
                 return;
             }
 
@@ -385,7 +383,7 @@ internal sealed class SimNetwork
         if (!target.Alive || target.IsPaused || IsBlocked(stream))
         {
             _cluster.Queue.Add(
-                _cluster.Now + PatienceMicros, EventKind.AttemptFailed, stream.Index, c: opener.Life);
+                _cluster.Now + DialTimeoutMicros, EventKind.AttemptFailed, stream.Index, c: opener.Life);
             return;
         }
 

@@ -14,16 +14,12 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
 
     private readonly Direction[] _directions = [new(), new()];
 
-    /// <summary>Its number.</summary>
     public int Index => index;
 
-    /// <summary>Process that opens it.</summary>
     public int Opener => opener;
 
-    /// <summary>Process that accepts it.</summary>
     public int Target => target;
 
-    /// <summary>Whether a client opens it.</summary>
     public bool OfClient => ofClient;
 
     /// <summary>Delays of attempts and breaks.</summary>
@@ -53,7 +49,6 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
     /// <summary>Pause before the next attempt; grows.</summary>
     public long PauseMicros { get; set; }
 
-    /// <summary>The state of one direction.</summary>
     public ref Direction Of(int direction) => ref _directions[direction];
 
     /// <summary>The process that sends in a direction.</summary>
@@ -62,7 +57,6 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
     /// <summary>The process that receives in a direction.</summary>
     public int To(int direction) => direction == Forward ? target : opener;
 
-    /// <summary>One direction of a stream.</summary>
     internal struct Direction()
     {
         /// <summary>Arrival of the last frame sent: none overtakes it.</summary>
@@ -82,11 +76,10 @@ internal sealed class SimLink(SimRandom random)
     private const long PicosPerMicro = 1_000_000;
 
     // Over links that are slower still no stream would stay open.
-    private const long MostAddedMicros = 1_000_000;
+    private const long MaxAddedMicros = 1_000_000;
 
     private long _freeAt;
 
-    /// <summary>Delays.</summary>
     public SimRandom Random => random;
 
     /// <summary>Faults that block it.</summary>
@@ -115,10 +108,10 @@ internal sealed class SimLink(SimRandom random)
         if (ByteTime > 0)
         {
             _freeAt = Math.Max(now, _freeAt) + (bytes * ByteTime / PicosPerMicro);
-            _freeAt = Math.Min(now + MostAddedMicros, _freeAt);
+            _freeAt = Math.Min(now + MaxAddedMicros, _freeAt);
             added += _freeAt - now;
         }
 
-        return Math.Clamp(added, 0, MostAddedMicros);
+        return Math.Clamp(added, 0, MaxAddedMicros);
     }
 }

@@ -64,7 +64,7 @@ internal sealed class SimulatedRaft : SimStrategy
             Volatile = shape.Volatile,
             Amnesia = amnesia,
             Nonce = nonce,
-            SnapshotPatienceMicros = 4 * shape.ElectionMicros,
+            SnapshotTimeoutMicros = 4 * shape.ElectionMicros,
             Seed = SimRandom.Seed(shape.Seed, Concern.Core, node),
             ElectionTimeoutMicros = shape.ElectionMicros,
             HeartbeatMicros = shape.ElectionMicros / 10,

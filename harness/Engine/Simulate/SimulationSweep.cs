@@ -34,7 +34,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SimulatedStrategy
     /// <summary>Time that passed.</summary>
     public TimeSpan Elapsed { get; private set; }
 
-    /// <summary>Processor time that the whole process took meanwhile.</summary>
+    /// <summary>CPU time that the whole process took meanwhile.</summary>
     public TimeSpan Processor { get; private set; }
 
     /// <summary>The violation of the lowest seed among those found; null when there is none.</summary>

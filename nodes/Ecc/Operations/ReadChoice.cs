@@ -14,7 +14,7 @@ internal sealed class ReadChoice(Rounds rounds)
     /// <summary>
     /// Larger values fill frames by themselves; then it is better that all nodes have something to send.
     /// </summary>
-    private const int MostSharedBytes = 4096;
+    private const int MaxSharedBytes = 4096;
 
     /// <summary>
     /// Nodes that the first get of this batch asked; 0: there was none, or it found too few.
@@ -35,7 +35,7 @@ internal sealed class ReadChoice(Rounds rounds)
     /// <summary>The nodes to ask first.</summary>
     internal uint Of(OperationSlot slot)
     {
-        var mayShare = slot.Kind == OperationKind.Get && _lastValueBytes <= MostSharedBytes;
+        var mayShare = slot.Kind == OperationKind.Get && _lastValueBytes <= MaxSharedBytes;
         if (mayShare && _shared != 0 && (_shared & ~Health.LiveVoters) == 0)
         {
             slot.SharesNodes = true;

@@ -14,9 +14,9 @@ internal sealed class RebuildLane
 
     /// <summary>Looking costs little, so others are asked long before the first ones are given up.</summary>
     private const long AskAllAfterMicros = 50_000;
-    private const int MostScanDoublings = 1;
-    private const int MostPullDoublings = 7;
-    private const int MostDamagedPages = 3;
+    private const int MaxScanDoublings = 1;
+    private const int MaxPullDoublings = 7;
+    private const int MaxDamagedPages = 3;
     private const uint Groups = 1u << EccSlotScan.GroupBits;
 
     private readonly EccCode _code;
@@ -90,7 +90,7 @@ internal sealed class RebuildLane
     // Slow nodes get more time after each failure. When all have answered, waiting is pointless.
     private void TendScan()
     {
-        var doublings = _peers.Awaited == 0 ? 0 : Math.Min(_failures, MostScanDoublings);
+        var doublings = _peers.Awaited == 0 ? 0 : Math.Min(_failures, MaxScanDoublings);
         if (_now - _sentAt >= AnswerTimeoutMicros << doublings)
         {
             Fail();
@@ -111,7 +111,7 @@ internal sealed class RebuildLane
     private void TendPull()
     {
         if ((_awaited & ~_health.Up) != 0
-            || _now - _sentAt >= AnswerTimeoutMicros << Math.Min(_failures, MostPullDoublings))
+            || _now - _sentAt >= AnswerTimeoutMicros << Math.Min(_failures, MaxPullDoublings))
         {
             _peers.KeptWaiting(_awaited, _now);
             Fail();
@@ -271,7 +271,7 @@ internal sealed class RebuildLane
             return;
         }
 
-        if (_page.ApplyChunk(giveUp: _damaged >= MostDamagedPages))
+        if (_page.ApplyChunk(giveUp: _damaged >= MaxDamagedPages))
         {
             GoOn();
             return;

@@ -10,7 +10,7 @@ namespace Testbed.Ecc;
 /// </summary>
 internal sealed class RebuildPage(EccCode code, EccOptions options, Replica replica, CrashVector known)
 {
-    private const double MostGrowth = 64;
+    private const double MaxGrowth = 64;
     private readonly EccSlotScanReply?[] _answers = new EccSlotScanReply?[code.Nodes];
     private readonly List<Seen> _seen = [];
     private readonly List<Want> _wants = [];
@@ -117,7 +117,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         // is estimated from those seen so far. A few keys in a narrow stretch may mislead, so it is limited
         // to a multiple of what the store holds.
         var expected = _keys / _groups * EccSlotScan.Slots * EccSlotScan.GroupsPerSlot;
-        replica.Store.Reserve((int)Math.Min(expected, MostGrowth * (replica.Store.Count + _fins.Count)));
+        replica.Store.Reserve((int)Math.Min(expected, MaxGrowth * (replica.Store.Count + _fins.Count)));
     }
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace Testbed.Ecc;
 internal sealed class RebuildSource
 {
     private const int AnswerLimitBytes = 1024 * 1024;
-    private const int MostHeldPerPage = 8_192;
+    private const int MaxHeldPerPage = 8_192;
     private readonly Replica _replica;
     private readonly EccOptions _options;
     private readonly NodePort _port;
@@ -102,7 +102,7 @@ internal sealed class RebuildSource
     // Pre-writes lie in no order, so where there are very many the stretch is made shorter first.
     private void ShrinkToHeld(uint first)
     {
-        while (_replica.Held.Count > MostHeldPerPage && _next - first > 1)
+        while (_replica.Held.Count > MaxHeldPerPage && _next - first > 1)
         {
             var count = 0;
             for (var i = _replica.Held.NextUsed(0); i >= 0; i = _replica.Held.NextUsed(i + 1))
@@ -111,7 +111,7 @@ internal sealed class RebuildSource
                 count += group >= first && group < _next ? 1 : 0;
             }
 
-            if (count <= MostHeldPerPage)
+            if (count <= MaxHeldPerPage)
             {
                 return;
             }

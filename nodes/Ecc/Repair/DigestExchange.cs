@@ -250,8 +250,8 @@ internal sealed class DigestExchange
     }
 
     /// <summary>
-    /// Wall time as this node sees it now: what <see cref="IsOld"/> compares with. That a clock was ahead for a
-    /// while is forgotten, or everything would look old until the right time has caught up with it.
+    /// Wall time as this node sees it now: what <see cref="IsOld"/> compares with. That a clock was ahead for
+    /// a while is forgotten, or everything would look old until the right time has caught up with it.
     /// </summary>
     internal void SeeWall(long wallMicros) => _wall = wallMicros > 0 ? (ulong)wallMicros : 0;
 

@@ -13,7 +13,7 @@ internal sealed class OrphanSweep(
     EccCode code, EccOptions options, Replica replica, NodePort port, CrashVector known, Readiness readiness,
     Hearsay hearsay, FenceTable fences, PeerHealth health)
 {
-    private const int MostOrphans = 256;
+    private const int MaxOrphans = 256;
     private const long AnswerTimeoutMicros = 1_000_000;
     private const long GapMicros = 1_000_000;
     private readonly List<(byte[] Key, EccVersion Version)> _orphans = [];
@@ -65,13 +65,13 @@ internal sealed class OrphanSweep(
     {
         _orphans.Clear();
         var (held, first) = (replica.Held, _cursor);
-        for (var i = held.NextUsed(first); i >= 0 && _orphans.Count < MostOrphans; i = held.NextUsed(i + 1))
+        for (var i = held.NextUsed(first); i >= 0 && _orphans.Count < MaxOrphans; i = held.NextUsed(i + 1))
         {
             Consider(i);
         }
 
         for (var i = held.NextUsed(0); i >= 0 && i < first
-            && _orphans.Count < MostOrphans; i = held.NextUsed(i + 1))
+            && _orphans.Count < MaxOrphans; i = held.NextUsed(i + 1))
         {
             Consider(i);
         }

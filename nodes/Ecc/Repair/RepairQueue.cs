@@ -19,7 +19,7 @@ internal sealed class RepairQueue : IOperationOwner
     private const long SweepGapMicros = 5_000;
     private const long SweepPauseMicros = 1_000_000;
     private const int KeysPerSweep = 1024;
-    private const int MostWidens = 65_536;
+    private const int MaxWidens = 65_536;
     private readonly EccCode _code;
     private readonly EccOptions _options;
     private readonly Replica _replica;
@@ -141,7 +141,7 @@ internal sealed class RepairQueue : IOperationOwner
         {
             _sweepFoundWork |= _replica.Missing.Add(key.ToArray(), _engine.NowMicros);
         }
-        else if (_replica.IsNarrow(header) && _widens.Count < MostWidens && _options.WidensInFlight > 0
+        else if (_replica.IsNarrow(header) && _widens.Count < MaxWidens && _options.WidensInFlight > 0
             && _code.ElementIndex(_options.Self.Index, EccCode.HashOf(key)) == 0)
         {
             // The holder of element 0 is the one that widens a key, so that nodes do not compete.

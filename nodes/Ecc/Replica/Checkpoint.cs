@@ -15,7 +15,7 @@ internal sealed class Checkpoint
     /// It goes no further ahead of the disk, which client writes wait for, too. A disk that writes 50 MB/s
     /// has taken so much after 80 ms.
     /// </summary>
-    private const long MostBytesAhead = 4 * 1024 * 1024;
+    private const long MaxBytesAhead = 4 * 1024 * 1024;
 
     /// <summary>
     /// But one of so many bytes logged meanwhile is always its own: otherwise the log could grow to many
@@ -86,7 +86,7 @@ internal sealed class Checkpoint
     private bool IsDiskBehind()
     {
         _bytesAhead = _replica.Gate.Durable.Value >= _last.Value ? 0 : _bytesAhead;
-        return _bytesAhead >= MostBytesAhead && LeastShare * _written >= LogBytes - _bytesAtBegin;
+        return _bytesAhead >= MaxBytesAhead && LeastShare * _written >= LogBytes - _bytesAtBegin;
     }
 
     private void Begin()

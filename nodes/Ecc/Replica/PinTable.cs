@@ -12,7 +12,7 @@ internal sealed class PinTable
 
     // Most versions kept for a pin. A reader needs those up to the newest that its votes showed; each one
     // makes every write of the key cost more.
-    private const int MostVersions = 64;
+    private const int MaxVersions = 64;
     private const int Capacity = 256;
     private readonly Pin[] _pins = new Pin[Capacity];
 
@@ -25,14 +25,14 @@ internal sealed class PinTable
         {
             if (_pins[i].Hash == hash)
             {
-                (_pins[i].ExpiresMicros, _pins[i].Left) = (nowMicros + PinMicros, MostVersions);
+                (_pins[i].ExpiresMicros, _pins[i].Left) = (nowMicros + PinMicros, MaxVersions);
                 return;
             }
         }
 
         if (_count < Capacity)
         {
-            _pins[_count++] = new Pin(hash, from, nowMicros + PinMicros, MostVersions);
+            _pins[_count++] = new Pin(hash, from, nowMicros + PinMicros, MaxVersions);
         }
     }
 

@@ -442,7 +442,7 @@ internal sealed class Replica
     }
 
     private static InvariantViolation Foreign(byte type) =>
-        new($"record type {type} is not ECC's: the data folder belongs to another kind of node");
+        new($"record type {type} is not ECC's: the data directory belongs to another kind of node");
 
     private void RecoverKey(byte type, ReadOnlySpan<byte> key, EccVersion first, EccVersion second)
     {

@@ -6,18 +6,17 @@ using Testbed.Node.Cores;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// Whose a data folder is, and in which formats it is written. Lies in the folder as <c>node.json</c>, for
-/// people as well; written before any record, so that whatever lies there is known to be this node's.
+/// Whose a data directory is, and in which formats it is written. Lies in the directory as <c>node.json</c>,
+/// for people as well; written before any record, so that whatever lies there is known to be this node's.
 /// </summary>
 internal sealed record FolderIdentity
 {
-    /// <summary>The file's name.</summary>
     public const string FileName = "node.json";
 
-    /// <summary>Why a folder of level <c>memory</c> is not taken at another one, and what to do.</summary>
+    /// <summary>Why a directory of level <c>memory</c> is not taken at another one, and what to do.</summary>
     public const string IsOver = "what it had ended with its process, an empty --data begins anew";
 
-    /// <summary>Why a folder with a log is not taken at level <c>memory</c>.</summary>
+    /// <summary>Why a directory with a log is not taken at level <c>memory</c>.</summary>
     public const string HidesLog = "level memory would leave aside what is stored there";
 
     private const string CurrentSchema = "testbed.node/1";
@@ -46,7 +45,7 @@ internal sealed record FolderIdentity
     /// <summary>Versions of what is stored, by name; empty at level <c>memory</c>.</summary>
     public required SortedDictionary<string, int> Formats { get; init; }
 
-    /// <summary>What a node with these options makes of its folder.</summary>
+    /// <summary>What a node with these options makes of its directory.</summary>
     public static FolderIdentity Of(NodeOptions options) => new()
     {
         Cluster = options.Cluster,
@@ -90,19 +89,18 @@ internal sealed record FolderIdentity
         }
     }
 
-    /// <summary>The file's text.</summary>
     public string ToText() =>
         JsonSerializer.Serialize(this, FolderIdentityJson.Default.FolderIdentity) + "\n";
 
     /// <summary>
     /// Throws <see cref="FolderRefusedException"/> unless the node that is <paramref name="asked"/> for may
-    /// go on with this folder. Levels os and fsync write the same, and a folder without a cluster's name
-    /// takes one.
+    /// go on with this directory. Levels os and fsync write the same, and a directory without a cluster's
+    /// name takes one.
     /// </summary>
     public void Admit(FolderIdentity asked)
     {
         var advice = Strategy != asked.Strategy ? "name another --data"
-            : Node != asked.Node ? "is the order of the folders right?"
+            : Node != asked.Node ? "is the order of the directories right?"
             : DataElements != asked.DataElements || (IsCoded && Founders != asked.Founders)
                 ? $"nodes and code of an {Strategy} cluster are fixed"
             : Founders > asked.Founders ? $"name all {Founders} founders in --nodes, removed ones too"
@@ -142,12 +140,12 @@ internal sealed record FolderIdentity
 }
 
 /// <summary>
-/// The folder is not this node's, or not this program's to read; the message goes on after its path. Nothing
-/// was written there.
+/// The directory is not this node's, or not this program's to read; the message goes on after its path.
+/// Nothing was written there.
 /// </summary>
 internal sealed class FolderRefusedException(string message) : Exception(message)
 {
-    /// <summary>What to do with a folder of another version.</summary>
+    /// <summary>What to do with a directory of another version.</summary>
     public const string OtherVersion =
         "start the version of testbed-node that wrote it, or name another --data";
 }

@@ -3,7 +3,7 @@ using Testbed.Log;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// The data folder of one node: no other process has it, and it is no other node's. A folder that says
+/// The data directory of one node: no other process has it, and it is no other node's. A directory that says
 /// nothing of itself, as nodes of the first release left them, is taken for what the options say, unless what
 /// lies there contradicts them.
 /// </summary>
@@ -25,16 +25,15 @@ internal sealed class NodeFolder : IDisposable
     public string? Cluster => _identity.Cluster;
 
     /// <summary>
-    /// True if a log must be there: the folder was signed, which comes after the log is made, and none was
+    /// True if a log must be there: the directory was signed, which comes after the log is made, and none was
     /// put aside.
     /// </summary>
     public bool MustHaveLog => _written is not null && !Files.HasPutAside;
 
-    /// <summary>The files there.</summary>
     public DiskLogDirectory Files { get; }
 
     /// <summary>
-    /// Takes the folder. Throws <see cref="FolderRefusedException"/>, <see cref="LogFormatException"/> or,
+    /// Takes the directory. Throws <see cref="FolderRefusedException"/>, <see cref="LogFormatException"/> or,
     /// when another process has it, <see cref="IOException"/>; then nothing was written.
     /// </summary>
     public static NodeFolder Open(NodeOptions options)
@@ -58,8 +57,8 @@ internal sealed class NodeFolder : IDisposable
     }
 
     /// <summary>
-    /// Writes down whose the folder is. The log is opened first: one that was there before may contradict the
-    /// options, and a signed folder without one has lost it.
+    /// Writes down whose the directory is. The log is opened first: one that was there before may contradict
+    /// the options, and a signed directory without one has lost it.
     /// </summary>
     public void Sign(ILogger? log = null)
     {
@@ -79,9 +78,9 @@ internal sealed class NodeFolder : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Files.Dispose();
 
-    private static (FolderIdentity Identity, string? Written) Check(string folder, FolderIdentity asked)
+    private static (FolderIdentity Identity, string? Written) Check(string directory, FolderIdentity asked)
     {
-        var path = Path.Combine(folder, FolderIdentity.FileName);
+        var path = Path.Combine(directory, FolderIdentity.FileName);
         if (File.Exists(path))
         {
             var text = File.ReadAllText(path);
@@ -90,8 +89,8 @@ internal sealed class NodeFolder : IDisposable
             return (asked with { Cluster = asked.Cluster ?? held.Cluster }, text);
         }
 
-        var hasLog = Directory.Exists(folder)
-            && Directory.EnumerateFiles(folder).Any(file => WriteAheadLog.IsFile(Path.GetFileName(file)));
+        var hasLog = Directory.Exists(directory)
+            && Directory.EnumerateFiles(directory).Any(file => WriteAheadLog.IsFile(Path.GetFileName(file)));
         var isVolatile = asked.Durability == "memory";
         if (isVolatile && hasLog)
         {
@@ -100,7 +99,7 @@ internal sealed class NodeFolder : IDisposable
                 + FolderIdentity.HidesLog);
         }
 
-        if (!isVolatile && !hasLog && new PartSign(folder).IsThere)
+        if (!isVolatile && !hasLog && new PartSign(directory).IsThere)
         {
             throw new FolderRefusedException(
                 $"was that of a node at level memory; asked for was {asked}: {FolderIdentity.IsOver}");

@@ -1,21 +1,22 @@
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// A sign in the data folder that this node once had a part in a cluster. At level memory nothing else is
+/// A sign in the data directory that this node once had a part in a cluster. At level memory nothing else is
 /// kept: nodes that all lost their memory at once must not take themselves for the first ones and found a
 /// cluster that has silently lost everything. It holds what the core wants a later process to know that has
 /// lost its memory, or its log.
 /// </summary>
-/// <param name="folder">The data folder; empty: none was given.</param>
-/// <param name="sync">Makes the folder's names durable; null where nothing need survive a power loss.</param>
-internal sealed class PartSign(string folder, Action? sync = null)
+/// <param name="directory">The data directory; empty: none was given.</param>
+/// <param name="sync">Makes the directory's names durable; null where nothing need survive a power
+/// loss.</param>
+internal sealed class PartSign(string directory, Action? sync = null)
 {
     private const string Name = "had-a-part";
 
-    private readonly string? _path = folder.Length > 0 ? Path.Combine(folder, Name) : null;
+    private readonly string? _path = directory.Length > 0 ? Path.Combine(directory, Name) : null;
 
     /// <summary>
-    /// True when an earlier process of this node had a part; false where no folder was given.
+    /// True when an earlier process of this node had a part; false where no directory was given.
     /// </summary>
     public bool IsThere => _path is not null && File.Exists(_path);
 

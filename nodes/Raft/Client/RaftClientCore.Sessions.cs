@@ -20,7 +20,7 @@ public sealed partial class RaftClientCore
     /// <summary>
     /// So many times the time after which a silent leader is suspected, a session is asked for anew.
     /// </summary>
-    private const int OpenPatience = 2;
+    private const int OpenTimeoutFactor = 2;
 
     /// <summary>Which numbers from the first unanswered on are answered, as a ring.</summary>
     private readonly bool[] _answered = new bool[Limits.SessionWindow];
@@ -58,7 +58,7 @@ public sealed partial class RaftClientCore
 
     private void OpenSession(IClientOutput output)
     {
-        if ((_opening != 0 && _now - _openingMicros < OpenPatience * _options.SuspicionMicros)
+        if ((_opening != 0 && _now - _openingMicros < OpenTimeoutFactor * _options.SuspicionMicros)
             || _now < _openNotBefore)
         {
             return;

@@ -14,10 +14,10 @@ namespace Testbed.Raft;
 /// <param name="nodes">How many found the cluster.</param>
 /// <param name="nonce">Another one for each process.</param>
 /// <param name="right">Whether this process may found, as far as its host knows.</param>
-/// <param name="patienceMicros">After so long a contradicted promise is given up.</param>
+/// <param name="timeoutMicros">After so long a contradicted promise is given up.</param>
 /// <param name="majorityFounds">A planted bug.</param>
 internal sealed class Founding(
-    int self, int nodes, ulong nonce, FoundingRight right, long patienceMicros, bool majorityFounds = false)
+    int self, int nodes, ulong nonce, FoundingRight right, long timeoutMicros, bool majorityFounds = false)
 {
     private readonly ulong[] _nonces = new ulong[nodes];
     private readonly ulong[] _promises = new ulong[nodes];
@@ -135,8 +135,8 @@ internal sealed class Founding(
         {
             _contradictedMicros = nowMicros;
         }
-        else if (nowMicros - _contradictedMicros > patienceMicros
-            && AllAsk(_contradictedMicros + (patienceMicros / 2)))
+        else if (nowMicros - _contradictedMicros > timeoutMicros
+            && AllAsk(_contradictedMicros + (timeoutMicros / 2)))
         {
             DrawAnew();
             Consider();

@@ -4,7 +4,7 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The node's figures, under the names that status, metrics and tests know. Reads all parts, changes none.
+/// The node's metrics, under the names that status, metrics and tests know. Reads all parts, changes none.
 /// </summary>
 internal sealed class NodeReport(
     RaftOptions options, RaftProtocol raft, StateMachine machine, Replies replies, ClientWrites writes,
@@ -21,7 +21,7 @@ internal sealed class NodeReport(
     /// While a life is replaced, the half that is to go still needs the vote of the one that is over: then
     /// another node's memory is one too many.
     /// </summary>
-    private bool HoldsItsShare => IsVoter && !raft.Roster.Configuration.IsJoint
+    private bool HasCaughtUp => IsVoter && !raft.Roster.Configuration.IsJoint
         && raft.KnownCommit - raft.Applied <= CaughtUpEntries;
 
     private bool IsVoter => raft.Roster.SlotOf(Me) is >= 0 and var slot
@@ -70,7 +70,7 @@ internal sealed class NodeReport(
 
         sink.Gauge(
             "ready", known && IsVoter && (raft.Role != RaftRole.Leader || raft.CanServeReads) ? 1 : 0);
-        sink.Gauge("caught_up", known && HoldsItsShare ? 1 : 0);
+        sink.Gauge("caught_up", known && HasCaughtUp ? 1 : 0);
     }
 
     private string Part() => raft.Incarnation == 0 ? "joining"

@@ -38,7 +38,7 @@ internal sealed class SnapshotSender(
     {
         if (_transfer is { } old && (raft.Roster[old.Slot] != old.Member || raft.Role != RaftRole.Leader
             || raft.Progress(old.Slot).State != ReplicationState.Snapshot
-            || _nowMicros - old.ProgressMicros > options.SnapshotPatienceMicros))
+            || _nowMicros - old.ProgressMicros > options.SnapshotTimeoutMicros))
         {
             End();
         }

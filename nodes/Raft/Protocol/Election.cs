@@ -20,7 +20,7 @@ internal sealed class Election
     private const int ElectionSteps = 4;
 
     /// <summary>Election timeouts for which a slow disk is waited for at most.</summary>
-    private const int DiskPatience = 4;
+    private const int DiskTimeoutFactor = 4;
 
     private readonly RaftOptions _options;
     private readonly ProtocolTime _time;
@@ -63,7 +63,7 @@ internal sealed class Election
         Mail mail)
     {
         (_options, _time, _members, _log, _contacts, _mail) = (options, time, members, log, contacts, mail);
-        _voteWrite = new VoteWrite(DiskPatience * options.ElectionTimeoutMicros);
+        _voteWrite = new VoteWrite(DiskTimeoutFactor * options.ElectionTimeoutMicros);
         _random = new SplitMix64(options.Seed ^ ((ulong)(options.Self.Index + 1) * 0xD1B54A32D192ED03UL));
     }
 
@@ -102,7 +102,7 @@ internal sealed class Election
     public long Transfers { get; private set; }
 
     /// <summary>When this node begins a pre-vote unless it hears a leader.</summary>
-    public long DueMicros => long.Max(_deadline, _voteWrite.PatienceEnds);
+    public long DueMicros => long.Max(_deadline, _voteWrite.TimeoutEnds);
 
     /// <summary>
     /// What any disk is given for a vote or an entry, judged by how long our last vote took to ours.
@@ -183,7 +183,7 @@ internal sealed class Election
         }
 
         // The others' votes take about as long. On good disks that is over long before the timeout.
-        DiskMicros = long.Min(2 * took, DiskPatience * _options.ElectionTimeoutMicros);
+        DiskMicros = long.Min(2 * took, DiskTimeoutFactor * _options.ElectionTimeoutMicros);
         _deadline = long.Max(_deadline, _time.Now + DiskMicros);
         return Role == RaftRole.Candidate && TakeVote(_members.Self, granted: true);
     }
@@ -401,7 +401,7 @@ internal sealed class Election
                     Kind = RaftMessageKind.PreVoteReply, IsGranted = granted,
                     Term = granted ? message.Term : ulong.Max(Term, message.Term - 1),
                 },
-                afterDurable: _time.Now < _voteWrite.PatienceEnds);
+                afterDurable: _time.Now < _voteWrite.TimeoutEnds);
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed class RaftProtocol
     public const int None = -1;
 
     /// <summary>Election timeouts after which a promise that others contradict is forgotten.</summary>
-    private const int FoundingPatience = 2;
+    private const int FoundingTimeoutFactor = 2;
 
     /// <summary>A tick that comes no later than this is the timer's lateness, not a stall.</summary>
     private const long TickSlackMicros = 6_000;
@@ -54,7 +54,7 @@ internal sealed class RaftProtocol
             options, _members, _log, Election, _contacts, Reads, Transfer, Replication);
         var founding = new Founding(
             options.Self.Index, options.Nodes, options.Nonce, Right(options),
-            FoundingPatience * options.ElectionTimeoutMicros,
+            FoundingTimeoutFactor * options.ElectionTimeoutMicros,
             options.IsPlanted(RaftMutants.FoundByMajority));
         _accounts = new Accounts(options, _time, _members, _log, Election, Changes, founding, _mail);
         _joining = new Joining(options, _time, _members, Election, Changes, founding, _accounts, _mail);

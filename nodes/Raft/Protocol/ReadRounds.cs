@@ -29,7 +29,7 @@ internal sealed class ReadRounds(
 
     /// <summary>When all members are asked because the answers are late.</summary>
     public long DueMicros =>
-        Latest > Confirmed ? _progressMicros + options.ReadPatienceMicros : long.MaxValue;
+        Latest > Confirmed ? _progressMicros + options.ReadTimeoutMicros : long.MaxValue;
 
     /// <summary>A reign begins: rounds of an earlier one must not confirm reads of this one.</summary>
     public void BeginReign()

@@ -19,7 +19,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     private long _diskProgressMicros;
 
     /// <summary>How long our disk may stand still.</summary>
-    private long _diskPatienceMicros;
+    private long _diskTimeoutMicros;
 
     /// <summary>The entries that are held in memory.</summary>
     public EntryLog Entries { get; } = new(options.LogChunkBytes);
@@ -67,7 +67,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     /// was slow already when this node was elected.
     /// </summary>
     public bool IsDiskStuck =>
-        _writing.Count > 0 && time.Now - _diskProgressMicros > _diskPatienceMicros;
+        _writing.Count > 0 && time.Now - _diskProgressMicros > _diskTimeoutMicros;
 
     /// <summary>Takes back entries; they replace everything from their first index on.</summary>
     public void Recover(ReadOnlySpan<byte> entries, ulong commitHint, ulong trimHint)
@@ -252,7 +252,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     /// From now on the disk must make progress again; what it did before does not count. Where votes needed
     /// more than an election timeout, so will entries, and another leader would be no better off.
     /// </summary>
-    public void WatchDisk(long voteMicros) => (_diskProgressMicros, _diskPatienceMicros) =
+    public void WatchDisk(long voteMicros) => (_diskProgressMicros, _diskTimeoutMicros) =
         (time.Now, long.Max(options.ElectionTimeoutMicros, voteMicros));
 
     /// <summary>So much time does not count: this process stood still.</summary>

@@ -7,7 +7,7 @@ namespace Testbed.Raft;
 /// is durable. No further election could have this node's vote sooner, so the present one is given that time;
 /// but not for ever, since the disk may stand still.
 /// </summary>
-internal struct VoteWrite(long mostMicros)
+internal struct VoteWrite(long maxMicros)
 {
     private Stage _stage;
     private long _sequence;
@@ -21,7 +21,7 @@ internal struct VoteWrite(long mostMicros)
     }
 
     /// <summary>Until when it is waited for; a time long past when there is none.</summary>
-    public readonly long PatienceEnds => _stage == Stage.No ? long.MinValue : _sinceMicros + mostMicros;
+    public readonly long TimeoutEnds => _stage == Stage.No ? long.MinValue : _sinceMicros + maxMicros;
 
     /// <summary>The node has voted, and has not written it.</summary>
     public void Begin(long nowMicros) => (_stage, _sinceMicros) = (Stage.Wanted, nowMicros);

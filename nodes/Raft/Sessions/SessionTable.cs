@@ -35,7 +35,7 @@ internal enum SessionVerdict : byte
 internal sealed class SessionTable
 {
     /// <summary>Most sessions a table may be made for.</summary>
-    public const int MostSessions = 65_536;
+    public const int MaxSessions = 65_536;
 
     private const int HeadBytes = 8;
     private const int SessionHeadBytes = 28;
@@ -178,7 +178,7 @@ internal sealed class SessionTable
 
         var capacity = BinaryPrimitives.ReadInt32LittleEndian(source);
         var count = BinaryPrimitives.ReadInt32LittleEndian(source[4..]);
-        if (capacity is < 1 or > MostSessions || count < 0 || count > capacity)
+        if (capacity is < 1 or > MaxSessions || count < 0 || count > capacity)
         {
             return false;
         }

@@ -79,7 +79,7 @@ public sealed class RoomTests
     {
         // Seven segments of 102 records each. What one in five leaves free is too short for larger ones.
         const int small = 7 * 102;
-        var store = new KvStore(mostSegments: 8);
+        var store = new KvStore(maxSegments: 8);
         for (var i = 0; i < small; i++)
         {
             store.Put(Key(i), default, Payload(i, 10_000));
@@ -122,7 +122,7 @@ public sealed class RoomTests
     {
         // Two of each take nine tenths of a segment. Four of the larger ones fill it, as do five of the
         // others: so all nine segments have room for them.
-        var store = new KvStore(mostSegments: 10);
+        var store = new KvStore(maxSegments: 10);
         for (var i = 0; i < 38; i++)
         {
             store.Put(Key(i), default, Payload(i, Bytes(i)));

@@ -51,7 +51,7 @@ public sealed class StoreMemoryTests
     [InlineData(342, true, 64)]
     [InlineData(1024, true, 64)]
     [InlineData(1024, false, 50)]
-    public void Overhead_besides_the_key_is_bounded(int payloadBytes, bool isEcc, int mostBytes)
+    public void Overhead_besides_the_key_is_bounded(int payloadBytes, bool isEcc, int maxBytes)
     {
         const int keys = 200_000;
         var store = new KvStore();
@@ -65,7 +65,7 @@ public sealed class StoreMemoryTests
         }
 
         var overhead = store.Bytes.MetadataBytes / (double)keys;
-        Assert.True(overhead < mostBytes, $"{overhead:F1} B per key at {payloadBytes} B");
+        Assert.True(overhead < maxBytes, $"{overhead:F1} B per key at {payloadBytes} B");
     }
 
     [Fact]

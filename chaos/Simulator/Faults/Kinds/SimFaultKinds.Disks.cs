@@ -3,7 +3,6 @@ namespace Testbed.Simulator;
 /// <content>What happens to disks.</content>
 internal static partial class SimFaultKinds
 {
-    /// <summary>A node's disk is slow.</summary>
     public static SimFaultKind SlowDisk { get; } = new()
     {
         Name = "SlowDisk",

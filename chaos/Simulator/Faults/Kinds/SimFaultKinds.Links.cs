@@ -123,7 +123,6 @@ internal static partial class SimFaultKinds
         Act = acting => BreakOne(acting, halfOpen: true),
     };
 
-    /// <summary>A node's links are slower.</summary>
     public static SimFaultKind SlowLinks { get; } = new()
     {
         Name = "SlowLinks",
@@ -132,7 +131,6 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.SetLinks(1, 0),
     };
 
-    /// <summary>A node's links lose frames.</summary>
     public static SimFaultKind LossyLinks { get; } = new()
     {
         Name = "LossyLinks",

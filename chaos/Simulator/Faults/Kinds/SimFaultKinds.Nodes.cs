@@ -13,7 +13,7 @@ internal static partial class SimFaultKinds
     {
         Name = "Kill",
         Place = 0,
-        MostMicros = MostOfDeath,
+        MostMicros = MaxDownMicros,
         Takes = One,
         Forgets = shape => shape.Volatile,
         Meets = acting => acting.Cluster.Shape.KillsWhoKnowsAlone
@@ -78,7 +78,6 @@ internal static partial class SimFaultKinds
         Act = acting => PauseUntil(acting, acting.Cluster.Now + acting.Fault.ForMicros),
     };
 
-    /// <summary>A node's wall clock jumps.</summary>
     public static SimFaultKind ClockJump { get; } = new()
     {
         Name = "ClockJump",
@@ -148,7 +147,7 @@ internal static partial class SimFaultKinds
         Name = "Wipe",
         Place = 30,
         Suits = shape => !shape.Cores.ChangesMembers || shape.Wipes,
-        MostMicros = MostOfDeath,
+        MostMicros = MaxDownMicros,
         Takes = One,
         Forgets = _ => true,
         Act = acting => acting.Met.Wipe(),
@@ -165,7 +164,7 @@ internal static partial class SimFaultKinds
 
     private static string Nobody(SimFault fault) => "";
 
-    private static long MostOfDeath(ClusterShape shape) =>
+    private static long MaxDownMicros(ClusterShape shape) =>
         shape.KillMicros > 0 ? shape.KillMicros : shape.FaultMicros;
 
     private static void Boot(ActingFault acting) => acting.Met.Boot();

@@ -15,7 +15,6 @@ internal static partial class SimFaultKinds
         Again = MemberOperator.Ask,
     };
 
-    /// <summary>An operator removes a node.</summary>
     public static SimFaultKind MemberRemove { get; } = new()
     {
         Name = "MemberRemove",

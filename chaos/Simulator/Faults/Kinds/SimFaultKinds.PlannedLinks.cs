@@ -11,7 +11,6 @@ internal static partial class SimFaultKinds
     // Packets that others can overtake have to wait.
     private const long OvertakenMicros = 10_000;
 
-    /// <summary>Links take longer.</summary>
     public static SimFaultKind DelayedLinks { get; } = new()
     {
         Name = "DelayedLinks",

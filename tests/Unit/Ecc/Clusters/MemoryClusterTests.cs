@@ -11,13 +11,13 @@ public sealed class MemoryClusterTests(ITestOutputHelper output)
 {
     private static EccPump Calm(
         long rebuildBytesPerSecond = long.MaxValue, bool isVolatile = true, long orphanAgeMicros = 60_000_000,
-        long leastHedgeMicros = 0)
+        long minHedgeMicros = 0)
     {
         var pump = new EccPump(new PumpSettings
         {
             Seed = 5, Faults = false, Volatile = isVolatile, Keys = 40, DelayMicros = 400, Clients = 1,
             RebuildBytesPerSecond = rebuildBytesPerSecond, OrphanAgeMicros = orphanAgeMicros,
-            LeastHedgeMicros = leastHedgeMicros,
+            LeastHedgeMicros = minHedgeMicros,
         });
         Fill(pump);
         return pump;
@@ -61,7 +61,7 @@ public sealed class MemoryClusterTests(ITestOutputHelper output)
     public void Reads_and_writes_do_not_wait_for_a_rebuild()
     {
         // No timer helps: whoever waited for the node would do so until its deadline.
-        var pump = Calm(rebuildBytesPerSecond: 500, leastHedgeMicros: 60_000_000);
+        var pump = Calm(rebuildBytesPerSecond: 500, minHedgeMicros: 60_000_000);
         pump.Crash(pump.Nodes[1]);
         pump.Start(pump.Nodes[1]);
         pump.RunFor(200_000);

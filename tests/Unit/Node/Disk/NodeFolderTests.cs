@@ -34,7 +34,7 @@ public sealed class NodeFolderTests : IDisposable
     [Theory]
     [InlineData(Raft, "--id=0 --strategy=raft --nodes=a:1,b:1,c:1",
         "holds n1 of raft with 3 founders at level os; asked for was n0 of raft with 3 founders at level os: "
-        + "is the order of the folders right?")]
+        + "is the order of the directories right?")]
     [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1,c:1,d:1,e:1",
         "holds n1 of raft with 3 founders at level os; asked for was n1 of raft with 5 founders at level os: "
         + "--founders 3 says that the further nodes join, see `harness cluster add`")]
@@ -156,7 +156,7 @@ public sealed class NodeFolderTests : IDisposable
         {
             var options = Options($"{Raft} --durability={level}") with { DataFolder = _folder + level };
             using var first = NodeFolder.Open(options);
-            Assert.Equal("another node is at work there; each node needs a folder of its own",
+            Assert.Equal("another node is at work there; each node needs a directory of its own",
                 Assert.Throws<IOException>(() => NodeFolder.Open(options)).Message);
         }
     }

@@ -30,7 +30,7 @@ public sealed class ReadRoundTests
         Assert.Empty(cluster.Leader.TakeAnswers(9));
 
         // Late: everybody is asked, and the other one answers.
-        cluster.Run(cluster.Leader.Options.ReadPatienceMicros);
+        cluster.Run(cluster.Leader.Options.ReadTimeoutMicros);
         Assert.Single(cluster.Leader.TakeAnswers(9));
         Assert.NotEqual(silent, Assert.Single(Ask(cluster, 3)));
         Assert.Single(cluster.Leader.TakeAnswers(9));

@@ -253,7 +253,7 @@ public sealed class CheckpointTests
     {
         var (cluster, follower) = SnapshotTests.Behind(o => o with
         {
-            CheckpointBytes = 1_500, CheckpointStoreTimes = 0, SnapshotPatienceMicros = 1_000_000,
+            CheckpointBytes = 1_500, CheckpointStoreTimes = 0, SnapshotTimeoutMicros = 1_000_000,
         });
 
         // It never gets through with one.

@@ -202,7 +202,7 @@ public sealed class SnapshotTests
     [Fact]
     public void A_snapshot_without_progress_is_given_up_after_the_patience_and_begun_anew()
     {
-        var (cluster, follower) = Behind(o => o with { SnapshotPatienceMicros = 2_000_000 });
+        var (cluster, follower) = Behind(o => o with { SnapshotTimeoutMicros = 2_000_000 });
         cluster.Loses = (_, to, m) => to == follower && m.Kind == RaftMessageKind.SnapshotChunk
             && m.Piece == 3;
         cluster.Reconnect(cluster.LeaderNode, follower);
@@ -220,7 +220,7 @@ public sealed class SnapshotTests
     {
         var cluster = new TestCluster(5, isVolatile: false, o => o with
         {
-            RetainedLogBytes = 400, SnapshotChunkBytes = 200, SnapshotPatienceMicros = 1_000_000,
+            RetainedLogBytes = 400, SnapshotChunkBytes = 200, SnapshotTimeoutMicros = 1_000_000,
         }).Ready();
         cluster.Settle();
         var (leader, behind) = (cluster.LeaderNode, new List<int>());
@@ -309,7 +309,7 @@ public sealed class SnapshotTests
         var (cluster, follower) = Behind(o => o with
         {
             SnapshotBytesPerSecond = 10_000, SnapshotWindowChunks = 1_000,
-            SnapshotPatienceMicros = 100_000_000,
+            SnapshotTimeoutMicros = 100_000_000,
         });
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Deliver();
