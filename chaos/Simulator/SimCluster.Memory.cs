@@ -25,8 +25,9 @@ internal sealed partial class SimCluster
             return true;
         }
 
-        var survives = Checks.Survives(kind, node);
-        var may = (survives || Shape.MayLose) && !Checks.StartsAnew(kind, node);
+        var all = kind == SimFaultKinds.KillOfAll;
+        var survives = Checks.SurvivesLoss(node, all, ofDisk: kind == SimFaultKinds.Wipe);
+        var may = (survives || Shape.MayLose) && !Checks.StartsAnew(node, all);
         MayBeLost |= may && !survives;
         return may;
     }

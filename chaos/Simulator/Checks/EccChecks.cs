@@ -14,6 +14,7 @@ namespace Testbed.Simulator;
 internal sealed class EccChecks : IClusterChecks
 {
     private readonly SimCluster _cluster;
+    private readonly Func<int, EccOptions> _optionsOf;
     private readonly EccCode _code;
     private readonly Replica[] _disks;
 
@@ -30,9 +31,9 @@ internal sealed class EccChecks : IClusterChecks
     private readonly EccVersion[] _completed;
     private readonly EccVersion[] _fins;
 
-    public EccChecks(SimCluster cluster)
+    public EccChecks(SimCluster cluster, Func<int, EccOptions> optionsOf)
     {
-        _cluster = cluster;
+        (_cluster, _optionsOf) = (cluster, optionsOf);
         var shape = cluster.Shape;
         _code = new EccCode(shape.Nodes, shape.DataElements);
         _disks = [.. Enumerable.Range(0, shape.Nodes).Select(NewReplica)];
@@ -131,8 +132,9 @@ internal sealed class EccChecks : IClusterChecks
         CheckKey(key);
     }
 
-    public bool Survives(SimFaultKind kind, int node) => _cluster.Shape.Tolerated >= _cluster.Nodes.Count(
-        other => kind == SimFaultKinds.KillOfAll || other.Index == node || other.HasForgotten);
+    public bool SurvivesLoss(int node, bool all, bool ofDisk) =>
+        _cluster.Nodes.Count(other => all || other.Index == node || other.HasForgotten)
+        <= _cluster.Shape.Tolerated;
 
     public bool IsLost()
     {
@@ -283,7 +285,7 @@ internal sealed class EccChecks : IClusterChecks
     }
 
     private Replica NewReplica(int node) =>
-        new(_code, _cluster.Memory.TakeStore(), SimulatedEcc.NodeOptions(_cluster.Shape, node));
+        new(_code, _cluster.Memory.TakeStore(), _optionsOf(node));
 
     private void CheckKey(int key)
     {

@@ -40,11 +40,11 @@ internal interface IClusterChecks
     /// <summary>A client has a definite answer.</summary>
     void Completed(KvKind kind, int key, ulong identity, EccVersion version);
 
-    /// <summary>Whether enough nodes remember after this fault has taken memories away.</summary>
-    bool Survives(SimFaultKind kind, int node);
+    /// <summary>Whether enough nodes remember after this node, or all, lost memory or disk.</summary>
+    bool SurvivesLoss(int node, bool all, bool ofDisk);
 
     /// <summary>Whether the nodes would then found another, empty cluster, and could not know it.</summary>
-    bool StartsAnew(SimFaultKind kind, int node) => false;
+    bool StartsAnew(int node, bool all) => false;
 
     /// <summary>Too few nodes know that the cluster is founded: all must start again.</summary>
     bool IsUnborn() => false;

@@ -31,18 +31,18 @@ internal sealed partial class RaftChecks
     /// <summary>The promise by which the cluster was founded, once some process knows it.</summary>
     private ulong _founded;
 
-    public bool Survives(SimFaultKind kind, int node) => Survives(node, kind == SimFaultKinds.KillOfAll)
-        && (_founded != 0 || !_cluster.Shape.Volatile || CanBeFounded(node, kind));
+    public bool SurvivesLoss(int node, bool all, bool ofDisk) => Survives(node, all)
+        && (_founded != 0 || !_cluster.Shape.Volatile || CanBeFounded(node, all, ofDisk));
 
     // A process that does not know what an earlier one did founds no cluster before enough others know that
     // there never was one.
-    private bool CanBeFounded(int node, SimFaultKind kind)
+    private bool CanBeFounded(int node, bool all, bool ofDisk)
     {
         var know = 0;
         for (var founder = 0; founder < _cluster.Shape.Founders; founder++)
         {
-            var dies = founder == node || kind == SimFaultKinds.KillOfAll;
-            var knows = dies ? kind != SimFaultKinds.Wipe && _cluster.Nodes[founder].NextMayFound
+            var dies = founder == node || all;
+            var knows = dies ? !ofDisk && _cluster.Nodes[founder].NextMayFound
                 : _cluster.Nodes[founder].Raft?.Protocol.MayFound ?? _cluster.Nodes[founder].NextMayFound;
             know += knows ? 1 : 0;
         }
@@ -97,9 +97,8 @@ internal sealed partial class RaftChecks
             known is { Configuration.Members.IsEmpty: false } && !Remain(known, node, all);
     }
 
-    public bool StartsAnew(SimFaultKind kind, int node)
+    public bool StartsAnew(int node, bool all)
     {
-        var all = kind == SimFaultKinds.KillOfAll;
         for (var founder = 0; founder < _cluster.Shape.Founders && _founded != 0 && !all; founder++)
         {
             if (founder != node && _cluster.Nodes[founder].Raft is { Protocol.Incarnation: > 0 })

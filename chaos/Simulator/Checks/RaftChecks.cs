@@ -30,10 +30,10 @@ internal sealed partial class RaftChecks : IClusterChecks
     private readonly int[] _batches;
     private readonly Dictionary<ulong, int> _leaders = [];
 
-    public RaftChecks(SimCluster cluster)
+    public RaftChecks(SimCluster cluster, RaftOptions options)
     {
         _cluster = cluster;
-        _truth = new RaftTruth(cluster);
+        _truth = new RaftTruth(cluster, options);
         var nodes = cluster.Shape.Nodes;
         _views = [.. Enumerable.Range(0, nodes).Select(_ => new LogView())];
         (_seen, _leaderTerm, _batches) = (new ulong[nodes], new ulong[nodes], new int[nodes]);

@@ -40,11 +40,10 @@ internal sealed class RaftTruth
     private ulong _recordsDigest;
     private ulong _membersDigest;
 
-    public RaftTruth(SimCluster cluster)
+    public RaftTruth(SimCluster cluster, RaftOptions options)
     {
         _cluster = cluster;
         var founders = cluster.Shape.Founders;
-        var options = SimulatedRaft.NodeOptions(cluster.Shape, 0, 0, false);
         _machine = new StateMachine(
             cluster.Memory.TakeStore(), new SessionTable(options.Sessions),
             options.Mutants & RaftMutants.RetryAppliedTwice);

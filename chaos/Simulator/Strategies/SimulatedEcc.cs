@@ -32,7 +32,8 @@ internal sealed class SimulatedEcc : SimStrategy
     public override string Describe(ClusterShape shape) =>
         $"ecc ({shape.Nodes},{shape.DataElements}){(shape.FixedWidth ? " of fixed width" : "")}";
 
-    public override IClusterChecks NewChecks(SimCluster cluster) => new EccChecks(cluster);
+    public override IClusterChecks NewChecks(SimCluster cluster) =>
+        new EccChecks(cluster, node => NodeOptions(cluster.Shape, node, 0, amnesia: false));
 
     public override INodeCore NewNode(ClusterShape shape, SimNode node, ulong nonce) => new EccNodeCore(
         NodeOptions(shape, node.Index, nonce, shape.Volatile ? node.HasVoted : node.HasLostDisk), node.Store);
@@ -48,7 +49,7 @@ internal sealed class SimulatedEcc : SimStrategy
         Mutants = EccPlants.Parse(shape.Plant),
     });
 
-    public static EccOptions NodeOptions(ClusterShape shape, int node, ulong nonce = 0, bool amnesia = false)
+    private static EccOptions NodeOptions(ClusterShape shape, int node, ulong nonce, bool amnesia)
     {
         var options = new EccOptions
         {

@@ -34,7 +34,8 @@ internal sealed class SimulatedRaft : SimStrategy
     public override string Describe(ClusterShape shape) =>
         $"raft with {shape.Founders}{(shape.Spares > 0 ? $"+{shape.Spares}" : "")} nodes";
 
-    public override IClusterChecks NewChecks(SimCluster cluster) => new RaftChecks(cluster);
+    public override IClusterChecks NewChecks(SimCluster cluster) =>
+        new RaftChecks(cluster, NodeOptions(cluster.Shape, 0, 0, amnesia: false));
 
     public override INodeCore NewNode(ClusterShape shape, SimNode node, ulong nonce)
     {
@@ -55,7 +56,7 @@ internal sealed class SimulatedRaft : SimStrategy
         Mutants = RaftPlants.Parse(shape.Plant),
     });
 
-    public static RaftOptions NodeOptions(ClusterShape shape, int node, ulong nonce, bool amnesia)
+    private static RaftOptions NodeOptions(ClusterShape shape, int node, ulong nonce, bool amnesia)
     {
         var options = new RaftOptions
         {
