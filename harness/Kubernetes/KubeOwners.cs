@@ -31,13 +31,13 @@ internal sealed class KubeOwners(string folder)
     public void Remove(string cluster) => TryTo(() => File.Delete(FileOf(cluster)));
 
     /// <summary>True for what a harness left that ran here and is dead.</summary>
-    public bool IsLeftOver(V1ObjectMeta part) => IsOwn(part) && !ContainerLabels.MayLive(OwnerOf(part));
+    public bool IsLeftOver(V1ObjectMeta part) => IsMine(part) && !ContainerLabels.MayLive(OwnerOf(part));
 
     /// <summary>Why clusters were left alone, in one line; null: there are none.</summary>
     /// <param name="clusters">A part of each.</param>
     public string? WhyLeft(IReadOnlyList<V1ObjectMeta> clusters)
     {
-        var others = clusters.Where(part => !IsOwn(part)).ToList();
+        var others = clusters.Where(part => !IsMine(part)).ToList();
         var machines = string.Join(", ", others.Select(MachineOf).Order(StringComparer.Ordinal).Distinct());
         List<string> reasons = [];
         if (others.Count < clusters.Count)
@@ -60,7 +60,7 @@ internal sealed class KubeOwners(string folder)
     private static string MachineOf(V1ObjectMeta part) => OwnerOf(part).Split('/')[0];
 
     /// <summary>Several machines may share the folder, which have names of their own then.</summary>
-    private bool IsOwn(V1ObjectMeta part) =>
+    private bool IsMine(V1ObjectMeta part) =>
         MachineOf(part) == Environment.MachineName && File.Exists(FileOf(ClusterOf(part)));
 
     private string FileOf(string cluster) => Path.Combine(folder, cluster);
