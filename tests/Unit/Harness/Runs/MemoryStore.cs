@@ -1,5 +1,4 @@
 using Testbed.Client;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
 using Testbed.Operations;
 using Testbed.Results;
