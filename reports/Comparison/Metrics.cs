@@ -107,7 +107,7 @@ internal static class Metrics
         yield return Of("p999", LatencyPoint.P999);
         yield return Lower(
             $"{key}_latency_p99_down_us", $"{plural} p99, nodes down",
-            f => f.WhileDown?.Operations.FirstOrDefault(o => o.Operation == operation) is { } down
+            f => f.Run.Summary.WhileDown?.Operations.FirstOrDefault(o => o.Operation == operation) is { } down
                 ? down.OfferedP99Us ?? double.PositiveInfinity : null, Units.Micros);
     }
 

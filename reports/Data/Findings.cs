@@ -50,7 +50,7 @@ internal sealed class Findings
     /// <summary>The stretch with most nodes down.</summary>
     public DownSpan? Deepest { get; }
 
-    /// <summary>What clients got in it; where the summary does not say, its p99 is an upper bound.</summary>
+    /// <summary>What clients got in it; where the summary does not say, only the counts hold.</summary>
     public WhileDownFigures? WhileDown { get; }
 
     /// <summary>Figures of the whole measured time, in the order of tables.</summary>

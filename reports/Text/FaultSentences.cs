@@ -63,12 +63,13 @@ internal static class FaultSentences
         if (findings.WhileDown is { Operations.Count: > 0 } down)
         {
             string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
-            string bound = findings.Run.Summary.WhileDown is null ? "at most " : "";
+            string P99(SpanFigures o) => findings.Run.Summary.WhileDown is null ? ""
+                : $" (p99 {Units.Micros(o.OfferedP99Us ?? double.PositiveInfinity)})";
             yield return $"while {nodes} {Downtime.Word(findings.Faults)} "
                 + $"({Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
-                + string.Join(", ", down.Operations.Select(o =>
-                    $"{Units.Count(o.Ok)} of {Units.Count(o.Offered)} {OperationWords.Plural(o.Operation)} ok "
-                    + $"(p99 {(o.OfferedP99Us is double p99 ? bound + Units.Micros(p99) : Units.NoAnswer)})"));
+                + string.Join(
+                    ", ", down.Operations.Select(o => $"{Units.Count(o.Ok)} of {Units.Count(o.Offered)} "
+                    + $"{OperationWords.Plural(o.Operation)} ok{P99(o)}"));
         }
 
         if (findings.Deepest is null)

@@ -41,6 +41,9 @@ public sealed partial class ReportSnapshotTests : IDisposable
                     new UpgradeFigures("0123abc4567", "89abcde4567.5f", 5, 5, 21_500_000_000, 2_000_000_000),
                 Check = run.Summary.Check with { UnreadWrites = 312 },
                 ReadBack = new ReadBackFigures(9_931, 0),
+                WhileDown = new WhileDownFigures(
+                    2, 18_000_000_000, 27_000_000_000,
+                    [new("read", 283, 280, 301_000), new("update", 30, 20, null)]),
             },
         });
     }

@@ -78,7 +78,7 @@ public sealed class BrowserTests
         NeedBrowser();
         Assert.Equal(0, (int)Seen["foldedOnPaper"]!);
         string plain = (string)Seen["plain"]!;
-        Assert.All(["Goodput of reads", "kill n1", "Run it again:", "How to read this page"],
+        Assert.All(["Goodput of reads", "kill n1", "harness run --strategy ecc", "How to read this page"],
             text => Assert.Contains(text, plain, StringComparison.Ordinal));
     }
 
