@@ -91,8 +91,8 @@ public sealed class LossTests
         Assert.Equal((2, 1, 200, 0), (summary.DeclaredLost!.EmptyNodes, summary.DeclaredLost.Tolerance,
             summary.DeclaredLost.RefusedKeys, summary.DeclaredLost.AnsweredKeys));
         Assert.Contains("declared its data LOST", summary.VerdictReason, StringComparison.Ordinal);
-        Assert.EndsWith(
-            "it refused 200 of 200 keys", summary.VerdictReason, StringComparison.Ordinal);
+        Assert.Contains(
+            "it refused 200 of 200 keys; ", summary.VerdictReason, StringComparison.Ordinal);
         Assert.Equal(summary.Check.AcknowledgedWrites, summary.LostWrites);
         Assert.Equal(["lost", "lost"], summary.Rebuilds.Select(r => r.Standing));
         Assert.Contains(results.Run.ReadNodes(), n => n.Standing == "lost");
