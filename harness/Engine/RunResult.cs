@@ -94,13 +94,18 @@ public sealed class OperationMetrics
     /// <summary>Successes per second.</summary>
     public double Goodput => _figures.GoodputPerSecond;
 
-    /// <summary>Median latency of the successes, from when they were due; null: there were none.</summary>
-    public TimeSpan? P50 => Time(_figures.LatencyP50Us);
+    /// <summary>
+    /// Median latency of all that were offered, from when they were due. One that did not succeed takes for
+    /// ever: <see cref="TimeSpan.MaxValue"/> where the median is such a one. Null: none was offered.
+    /// </summary>
+    public TimeSpan? P50 => Time(LatencyPoint.P50);
 
-    /// <summary>Their 99th percentile.</summary>
-    public TimeSpan? P99 => Time(_figures.LatencyP99Us);
+    /// <summary>The 99th percentile, likewise.</summary>
+    public TimeSpan? P99 => Time(LatencyPoint.P99);
 
-    private static TimeSpan? Time(double? micros) => micros is { } us ? TimeSpan.FromMicroseconds(us) : null;
+    private TimeSpan? Time(LatencyPoint point) => Offered == 0 ? null
+        : point.Of(_figures) is var micros && double.IsFinite(micros) ? TimeSpan.FromMicroseconds(micros)
+        : TimeSpan.MaxValue;
 }
 
 /// <summary>Whether a threshold was kept.</summary>

@@ -71,7 +71,9 @@ internal static class ListVerb
     /// The p99 of the operation kind that has most; percentiles of several kinds cannot be joined.
     /// </summary>
     private static string P99(IEnumerable<OperationFigures> figures) =>
-        figures.MaxBy(o => o.Ok)?.LatencyP99Us is { } micros ? Number(micros / 1000, "F2") : "";
+        figures.MaxBy(o => o.Ok) is not { Offered: > 0 } most ? ""
+        : LatencyPoint.P99.Of(most) is var micros && double.IsFinite(micros) ? Number(micros / 1000, "F2")
+        : "no answer";
 
     private static string Number(double value, string format) =>
         value.ToString(format, CultureInfo.InvariantCulture);

@@ -3,7 +3,6 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
-using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
