@@ -56,7 +56,7 @@ public sealed class RunChoiceTests
         run.Write(summary with
         {
             Operations = [summary.Operations[0] with
-                { Phase = "measured", Operation = "read-modify-write", Ok = 5, LatencyP99Us = 4321 }],
+                { Phase = "measured", Operation = "read-modify-write", Ok = 5, OfferedP99Us = 4321 }],
         });
         Assert.Equal(0, await cli.Run("list"));
         Assert.Contains("write p99 ms", cli.Out, StringComparison.Ordinal);
