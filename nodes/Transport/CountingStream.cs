@@ -70,6 +70,19 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters)
         }
     }
 
+    /// <summary>Never throws: a socket that is closed has none.</summary>
+    public bool HasUnread()
+    {
+        try
+        {
+            return DataAvailable;
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
+
     // In a derived class, NetworkStream's overloads for spans call this and the next.
     public override int Read(byte[] buffer, int offset, int count)
     {

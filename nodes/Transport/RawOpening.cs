@@ -30,6 +30,7 @@ internal static class RawOpening
     {
         var connection = await CountingStream.ConnectAsync(node, network, onEventThread: true, end)
             .ConfigureAwait(false);
+        var socket = (CountingStream)connection;
         end.UnsafeRegister(static ended => ((Stream)ended!).Dispose(), connection);
         if (certificate is not null)
         {
@@ -44,7 +45,10 @@ internal static class RawOpening
             return null;
         }
 
-        var stream = new RawStream(connection, connection, SilenceSeconds, connection.Dispose);
+        var stream = new RawStream(connection, connection, SilenceSeconds, connection.Dispose)
+        {
+            HasUnread = socket.HasUnread,
+        };
         end.UnsafeRegister(static ended => ((RawStream)ended!).Dispose(), stream);
         return stream;
     }

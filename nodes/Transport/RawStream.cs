@@ -49,6 +49,12 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
     /// <summary>Bounds unfinished frames at a node's end. The opener has one stream for each node.</summary>
     public IncomingFrame? Incoming { get; init; }
 
+    /// <summary>
+    /// Whether bytes wait in the socket. Then the other end is not silent: this end's thread for events is
+    /// busy, such as with a long batch of the core.
+    /// </summary>
+    public Func<bool>? HasUnread { get; init; }
+
     public async Task ReadWhileAsync(FrameHandler handle, CancellationToken cancel)
     {
         while (true)
@@ -114,7 +120,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
     /// <summary>Once a second: says that this end lives, and notices if the other one does not.</summary>
     internal void OnHeartbeatTimer()
     {
-        if (Interlocked.Increment(ref _silentSeconds) > _silenceSeconds)
+        if (Interlocked.Increment(ref _silentSeconds) > _silenceSeconds && HasUnread?.Invoke() != true)
         {
             _abort();
         }

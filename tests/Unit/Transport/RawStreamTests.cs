@@ -72,6 +72,22 @@ public sealed class RawStreamTests
     }
 
     [Fact]
+    public void The_other_end_is_not_silent_while_its_bytes_wait_to_be_read()
+    {
+        var (isGivenUp, hasUnread) = (false, true);
+        using var stream = new RawStream(new Pipe().Reader.AsStream(), Stream.Null, 0, () => isGivenUp = true)
+        {
+            HasUnread = () => hasUnread,
+        };
+        _ = stream.ReadAsync(Cancel);
+        stream.OnHeartbeatTimer();
+        Assert.False(isGivenUp);
+        hasUnread = false;
+        stream.OnHeartbeatTimer();
+        Assert.True(isGivenUp);
+    }
+
+    [Fact]
     public async Task The_reason_of_an_end_comes_behind_the_last_message()
     {
         byte[] message = [1, 0, 0, 0, 7];
