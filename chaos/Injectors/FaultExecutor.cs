@@ -102,7 +102,7 @@ public sealed class FaultExecutor(
             record = record with { AppliedNanos = nowNanos() };
             // Not cancelled half-way: a signal that was sent without its evidence would be a fault nobody
             // knows of. The cluster bounds each of these itself.
-            var evidence = await control.InflictAsync(
+            var evidence = await control.InjectAsync(
                 record.Fault, node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
             var observed = nowNanos();
             record = record with
@@ -111,7 +111,7 @@ public sealed class FaultExecutor(
                 // Memory and disk take a while to run out; until then nothing has happened to the node.
                 AppliedNanos = record.Fault.Kind.RunsOut ? observed : record.AppliedNanos,
                 ObservedNanos = observed,
-                Evidence = evidence,
+                Evidence = evidence.ToString(),
             };
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancel.IsCancellationRequested)
@@ -129,9 +129,9 @@ public sealed class FaultExecutor(
         var node = record.Node ?? FaultTarget.NoNode;
         try
         {
-            var evidence = await control.RelieveAsync(record.Fault, node, cancel).ConfigureAwait(false);
+            var evidence = await control.HealAsync(record.Fault, node, cancel).ConfigureAwait(false);
             record = record with { State = FaultState.Healed, HealedNanos = nowNanos(),
-                HealEvidence = evidence };
+                HealEvidence = evidence.ToString() };
             Free(node, record.Fault.Kind);
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancel.IsCancellationRequested)

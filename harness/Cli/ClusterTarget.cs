@@ -115,17 +115,17 @@ internal sealed class ClusterTarget
         foreach (var (place, address) in addresses.Index())
         {
             using var probe = new NodeProbe(address, certificates);
-            if (await probe.StatusAsync(cancel).ConfigureAwait(false) is not { } status)
+            if (NodeStatus.Of(await probe.StatusAsync(cancel).ConfigureAwait(false)) is not { } status)
             {
                 continue;
             }
 
-            var actual = NodeStatus.Text(status, "strategy");
-            var k = (int)(NodeStatus.Number(status, "data_elements") ?? 0);
-            var founders = NodeStatus.Number(status, "founders");
+            var actual = status.Text("strategy");
+            var k = (int)(status.Number("data_elements") ?? 0);
+            var founders = status.Number("founders");
             Attachment.MatchCount(addresses, actual, founders);
             Attachment.Match("--strategy", strategy, actual);
-            MatchPlace(address, place, NodeStatus.Text(status, "node"));
+            MatchPlace(address, place, status.Text("node"));
             var system = KnownSystems.Of(actual);
             Attachment.Match("--data-elements", system.Facts.Redundancy == Redundancy.ErasureCoding
                 ? elements?.ToString(CultureInfo.InvariantCulture) : null,

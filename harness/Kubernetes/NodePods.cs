@@ -11,7 +11,7 @@ internal static class NodePods
         options.NodeImage ?? options.System.Image ?? options.Kube.Image;
 
     /// <summary>At the lowest level nothing is kept, and no volume is needed for it.</summary>
-    public static bool KeepsData(ClusterOptions options) => options.Durability != "memory";
+    public static bool KeepsData(ClusterOptions options) => !options.IsVolatile;
 
     /// <summary>The ports of a Pod that others reach.</summary>
     public static IReadOnlyList<int> PortsOf(ClusterOptions options, Launch launch) =>

@@ -96,7 +96,7 @@ internal static class ClusterVerbs
                 }
 
                 var isKept = parse.GetValue(keep);
-                if (isKept && cluster.State.Durability == "memory")
+                if (isKept && cluster.State.IsVolatile)
                 {
                     throw new NodeControlException(
                         "at level memory nothing can be kept, and so nothing was ended; leave --keep out, and start "
@@ -115,16 +115,14 @@ internal static class ClusterVerbs
     }
 
     /// <summary>The role, or for a node without a vote what part it has.</summary>
-    private static string RoleOf(IReadOnlyDictionary<string, string>? status) =>
-        NodeStatus.Text(status, "part") is "learner" or "joining" or "removed"
-            ? NodeStatus.Text(status, "part")
-            : NodeStatus.Text(status, "role");
+    private static string RoleOf(NodeStatus? status) =>
+        status?.Text(status.Text("part") is "learner" or "joining" or "removed" ? "part" : "role") ?? "";
 
     /// <summary>Entries the leader knows the node to lack.</summary>
     private static string LagOf(
-        IReadOnlyDictionary<string, string>? leader, int node, IReadOnlyDictionary<string, string>? status) =>
+        NodeStatus? leader, int node, NodeStatus? status) =>
         leader is null ? "" : leader == status ? "0"
-            : NodeStatus.Text(leader, string.Create(CultureInfo.InvariantCulture, $"lag_entries_n{node}"));
+            : leader.Text(string.Create(CultureInfo.InvariantCulture, $"lag_entries_n{node}"));
 
     /// <summary>All nodes, with what they say of themselves.</summary>
     public static async Task WriteTableAsync(
@@ -142,16 +140,17 @@ internal static class ClusterVerbs
         {
             var status = statuses[i];
             var pid = members[i].Pid == 0 ? "" : members[i].Pid.ToString(CultureInfo.InvariantCulture);
-            var leader = NodeStatus.Text(status, "leader");
-            var rebuild = RebuildStatus.Cells(RebuildStatus.Of(status));
+            string Said(string name) => status?.Text(name) ?? "";
+            var leader = Said("leader");
+            var rebuild = RebuildStatus.Cells(status?.Rebuild);
             table.Add(
                 string.Create(CultureInfo.InvariantCulture, $"n{i}"), members[i].Address, pid,
                 cluster.StateOf(i), RoleOf(status),
                 leader.Length > 0 && char.IsDigit(leader[0]) ? "n" + leader : leader,
-                NodeStatus.Text(status, "term"), NodeStatus.Text(status, "commit_index"),
-                NodeStatus.Text(status, "applied_index"), LagOf(leads, i, status),
-                NodeStatus.Text(status, "store_keys"), NodeStatus.Text(status, "store_total_bytes"),
-                NodeStatus.Text(status, "caught_up"), rebuild[0], rebuild[1], rebuild[2], rebuild[3],
+                Said("term"), Said("commit_index"),
+                Said("applied_index"), LagOf(leads, i, status),
+                Said("store_keys"), Said("store_total_bytes"),
+                Said("caught_up"), rebuild[0], rebuild[1], rebuild[2], rebuild[3],
                 rebuild[4]);
         }
 
@@ -164,7 +163,7 @@ internal static class ClusterVerbs
             context.Out.WriteLine(mismatch);
         }
 
-        if (statuses.Any(s => RebuildStatus.Of(s) is { IsLost: true }))
+        if (statuses.Any(s => s?.Rebuild is { IsLost: true }))
         {
             context.Out.WriteLine(
                 "LOST: more nodes are empty than the cluster survives, and it refuses requests. "

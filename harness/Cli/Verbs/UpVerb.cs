@@ -114,7 +114,7 @@ internal sealed class UpVerb(CliContext context)
 
         if (former is not null)
         {
-            context.Out.WriteLine(former.State.Durability == "memory"
+            context.Out.WriteLine(former.State.IsVolatile
                 ? $"{former.State.Shape} of {former.State.StartedUtc} ended, and at level memory its data with it; a "
                     + "new one begins"
                 : $"the data of {former.State.Shape} are no longer in {folder}; a new one begins");

@@ -1,6 +1,4 @@
-using Testbed.Faults;
 using Testbed.Harness.Systems;
-using Testbed.Injectors;
 using Testbed.Results;
 
 namespace Testbed.Harness.Clusters;
@@ -11,15 +9,13 @@ namespace Testbed.Harness.Clusters;
 /// </summary>
 internal sealed class AttachedCluster : ICluster
 {
-    private const string NotOurs = "a cluster that is only attached to is not ours to start, stop or harm";
-
     // A sample must not hold up the next; a figure that decides something may take longer.
     private static readonly TimeSpan SampleLimit = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(1);
 
     private readonly INodeProbe _probe;
     private readonly IDisposable? _ownProbe;
-    private readonly IReadOnlyDictionary<string, string>?[] _said;
+    private readonly NodeStatus?[] _said;
 
     /// <summary>A cluster whose nodes listen at these addresses, in node order.</summary>
     /// <param name="addresses">host:port of every node.</param>
@@ -31,7 +27,7 @@ internal sealed class AttachedCluster : ICluster
         string? certificates = null)
     {
         Addresses = addresses;
-        _said = new IReadOnlyDictionary<string, string>?[addresses.Count];
+        _said = new NodeStatus?[addresses.Count];
         TellsStored = system is not { HasStorageMetrics: false };
         _probe = probe ?? system?.CreateProbe(NodePlace.Of(addresses), certificates)
             ?? new GrpcNodeProbe(certificates);
@@ -45,66 +41,32 @@ internal sealed class AttachedCluster : ICluster
         remove { }
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<string> Addresses { get; }
 
-    /// <inheritdoc/>
     public int Count => Addresses.Count;
 
-    /// <inheritdoc/>
     public bool TellsStored { get; }
 
-    /// <inheritdoc/>
-    public IReadOnlyList<IReadOnlyDictionary<string, string>?> LastStatuses => _said;
+    public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
-    /// <inheritdoc/>
-    public Task<string> KillAsync(int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
-    public Task<string> StopAsync(int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
-    public Task<string> PauseAsync(int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
-    public Task<string> ResumeAsync(int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
-    public Task<string> StartAsync(int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
-    public Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
-    public Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        throw new NodeControlException(NotOurs);
-
-    /// <inheritdoc/>
     public async Task<int?> LeaderAsync(CancellationToken cancel) =>
         NodeStatus.Leader(await Task.WhenAll(
             Enumerable.Range(0, Count).Select(i => StatusAsync(i, cancel))).ConfigureAwait(false));
 
-    /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(int node, CancellationToken cancel)
+    public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var (status, _) = await AskAsync(Addresses[node], StatusLimit, cancel).ConfigureAwait(false);
         return status is null || TellsStored ? status
-            : await NodeStatus.WithReadinessAsync(_probe, Addresses[node], status, StatusLimit, cancel)
+            : await status.WithReadinessAsync(
+                _probe, Addresses[node], StatusLimit, TimeProvider.System, cancel)
                 .ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
     {
         var (status, state) = await AskAsync(Addresses[node], SampleLimit, cancel).ConfigureAwait(false);
         _said[node] = status;
-        return NodeStatus.Row(FormattableString.Invariant($"n{node}"), state, NodeStatus.Use(status), status);
+        return NodeStatus.Row(FormattableString.Invariant($"n{node}"), state, status?.Use ?? default, status);
     }
 
     /// <summary>Lets go of the connections; the cluster stays as it is.</summary>
@@ -118,14 +80,14 @@ internal sealed class AttachedCluster : ICluster
     /// What a node says and how it is: one that refuses is down; one that takes too long may be paused, cut
     /// off or only busy, which nobody can tell from here.
     /// </summary>
-    private async Task<(IReadOnlyDictionary<string, string>? Status, string State)> AskAsync(
+    private async Task<(NodeStatus? Status, string State)> AskAsync(
         string address, TimeSpan patience, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(patience);
         try
         {
-            var status = await _probe.StatusAsync(address, limit.Token).ConfigureAwait(false);
+            var status = NodeStatus.Of(await _probe.StatusAsync(address, limit.Token).ConfigureAwait(false));
             return (status, status is null ? "down" : "up");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Clusters.Providers;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
 using Testbed.Results;
@@ -18,7 +20,7 @@ internal sealed class Cluster : ICluster
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly ClusterNode[] _nodes;
-    private readonly IReadOnlyDictionary<string, string>?[] _said;
+    private readonly NodeStatus?[] _said;
     private readonly MemberFaults _members;
     private readonly Dictionary<FaultKind, FaultProvider> _providers;
     private readonly ConcurrentQueue<string> _crashes = new();
@@ -31,18 +33,17 @@ internal sealed class Cluster : ICluster
     {
         (Options, Host) = (options, host);
         _nodes = [.. Enumerable.Range(0, options.Nodes).Select(node => new ClusterNode(this, node))];
-        _said = new IReadOnlyDictionary<string, string>?[options.Nodes];
-        _members = new MemberFaults(
-            () => [.. Site.Nodes.Select(node => node.Address)], options.Nodes, options.Certificates);
-        _providers = Providers().Concat(host.Faults(this)).ToDictionary(provider => provider.Kind);
-        Launch = _providers.Values.Where(provider => options.Faults.Contains(provider.Kind))
-            .Aggregate(
-                new Launch
-                {
-                    LinkProxy = options.LinkProxy, PacketQueue = options.LosesPackets,
-                    Arguments = options.AllowsFaults ? ["--allow-faults"] : [],
-                },
-                (launch, provider) => provider.Prepare(launch));
+        _said = new NodeStatus?[options.Nodes];
+        _members = new MemberFaults(this);
+        FaultProvider[] providers =
+        [
+            .. SignalFaults.Of(this), .. LinkFaults.Of(() => Site.Links),
+            .. new InProcessFaults(this).Providers,
+            new PacketFaults(() => Site.Packets).Provider, .. _members.Providers, .. host.Faults(this),
+        ];
+        _providers = providers.ToDictionary(provider => provider.Kind);
+        Launch = providers.Where(provider => options.Faults.Contains(provider.Kind))
+            .Aggregate(new Launch(), (launch, provider) => provider.Prepare(launch));
     }
 
     public event Action<int, string>? UnexpectedExit;
@@ -87,7 +88,7 @@ internal sealed class Cluster : ICluster
 
     public bool TellsStored => Options.System.HasStorageMetrics;
 
-    public IReadOnlyList<IReadOnlyDictionary<string, string>?> LastStatuses => _said;
+    public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
     public ClusterNode this[int node] => _nodes[node];
 
@@ -136,37 +137,31 @@ internal sealed class Cluster : ICluster
         await cluster.Host.CheckAsync(cluster.Launch, cancel).ConfigureAwait(false);
     }
 
-    public Task<string> KillAsync(int node, CancellationToken cancel) => Worded(this[node].KillAsync(cancel));
+    public Task<FaultEvidence> KillAsync(int node, CancellationToken cancel) => this[node].KillAsync(cancel);
 
-    public Task<string> StopAsync(int node, CancellationToken cancel) => Worded(this[node].StopAsync(cancel));
+    public Task<FaultEvidence> StopAsync(int node, CancellationToken cancel) => this[node].StopAsync(cancel);
 
-    public Task<string> PauseAsync(int node, CancellationToken cancel) =>
-        Worded(this[node].PauseAsync(cancel));
+    public Task<FaultEvidence> StartAsync(int node, CancellationToken cancel) =>
+        this[node].StartAsync(cancel);
 
-    public Task<string> ResumeAsync(int node, CancellationToken cancel) =>
-        Worded(this[node].ResumeAsync(cancel));
+    public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        ProviderOf(fault).Inject(fault, node, cancel);
 
-    public Task<string> StartAsync(int node, CancellationToken cancel) =>
-        Worded(this[node].StartAsync(cancel));
-
-    public Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        Worded(ProviderOf(fault).Inject(fault, node, cancel));
-
-    public Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        Worded(ProviderOf(fault).Heal(fault, node, cancel));
+    public Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        ProviderOf(fault).Heal(fault, node, cancel);
 
     public void UseProgram(int node, string program) => _nodes[node].Program = program;
 
     public async Task<int?> LeaderAsync(CancellationToken cancel) => NodeStatus.Leader(
         await Task.WhenAll(_nodes.Select(node => StatusIfUpAsync(node.Index, cancel))).ConfigureAwait(false));
 
-    public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(int node, CancellationToken cancel)
+    public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
         var status = await StatusIfUpAsync(node, cancel).ConfigureAwait(false);
         return status is null || Options.System.HasStatusApi ? status
-            : await NodeStatus.WithReadinessAsync(
-                Probe, Site.Nodes[node].Address, status, ProbeTimeout, cancel, Options.Time)
-                    .ConfigureAwait(false);
+            : await status.WithReadinessAsync(
+                Probe, Site.Nodes[node].Address, ProbeTimeout, Options.Time, cancel)
+                .ConfigureAwait(false);
     }
 
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
@@ -174,14 +169,16 @@ internal sealed class Cluster : ICluster
         var sampled = _nodes[node];
         await sampled.CheckSilenceAsync(cancel).ConfigureAwait(false);
         var status = _said[node] = await StatusIfUpAsync(node, cancel).ConfigureAwait(false);
-        var use = Site.IsRemote ? NodeStatus.Use(status) : sampled.Running?.Sample() ?? default;
+        var use = Site.IsRemote ? status?.Use ?? default : sampled.Running?.Sample() ?? default;
         return NodeStatus.Row(sampled.Name, sampled.State.ToString().ToLowerInvariant(), use, status);
     }
 
     public async Task<bool> CollectGarbageAsync(CancellationToken cancel) =>
-        Probe is GrpcNodeProbe
-        && await NodeGarbage.CollectAsync(
-            Site.Nodes.Select(node => node.Address), Options.Certificates, cancel).ConfigureAwait(false);
+        Probe is GrpcNodeProbe && (await Task.WhenAll(Site.Nodes.Select(async node =>
+        {
+            using var admin = new NodeProbe(node.Address, Options.Certificates);
+            return await admin.CollectGarbageAsync(cancel).ConfigureAwait(false);
+        })).ConfigureAwait(false)).All(collected => collected);
 
     /// <summary>True when a node answers one of several probes, whatever its state is said to be.</summary>
     public async Task<bool> AnswersAsync(int node) =>
@@ -237,7 +234,7 @@ internal sealed class Cluster : ICluster
 
             // What lies beside the harness is not what runs on other machines.
             var status = Site.IsRemote ? await InsistAsync(0, cancel).ConfigureAwait(false) : null;
-            NodeBuild = NodeStatus.Text(status, "build") is { Length: > 0 } build ? build : null;
+            NodeBuild = status?.Build is { Length: > 0 } build ? build : null;
         }
 
         // Nobody listens to crashes yet.
@@ -255,72 +252,12 @@ internal sealed class Cluster : ICluster
         }
     }
 
-    private IEnumerable<FaultProvider> Providers()
-    {
-        FaultAction stop = (_, node, cancel) => this[node].StopAsync(cancel);
-        FaultAction start = (_, node, cancel) => this[node].EnsureRunningAsync(cancel);
-        var formerLives = new long[Count];
-        var changesMembers = Options.System.ChangesMembers;
-        var inner = new InnerFaults(
-            this, node => Site.Nodes[node].Address,
-            async (node, cause, cancel) => this[node].Running?.Where is var where
-                && await this[node].EndByAsync(cause, cancel).ConfigureAwait(false) is { } end
-                ? new NodeKilled(end, where ?? "").ToString() : "",
-            (node, what) => ReportCrash(what, node), Options.Certificates);
-        return
-        [
-            new(FaultKinds.Kill, (_, node, cancel) => this[node].KillAsync(cancel), start),
-            new(FaultKinds.Stop, stop, start),
-            new(FaultKinds.Restart, stop, start),
-            new(
-                FaultKinds.Pause, (_, node, cancel) => this[node].PauseAsync(cancel),
-                (_, node, cancel) => this[node].ResumeAsync(cancel)),
-            .. LinkFaults.Of(() => Site.Links).Select(m => Of(m, launch => launch with { LinkProxy = true })),
-            Of(new PacketFaults(() => Site.Packets).Means, launch => launch with { PacketQueue = true }),
-            .. inner.Means.Select(m => Of(
-                m, launch => launch with { Arguments = [.. launch.Arguments.Union(["--allow-faults"])] })),
-            Of(_members.Transfer, launch => launch),
-            Of(
-                _members.Remove(async (node, cancel) =>
-                {
-                    _ = await this[node].WipeAsync(cancel).ConfigureAwait(false);
-                    _ = await this[node].StartAsync(cancel).ConfigureAwait(false);
-                }),
-                launch => launch),
-            new(
-                FaultKinds.Replace,
-                async (_, node, cancel) =>
-                {
-                    formerLives[node] = changesMembers
-                        ? long.Max(1, await _members.VoterAsync(node, cancel).ConfigureAwait(false)) : 1;
-                    return await this[node].WipeAsync(cancel).ConfigureAwait(false);
-                },
-                async (_, node, cancel) =>
-                {
-                    var started = await this[node].EnsureRunningAsync(cancel).ConfigureAwait(false);
-                    return !changesMembers ? started : started.Then(
-                        await _members.ReplacedAsync(node, formerLives[node], cancel).ConfigureAwait(false));
-                }),
-        ];
-
-        static FaultProvider Of(FaultMeans means, Func<Launch, Launch> prepare) => new(
-            means.Kind, async (fault, node, cancel) => await means.Inflict(fault, node, cancel)
-                .ConfigureAwait(false),
-            async (fault, node, cancel) => await means.Relieve(fault, node, cancel).ConfigureAwait(false))
-        {
-            Prepare = prepare,
-        };
-    }
-
-    private static async Task<string> Worded<T>(Task<T> evidence)
-        where T : FaultEvidence => (await evidence.ConfigureAwait(false)).ToString();
-
     private FaultProvider ProviderOf(PlannedFault fault) => _providers.GetValueOrDefault(fault.Kind)
         ?? throw new NodeControlException($"{fault.Kind} is not supported on this cluster");
 
-    private async Task<IReadOnlyDictionary<string, string>?> InsistAsync(int node, CancellationToken cancel)
+    private async Task<NodeStatus?> InsistAsync(int node, CancellationToken cancel)
     {
-        IReadOnlyDictionary<string, string>? status = null;
+        NodeStatus? status = null;
         for (var asked = 0; asked < MaxProbes && status is null; asked++)
         {
             status = await AskAsync(node, cancel).ConfigureAwait(false);
@@ -329,10 +266,10 @@ internal sealed class Cluster : ICluster
         return status;
     }
 
-    private async Task<IReadOnlyDictionary<string, string>?> StatusIfUpAsync(
+    private async Task<NodeStatus?> StatusIfUpAsync(
         int node, CancellationToken cancel) =>
         _nodes[node].State == NodeState.Up ? await AskAsync(node, cancel).ConfigureAwait(false) : null;
 
-    private Task<IReadOnlyDictionary<string, string>?> AskAsync(int node, CancellationToken cancel) =>
-        NodeStatus.AskAsync(Probe, Site.Nodes[node].Address, ProbeTimeout, cancel, Options.Time);
+    private Task<NodeStatus?> AskAsync(int node, CancellationToken cancel) =>
+        NodeStatus.AskAsync(Probe, Site.Nodes[node].Address, ProbeTimeout, Options.Time, cancel);
 }

@@ -10,7 +10,7 @@ internal static class ClusterFactory
 {
     /// <summary>Returns once every node answers.</summary>
     public static async Task<ICluster> StartAsync(
-        string kind, ClusterOptions options, CancellationToken cancel)
+        ClusterKind kind, ClusterOptions options, CancellationToken cancel)
     {
         if (HostOf(kind, options) is { } host)
         {
@@ -26,17 +26,17 @@ internal static class ClusterFactory
     }
 
     /// <summary>Finds what would keep it from starting, without starting anything.</summary>
-    public static Task CheckAsync(string kind, ClusterOptions options, CancellationToken cancel) =>
+    public static Task CheckAsync(ClusterKind kind, ClusterOptions options, CancellationToken cancel) =>
         HostOf(kind, options) is { } host ? Cluster.CheckAsync(options, host, cancel) : Task.CompletedTask;
 
     /// <summary>Null where the nodes run already, or the system's client is all there is to start.</summary>
-    private static Func<ClusterOptions, INodeHost>? HostOf(string kind, ClusterOptions options) =>
-        options.Host ?? ClusterKinds.Parse(kind) switch
+    private static Func<ClusterOptions, INodeHost>? HostOf(ClusterKind kind, ClusterOptions options) =>
+        options.Host ?? kind switch
         {
             ClusterKind.Attach => null,
             _ when options.System.MostNodes == 0 => null,
             ClusterKind.Process => each => new ProcessHost(each),
             _ => options.Platform is { } platform ? platform.CreateHost
-                : throw new ClusterStartException($"a cluster of the kind '{kind}' needs its platform"),
+                : throw new ClusterStartException($"a cluster of the kind '{kind.Name()}' needs its platform"),
         };
 }

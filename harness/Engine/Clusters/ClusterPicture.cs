@@ -46,7 +46,7 @@ internal sealed record ClusterPicture(
     /// <param name="isRemoved">Whether it was taken out.</param>
     public static ClusterPicture Of(
         string strategy, int elements, bool isVolatile,
-        IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses, Func<int, bool> isAlive,
+        IReadOnlyList<NodeStatus?> statuses, Func<int, bool> isAlive,
         Func<int, bool> isRemoved)
     {
         var system = KnownSystems.Of(strategy);
@@ -78,20 +78,20 @@ internal sealed record ClusterPicture(
         Nodes.Where((s, i) => i != node && are(s)).Count();
 
     private static NodeShare ShareOf(
-        SystemDescription system, IReadOnlyDictionary<string, string> status) =>
-        NodeStatus.Text(status, "part") == "removed" ? NodeShare.Removed
+        SystemDescription system, NodeStatus status) =>
+        status.IsRemoved ? NodeShare.Removed
             : !system.Votes(status) ? NodeShare.Recovering
-            : NodeStatus.Number(status, "caught_up") == 1 ? NodeShare.Whole : NodeShare.Votes;
+            : status.IsCaughtUp ? NodeShare.Whole : NodeShare.Votes;
 
     /// <summary>
     /// Members as whoever leads knows them, or else the node that has applied most; 0 when no node knows any.
     /// </summary>
     private static int MembersIn(
-        SystemDescription system, IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses)
+        SystemDescription system, IReadOnlyList<NodeStatus?> statuses)
     {
         var status = NodeStatus.Leader(statuses) is { } leader
             ? statuses[leader]
-            : statuses.MaxBy(s => NodeStatus.Number(s, "applied_index") ?? -1);
+            : statuses.MaxBy(s => s?.AppliedIndex ?? -1);
         return status is null ? 0 : system.MembersIn(status);
     }
 }

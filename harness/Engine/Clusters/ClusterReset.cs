@@ -60,7 +60,7 @@ internal static class ClusterReset
 
     /// <summary>The incarnation of each node to be reset; throws as <see cref="RunAsync"/>.</summary>
     internal static IReadOnlyList<uint> Check(
-        IReadOnlyList<string> addresses, IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses)
+        IReadOnlyList<string> addresses, IReadOnlyList<NodeStatus?> statuses)
     {
         for (var i = 0; i < addresses.Count; i++)
         {
@@ -73,24 +73,24 @@ internal static class ClusterReset
 
         foreach (var status in statuses)
         {
-            Require(KnownSystems.Of(NodeStatus.Text(status, "strategy")));
+            Require(KnownSystems.Of(status!.Strategy));
         }
 
         var names = statuses.Select(NameOf).Distinct(StringComparer.Ordinal).Count();
-        if (names != addresses.Count || statuses.Any(s => NodeStatus.Number(s, "nodes") != addresses.Count))
+        if (names != addresses.Count || statuses.Any(s => s?.Number("nodes") != addresses.Count))
         {
             throw new UsageException(Invariant(
                 $"--nodes: {names} nodes answer at {addresses.Count} addresses, the cluster has ")
-                + NodeStatus.Text(statuses[0], "nodes"));
+                + statuses[0]?.Text("nodes") ?? "");
         }
 
-        if (statuses.All(s => NodeStatus.Text(s, "standing") != RebuildStatus.Lost))
+        if (statuses.All(s => s?.Rebuild is not { IsLost: true }))
         {
             throw new NodeControlException("the cluster does not say that it is LOST, so nothing is reset: "
                 + Standings(statuses));
         }
 
-        return [.. statuses.Select(s => (uint)(NodeStatus.Number(s, "incarnation") ?? 0))];
+        return [.. statuses.Select(s => (uint)(s?.Number("incarnation") ?? 0))];
     }
 
     /// <summary>Throws <see cref="UsageException"/> for a system whose nodes cannot be reset.</summary>
@@ -104,7 +104,7 @@ internal static class ClusterReset
     }
 
     /// <summary>What all nodes say; null of those that did not answer within a while.</summary>
-    private static async Task<IReadOnlyDictionary<string, string>?[]> AnswersAsync(
+    private static async Task<NodeStatus?[]> AnswersAsync(
         NodeProbe[] probes, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
@@ -125,7 +125,7 @@ internal static class ClusterReset
         while (true)
         {
             var statuses = await StatusesAsync(probes, cancel).ConfigureAwait(false);
-            if (statuses.All(s => NodeStatus.Text(s, "standing") == "ready"))
+            if (statuses.All(s => s?.Rebuild is { IsReady: true }))
             {
                 return;
             }
@@ -141,16 +141,16 @@ internal static class ClusterReset
         }
     }
 
-    private static Task<IReadOnlyDictionary<string, string>?[]> StatusesAsync(
+    private static Task<NodeStatus?[]> StatusesAsync(
         NodeProbe[] probes, CancellationToken cancel) =>
-        Task.WhenAll(probes.Select(p => p.StatusAsync(cancel)));
+        Task.WhenAll(
+            probes.Select(async p => NodeStatus.Of(await p.StatusAsync(cancel).ConfigureAwait(false))));
 
-    private static string Standings(IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses) =>
+    private static string Standings(IReadOnlyList<NodeStatus?> statuses) =>
         string.Join(", ", statuses.Select(s =>
-            s is null ? "one does not answer" : $"{NameOf(s)} {NodeStatus.Text(s, "standing")}"));
+            s is null ? "one does not answer" : $"{NameOf(s)} {s.Rebuild?.Standing}"));
 
-    private static string NameOf(IReadOnlyDictionary<string, string>? status) =>
-        NodeStatus.Text(status, "node");
+    private static string NameOf(NodeStatus? status) => status?.Name ?? "";
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -36,7 +36,7 @@ internal static class CodecKernel
         var statuses = await Task.WhenAll(
             Enumerable.Range(0, cluster.Count).Select(node => cluster.StatusAsync(node, cancel)))
             .ConfigureAwait(false);
-        var nodes = statuses.Select(status => NodeStatus.Text(status, "codec_kernel"))
+        var nodes = statuses.Select(status => status?.Text("codec_kernel") ?? "")
             .Where(name => name.Length > 0)
             .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
         return nodes.Count == 0 || (nodes.Count == 1 && nodes[0] == clients)

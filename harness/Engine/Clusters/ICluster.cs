@@ -1,5 +1,4 @@
 using Testbed.Faults;
-using Testbed.Harness.Systems;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -12,7 +11,7 @@ internal interface ICluster : INodeControl, IAsyncDisposable
 {
     /// <summary>
     /// host:port where clients reach every node's gRPC, in node order; fixed for the cluster's life. With
-    /// <see cref="ClusterOptions.LinkProxy"/> these are listeners of the link proxy.
+    /// <see cref="Launch.LinkProxy"/> these are listeners of the link proxy.
     /// </summary>
     IReadOnlyList<string> Addresses { get; }
 
@@ -56,14 +55,25 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <summary>
     /// What each node said of itself when it was sampled last; null: nothing. Empty where nobody kept it.
     /// </summary>
-    IReadOnlyList<IReadOnlyDictionary<string, string>?> LastStatuses => [];
+    IReadOnlyList<NodeStatus?> LastStatuses => [];
 
-    /// <summary>
-    /// Another node program for a node, from its next start on. Throws <see cref="NodeControlException"/>
-    /// where nodes cannot change it.
-    /// </summary>
-    void UseProgram(int node, string program) =>
-        throw new NodeControlException("only nodes that are processes of a run can change their program");
+    /// <summary>Another node program for a node, from its next start on.</summary>
+    void UseProgram(int node, string program) => throw NotStartedHere();
+
+    /// <summary>SIGKILL; returns once the node is gone.</summary>
+    Task<FaultEvidence> KillAsync(int node, CancellationToken cancel) => throw NotStartedHere();
+
+    /// <summary>SIGTERM; returns once the node is gone.</summary>
+    Task<FaultEvidence> StopAsync(int node, CancellationToken cancel) => throw NotStartedHere();
+
+    /// <summary>Starts a node on its former address and data; returns once it serves.</summary>
+    Task<FaultEvidence> StartAsync(int node, CancellationToken cancel) => throw NotStartedHere();
+
+    Task<FaultEvidence> INodeControl.InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        throw NotStartedHere();
+
+    Task<FaultEvidence> INodeControl.HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        throw NotStartedHere();
 
     /// <summary>
     /// Has every node collect its garbage, so that its memory is what it needs; false where not all did.
@@ -79,133 +89,8 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <summary>
     /// Status of one node by name (role, term, keys, counters); null when it does not answer.
     /// </summary>
-    Task<IReadOnlyDictionary<string, string>?> StatusAsync(int node, CancellationToken cancel);
-}
+    Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel);
 
-/// <summary>What a cluster shall look like.</summary>
-internal sealed record ClusterOptions
-{
-    /// <summary>Name of the system, see <see cref="KnownSystems"/>.</summary>
-    public required string Strategy { get; init; }
-
-    /// <summary>What was said for the options that the system has of its own.</summary>
-    public SystemSettings Settings { get; init; } = SystemSettings.None;
-
-    /// <summary>The system; from its name, unless a file describes it.</summary>
-    internal SystemDescription System { get => field ?? KnownSystems.Of(Strategy); init; }
-
-    /// <summary>
-    /// Addresses of a cluster that runs already, in node order; empty for one to be started.
-    /// </summary>
-    public IReadOnlyList<string> AttachTo { get; init; } = [];
-
-    /// <summary>Number of nodes n.</summary>
-    public int Nodes { get; init; } = 5;
-
-    /// <summary>The first so many nodes found the cluster, the others are added to it; 0: all.</summary>
-    public int Founders { get; init; }
-
-    /// <summary>Data elements k of the ECC strategy.</summary>
-    public int DataElements { get; init; } = 3;
-
-    /// <summary>memory, os or fsync.</summary>
-    public string Durability { get; init; } = "memory";
-
-    /// <summary>Folder for the nodes' logs (text), one file per node.</summary>
-    public required string LogFolder { get; init; }
-
-    /// <summary>Folder for the nodes' data; removed with the cluster when it is temporary.</summary>
-    public required string DataFolder { get; init; }
-
-    /// <summary>
-    /// Folder around both that is the cluster's own: it goes, too, when the cluster does not come up; null:
-    /// there is none.
-    /// </summary>
-    public string? OwnFolder { get; init; }
-
-    /// <summary>
-    /// Folder with the certificate that nodes, clients and harness show each other; null: no TLS.
-    /// </summary>
-    public string? Certificates { get; init; }
-
-    /// <summary>Name that nodes keep with their data; null: none.</summary>
-    public string? ClusterName { get; init; }
-
-    /// <summary>First port, the rest follow; 0 lets the operating system choose.</summary>
-    public int BasePort { get; init; }
-
-    /// <summary>
-    /// True: nodes end when this process ends, however it ends. False: the cluster outlives it (cluster up).
-    /// </summary>
-    public bool TieToParent { get; init; } = true;
-
-    /// <summary>Test-only: nodes that answer wrongly; empty in every real run.</summary>
-    public IReadOnlyList<int> LyingNodes { get; init; } = [];
-
-    /// <summary>Test-only: name of a bug planted in all nodes; null in every real run.</summary>
-    public string? Plant { get; init; }
-
-    /// <summary>True: nodes of ours harm themselves when they are told to.</summary>
-    public bool AllowsFaults { get => field || Faults.Any(kind => kind.AsksNode); init; }
-
-    /// <summary>Test-only: further arguments of the nodes.</summary>
-    public IReadOnlyList<string> TestArguments { get; init; } = [];
-
-    /// <summary>True: each node serves <c>/metrics</c> on a port of its own.</summary>
-    public bool Metrics { get; init; }
-
-    /// <summary>Path of the node program; null: the one built beside the harness.</summary>
-    public string? NodeProgram { get; init; }
-
-    /// <summary>Seed for everything the nodes draw.</summary>
-    public required ulong Seed { get; init; }
-
-    /// <summary>True: links run through the link proxy, so that link faults can be applied.</summary>
-    public bool LinkProxy { get => field || Faults.Any(kind => kind.NeedsLinkProxy); init; }
-
-    /// <summary>True: packets of nodes can be lost, which takes preparation in containers.</summary>
-    public bool LosesPackets { get => field || Faults.Any(kind => kind.ActsOnPackets); init; }
-
-    /// <summary>Kinds of the faults that are planned: their providers prepare the launch.</summary>
-    public IReadOnlyCollection<FaultKind> Faults { get; init; } = [];
-
-    /// <summary>What the cluster waits and measures by.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
-
-    /// <summary>Makes the host of the nodes; null: that of the kind of cluster.</summary>
-    internal Func<ClusterOptions, INodeHost>? Host { get; init; }
-
-    /// <summary>CPUs a container may use; null: no limit.</summary>
-    public double? NodeCpus { get; init; }
-
-    /// <summary>Memory a container may use, without swap; null: no limit.</summary>
-    public long? NodeMemoryBytes { get; init; }
-
-    /// <summary>Size of the volume a container's data lie on; null: as large as the engine's disk.</summary>
-    public long? NodeDiskBytes { get; init; }
-
-    /// <summary>
-    /// How containers are reached from here: <c>auto</c>, <c>direct</c> or <c>published</c>.
-    /// </summary>
-    public string NodeAccess { get; init; } = "auto";
-
-    /// <summary>Image to run instead of one built from the node program; null: built.</summary>
-    public string? NodeImage { get; init; }
-
-    /// <summary>What runs the nodes; null: they are processes of this machine.</summary>
-    public IPlatform? Platform { get; init; }
-
-    /// <summary>Where on Kubernetes it shall run.</summary>
-    public KubePlace Kube { get; init; } = new();
-
-    /// <summary>
-    /// Name of what the cluster is for, such as the run's id; becomes a label of containers.
-    /// </summary>
-    public string Owner { get; init; } = "";
-
-    /// <summary>Is told what is done to start the cluster, as it is done.</summary>
-    public Action<string> Tell { get; init; } = _ => { };
-
-    /// <summary>Is told of trouble that changes no result, such as containers that may be left.</summary>
-    public Action<string> Warn { get; init; } = _ => { };
+    private static NodeControlException NotStartedHere() =>
+        new("the nodes of an attached cluster are never started, stopped or given faults");
 }

@@ -40,11 +40,11 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         await AskAsync(MembersChange.AddLearner, node, address, cancel).ConfigureAwait(false);
         progress(Invariant($"n{node} may join"));
         await start(cancel).ConfigureAwait(false);
-        await UntilAsync(s => IncarnationIn(s, "learners", node) > 0 || IncarnationIn(s, "voters", node) > 0,
+        await UntilAsync(s => s.IncarnationIn("learners", node) > 0 || s.Voter(node) > 0,
             Invariant($"n{node} did not become a learner"), cancel).ConfigureAwait(false);
         progress(Invariant($"n{node} learns ({Seconds(begun)} s)"));
         await AskAsync(MembersChange.Promote, node, "", cancel).ConfigureAwait(false);
-        await UntilAsync(s => IncarnationIn(s, "voters", node) > 0 && IsSettled(s),
+        await UntilAsync(s => s.Voter(node) > 0 && s.AreMembersSettled,
             Invariant($"n{node} did not become a voter"), cancel).ConfigureAwait(false);
         return Invariant($"n{node} votes after {Seconds(begun)} s");
     }
@@ -55,7 +55,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         var begun = Stopwatch.GetTimestamp();
         await AskAsync(MembersChange.Remove, node, "", cancel).ConfigureAwait(false);
         await UntilAsync(
-            s => !IsMember(s, node) && IsSettled(s), Invariant($"n{node} is still a member"), cancel)
+            s => !s.IsMember(node) && s.AreMembersSettled, Invariant($"n{node} is still a member"), cancel)
             .ConfigureAwait(false);
         return Invariant($"n{node} is no member any more, after {Seconds(begun)} s");
     }
@@ -67,25 +67,25 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         var before = await LeaderAsync(cancel).ConfigureAwait(false);
         // A leader forgets the wish when the other lags for too long; asked twice it does no harm.
         var status = await UntilAsync(
-            s => NodeStatus.Text(s, "leader") == Invariant($"n{node}"),
+            s => s.KnownLeader == Invariant($"n{node}"),
             Invariant($"n{node} did not take over"), cancel,
             () => AskAsync(MembersChange.Transfer, node, "", cancel)).ConfigureAwait(false);
         return Invariant(
-            $"leader {NodeStatus.Text(before, "leader")} in term {NodeStatus.Text(before, "term")}, ")
-            + Invariant($"then n{node} in term {NodeStatus.Text(status, "term")} after {Seconds(begun)} s");
+            $"leader {before?.KnownLeader} in term {before?.Term}, ")
+            + Invariant($"then n{node} in term {status.Term} after {Seconds(begun)} s");
     }
 
     /// <summary>Waits until a later life of the node votes in place of the one known before.</summary>
     public async Task<string> ReplacedAsync(int node, long former, CancellationToken cancel)
     {
-        var status = await UntilAsync(s => IncarnationIn(s, "voters", node) > former && IsSettled(s),
+        var status = await UntilAsync(s => s.Voter(node) > former && s.AreMembersSettled,
             Invariant($"no later life of n{node} votes"), cancel).ConfigureAwait(false);
-        return Invariant($"n{node}.{former} replaced by n{node}.{IncarnationIn(status, "voters", node)}");
+        return Invariant($"n{node}.{former} replaced by n{node}.{status.Voter(node)}");
     }
 
     /// <summary>The newest life of a node that votes, 0 when none does.</summary>
     public async Task<long> VoterAsync(int node, CancellationToken cancel) =>
-        IncarnationIn(await LeaderAsync(cancel).ConfigureAwait(false), "voters", node);
+        (await LeaderAsync(cancel).ConfigureAwait(false))?.Voter(node) ?? 0;
 
     /// <summary>The node that leads; null: none does.</summary>
     public async Task<int?> LeadsAsync(CancellationToken cancel) =>
@@ -101,43 +101,15 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     }
 
     /// <summary>
-    /// The newest incarnation of a node in a list such as <c>n0.1 n2.3</c>; 0 when it is not there.
-    /// </summary>
-    internal static long IncarnationIn(IReadOnlyDictionary<string, string>? status, string list, int node)
-    {
-        var newest = 0L;
-        foreach (var word in NodeStatus.Text(status, list).Split(' ', StringSplitOptions.RemoveEmptyEntries))
-        {
-            var dot = word.IndexOf('.', StringComparison.Ordinal);
-            if (dot > 0 && word[..dot] == Invariant($"n{node}")
-                && long.TryParse(
-                    word[(dot + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var incarnation))
-            {
-                newest = long.Max(newest, incarnation);
-            }
-        }
-
-        return newest;
-    }
-
-    /// <summary>
     /// The lowest number that no member has: one that was removed, or else the next new one.
     /// </summary>
-    internal static int FreeNumber(IReadOnlyDictionary<string, string> status)
+    internal static int FreeNumber(NodeStatus status)
     {
-        var node = Enumerable.Range(0, MostNodes).FirstOrDefault(n => !IsMember(status, n), MostNodes);
+        var node = Enumerable.Range(0, MostNodes).FirstOrDefault(n => !status.IsMember(n), MostNodes);
         return node < MostNodes
             ? node
             : throw new NodeControlException(Invariant($"a cluster has at most {MostNodes} nodes"));
     }
-
-    private static bool IsMember(IReadOnlyDictionary<string, string>? status, int node) =>
-        IncarnationIn(status, "voters", node) > 0 || IncarnationIn(status, "voters_outgoing", node) > 0
-        || IncarnationIn(status, "learners", node) > 0;
-
-    private static bool IsSettled(IReadOnlyDictionary<string, string>? status) =>
-        NodeStatus.Text(status, "membership_changing") == "0"
-            && NodeStatus.Text(status, "voters_outgoing").Length == 0;
 
     private async Task AskAsync(MembersChange change, int node, string address, CancellationToken cancel)
     {
@@ -172,8 +144,8 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     /// The status of whoever leads, once the condition holds. What has to be asked for is asked at once, and
     /// every second again.
     /// </summary>
-    private async Task<IReadOnlyDictionary<string, string>> UntilAsync(
-        Func<IReadOnlyDictionary<string, string>, bool> condition, string failure, CancellationToken cancel,
+    private async Task<NodeStatus> UntilAsync(
+        Func<NodeStatus, bool> condition, string failure, CancellationToken cancel,
         Func<Task>? ask = null)
     {
         var begun = Stopwatch.GetTimestamp();
@@ -197,14 +169,15 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
         throw new NodeControlException(Invariant($"{failure} within {Patience.TotalSeconds:F0} s"));
     }
 
-    private async Task<IReadOnlyDictionary<string, string>?> LeaderAsync(CancellationToken cancel)
+    private async Task<NodeStatus?> LeaderAsync(CancellationToken cancel)
     {
         var statuses = await StatusesAsync(cancel).ConfigureAwait(false);
         return NodeStatus.Leader(statuses) is { } leader ? statuses[leader] : null;
     }
 
-    private Task<IReadOnlyDictionary<string, string>?[]> StatusesAsync(CancellationToken cancel) =>
-        Task.WhenAll(addresses().Select(a => Probe(a).StatusAsync(cancel)));
+    private Task<NodeStatus?[]> StatusesAsync(CancellationToken cancel) =>
+        Task.WhenAll(addresses().Select(
+            async a => NodeStatus.Of(await Probe(a).StatusAsync(cancel).ConfigureAwait(false))));
 
     private NodeProbe Probe(string address)
     {

@@ -1,86 +1,119 @@
+using System.Collections.ObjectModel;
 using System.Globalization;
 using Testbed.Harness.Systems;
 using Testbed.Results;
 
 namespace Testbed.Harness.Clusters;
 
-/// <summary>Asks for and reads what nodes say of themselves, by the names they use.</summary>
-internal static class NodeStatus
+/// <summary>
+/// What a node says of itself. All that is decided on has a property; the rest goes by its name.
+/// </summary>
+internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
+    : ReadOnlyDictionary<string, string>(said.ToDictionary(StringComparer.Ordinal))
 {
-    /// <summary>What a node says of itself; null when it does not answer in time.</summary>
-    public static Task<IReadOnlyDictionary<string, string>?> AskAsync(
-        INodeProbe probe, string address, TimeSpan patience, CancellationToken cancel,
-        TimeProvider? time = null) =>
-        (time ?? TimeProvider.System).WithinAsync(patience, token =>
-            probe.StatusAsync(address, token), cancel);
+    public string Name => Text("node");
 
-    /// <summary>
-    /// The same with what a node of others does not say itself: one that is ready has all that it missed.
-    /// </summary>
-    public static async Task<IReadOnlyDictionary<string, string>> WithReadinessAsync(
-        INodeProbe probe, string address, IReadOnlyDictionary<string, string> status, TimeSpan patience,
-        CancellationToken cancel, TimeProvider? time = null)
+    public string Strategy => Text("strategy");
+
+    public string Build => Text("build");
+
+    /// <summary>The commit that its program was built from.</summary>
+    public string Source => Text("source");
+
+    public bool IsLeader => Text("role") == "leader";
+
+    /// <summary>The name of the node that it takes for the leader.</summary>
+    public string KnownLeader => Text("leader");
+
+    public long Term => Number("term") ?? 0;
+
+    public long? AppliedIndex => Number("applied_index");
+
+    public long SnapshotsInstalled => Number("snapshots_installed") ?? 0;
+
+    /// <summary>It lacks nothing that it missed.</summary>
+    public bool IsCaughtUp => Text("caught_up") == "1";
+
+    public bool IsRemoved => Text("part") == "removed";
+
+    /// <summary>No change of members is under way.</summary>
+    public bool AreMembersSettled => Text("membership_changing") == "0" && Text("voters_outgoing").Length == 0;
+
+    /// <summary>Null where it does not say how it stands.</summary>
+    public RebuildStatus? Rebuild => Text("standing") is { Length: > 0 } standing
+        ? new RebuildStatus(
+            standing, Number("came_back_empty") == 1, Number("slots_ready") ?? 0, Number("slots") ?? 0,
+            Number("rebuilt_bytes") ?? 0, Number("rebuild_read_bytes") ?? 0, Number("rebuild_ms") ?? 0,
+            Number("rebuild_left_ms") ?? 0)
+        : null;
+
+    /// <summary>For clusters whose machines cannot be looked at from here.</summary>
+    public NodeUse Use => new()
     {
-        var isReady = await (time ?? TimeProvider.System)
-            .WithinAsync(patience, token => probe.IsServingAsync(address, token), cancel)
-                .ConfigureAwait(false);
-        return new Dictionary<string, string>(status) { ["caught_up"] = isReady ? "1" : "0" };
-    }
+        CpuSeconds = Number("cpu_micros") / 1e6,
+        RssBytes = Number("rss_bytes"),
+        WorkingSetBytes = Number("working_set_bytes"),
+        DiskReadBytes = Number("disk_read_bytes"),
+        DiskWriteBytes = Number("disk_write_bytes"),
+    };
+
+    /// <summary>Of a probe's answer; null for none.</summary>
+    public static NodeStatus? Of(IReadOnlyDictionary<string, string>? said) =>
+        said is null ? null : new(said);
+
+    /// <summary>Null when the node does not answer in time.</summary>
+    public static async Task<NodeStatus?> AskAsync(
+        INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel) =>
+        Of(await time.WithinAsync(timeout, token => probe.StatusAsync(address, token), cancel)
+            .ConfigureAwait(false));
 
     /// <summary>
     /// The node that leads: of those that say so the one with the highest term, since a deposed leader may
     /// not know yet. Null when none does.
     /// </summary>
-    public static int? Leader(IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses)
-    {
-        int? leader = null;
-        var highest = long.MinValue;
-        for (var i = 0; i < statuses.Count; i++)
-        {
-            if (statuses[i] is { } status && Text(status, "role") == "leader"
-                && (Number(status, "term") ?? 0) is var term
-                && term > highest)
-            {
-                leader = i;
-                highest = term;
-            }
-        }
-
-        return leader;
-    }
+    public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => Enumerable.Range(0, statuses.Count)
+        .Where(node => statuses[node] is { IsLeader: true }).OrderByDescending(node => statuses[node]!.Term)
+        .Cast<int?>().FirstOrDefault();
 
     /// <summary>A row of node samples; time is left 0.</summary>
-    public static NodeRow Row(
-        string name, string state, NodeUse use, IReadOnlyDictionary<string, string>? status) => new(
+    public static NodeRow Row(string name, string state, NodeUse use, NodeStatus? status) => new(
         0, name, state, use.CpuSeconds, use.RssBytes, use.WorkingSetBytes, use.CacheBytes,
-        Number(status, "network_rx_bytes"), Number(status, "network_tx_bytes"), use.InterfaceRxBytes,
+        status?.Number("network_rx_bytes"), status?.Number("network_tx_bytes"), use.InterfaceRxBytes,
         use.InterfaceTxBytes, use.DiskReadBytes, use.DiskWriteBytes,
-        Number(status, "store_payload_bytes"), Number(status, "store_total_bytes"),
-        Number(status, "store_keys"),
-        Text(status, "role"), Number(status, "gc_heap_bytes"), Number(status, "log_allocated_bytes"),
-        Text(status, "standing"), Number(status, "slots_ready"), Number(status, "rebuilt_bytes"),
-        Number(status, "rebuild_read_bytes"), RebuildStatus.Of(status)?.FullRedundancySeconds);
+        status?.Number("store_payload_bytes"), status?.Number("store_total_bytes"), status?.Number("store_keys"),
+        status?.Text("role") ?? "", status?.Number("gc_heap_bytes"), status?.Number("log_allocated_bytes"),
+        status?.Text("standing") ?? "", status?.Number("slots_ready"), status?.Number("rebuilt_bytes"),
+        status?.Number("rebuild_read_bytes"), status?.Rebuild?.FullRedundancySeconds);
 
     /// <summary>
-    /// What a node says it has used, for clusters whose machines cannot be looked at from here.
+    /// A node of an external store does not say whether it has caught up: one that is ready has.
     /// </summary>
-    public static NodeUse Use(IReadOnlyDictionary<string, string>? status) => new()
+    public async Task<NodeStatus> WithReadinessAsync(
+        INodeProbe probe, string address, TimeSpan timeout, TimeProvider time, CancellationToken cancel)
     {
-        CpuSeconds = Number(status, "cpu_micros") / 1e6,
-        RssBytes = Number(status, "rss_bytes"),
-        WorkingSetBytes = Number(status, "working_set_bytes"),
-        DiskReadBytes = Number(status, "disk_read_bytes"),
-        DiskWriteBytes = Number(status, "disk_write_bytes"),
-    };
+        var isReady = await time.WithinAsync(timeout, token => probe.IsServingAsync(address, token), cancel)
+            .ConfigureAwait(false);
+        return new NodeStatus(new Dictionary<string, string>(this) { ["caught_up"] = isReady ? "1" : "0" });
+    }
 
-    /// <summary>A value as text; empty when absent.</summary>
-    public static string Text(IReadOnlyDictionary<string, string>? status, string name) =>
-        status is not null && status.TryGetValue(name, out var text) ? text : "";
+    /// <summary>The newest incarnation of a node that votes; 0 when none does.</summary>
+    public long Voter(int node) => IncarnationIn("voters", node);
 
-    /// <summary>A value as a number; null when absent or not one.</summary>
-    public static long? Number(IReadOnlyDictionary<string, string>? status, string name) =>
-        long.TryParse(
-            Text(status, name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-            ? number
-            : null;
+    public bool IsMember(int node) =>
+        Voter(node) > 0 || IncarnationIn("voters_outgoing", node) > 0 || IncarnationIn("learners", node) > 0;
+
+    /// <summary>The newest one in a list such as <c>n0.1 n2.3</c>; 0 when the node is not there.</summary>
+    public long IncarnationIn(string list, int node) => Text(list).Split(' ')
+        .Select(word => word.Split('.') is [var name, var life] && name == FormattableString.Invariant($"n{node}")
+            && long.TryParse(life, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                ? number : 0)
+        .Max();
+
+    /// <summary>Empty when absent.</summary>
+    public string Text(string name) => TryGetValue(name, out var text) ? text : "";
+
+    /// <summary>Null when absent or no number.</summary>
+    public long? Number(string name) =>
+        long.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            ? number : null;
 }

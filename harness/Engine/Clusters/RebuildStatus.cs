@@ -23,28 +23,15 @@ internal sealed record RebuildStatus(
     long TookMillis, long LeftMillis)
 {
     /// <summary>True when the node says that more nodes are empty than the cluster survives.</summary>
-    public bool IsLost => Standing == Lost;
+    public bool IsLost => Standing == "lost";
 
     /// <summary>
     /// How long a node that came back empty took until it voted in all slots; null: it does not, or never
     /// was.
     /// </summary>
-    public double? FullRedundancySeconds => CameBackEmpty && Standing == "ready" ? TookMillis / 1e3 : null;
+    public double? FullRedundancySeconds => CameBackEmpty && IsReady ? TookMillis / 1e3 : null;
 
-    /// <summary>The standing of a node of a cluster that has lost its data.</summary>
-    public const string Lost = "lost";
-
-    /// <summary>Of a node's status; null when it is no ECC node's, or none.</summary>
-    public static RebuildStatus? Of(IReadOnlyDictionary<string, string>? status)
-    {
-        long Number(string name) => NodeStatus.Number(status, name) ?? 0;
-        return NodeStatus.Text(status, "standing") is { Length: > 0 } standing
-            ? new RebuildStatus(
-                standing, Number("came_back_empty") == 1, Number("slots_ready"), Number("slots"),
-                Number("rebuilt_bytes"), Number("rebuild_read_bytes"), Number("rebuild_ms"),
-                Number("rebuild_left_ms"))
-            : null;
-    }
+    public bool IsReady => Standing == "ready";
 
     /// <summary>Cells of a table: standing, slots, bytes rebuilt, bytes read, and the time.</summary>
     public static string[] Cells(RebuildStatus? of) => of switch

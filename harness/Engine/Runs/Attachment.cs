@@ -102,7 +102,7 @@ internal static class Attachment
         return options with { Level = options.Spec.Find(Flags.Level) };
     }
 
-    private static async Task<IReadOnlyDictionary<string, string>> AskAsync(
+    private static async Task<NodeStatus> AskAsync(
         string address, INodeProbe probe, string? certificates, TimeSpan patience, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -128,14 +128,14 @@ internal static class Attachment
         }
     }
 
-    private static async Task<IReadOnlyDictionary<string, string>?> AskOnceAsync(
+    private static async Task<NodeStatus?> AskOnceAsync(
         string address, INodeProbe probe, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(AskLimit);
         try
         {
-            return await probe.StatusAsync(address, limit.Token).ConfigureAwait(false);
+            return NodeStatus.Of(await probe.StatusAsync(address, limit.Token).ConfigureAwait(false));
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
@@ -167,12 +167,12 @@ internal static class Attachment
     }
 
     private static string Agreed(IReadOnlyList<string> addresses,
-        IReadOnlyList<IReadOnlyDictionary<string, string>> statuses, string name)
+        IReadOnlyList<NodeStatus> statuses, string name)
     {
-        var first = NodeStatus.Text(statuses[0], name);
+        var first = statuses[0].Text(name);
         for (var i = 1; i < statuses.Count; i++)
         {
-            var other = NodeStatus.Text(statuses[i], name);
+            var other = statuses[i].Text(name);
             if (other != first)
             {
                 throw new UsageException($"--nodes: not one cluster: {addresses[0]} says {name} {first}, "
@@ -187,8 +187,8 @@ internal static class Attachment
     }
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> unless all founders were named. Some systems may have taken in more
-    /// nodes since: not every node knows how many, and clients learn of those that were not named.
+    /// Throws <see cref="UsageException"/> unless all founders were named. Some systems may have taken in
+    /// more nodes since: not every node knows how many, and clients learn of those that were not named.
     /// </summary>
     internal static void MatchCount(IReadOnlyList<string> addresses, string strategy, long? founders)
     {
@@ -221,12 +221,12 @@ internal static class Attachment
     /// Nodes refuse clients that take them for another, so each address goes to its own place.
     /// </summary>
     private static string[] InNodeOrder(
-        IReadOnlyList<string> addresses, IReadOnlyList<IReadOnlyDictionary<string, string>> statuses)
+        IReadOnlyList<string> addresses, IReadOnlyList<NodeStatus> statuses)
     {
         var ordered = new string?[addresses.Count];
         for (var i = 0; i < addresses.Count; i++)
         {
-            var name = NodeStatus.Text(statuses[i], "node");
+            var name = statuses[i].Text("node");
             var place = Number(name.TrimStart('n'));
             if (place < 0 || place >= ordered.Length)
             {

@@ -15,7 +15,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     private readonly ConcurrentDictionary<(int Fault, int Node), long?> _caughtUpNanos = new();
     private readonly ConcurrentDictionary<int, bool> _bySnapshot = new();
     private readonly ConcurrentDictionary<int, RebuildStatus> _rebuilds = new();
-    private readonly ConcurrentDictionary<int, int> _newest = new();
+    private readonly ConcurrentDictionary<int, long> _lastTakenNanos = new();
     private readonly ConcurrentBag<Task> _watches = [];
     private volatile bool _allAreBack;
     private volatile bool _isLost;
@@ -44,15 +44,25 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     /// </summary>
     public Func<int, bool> TookAway { get; init; } = _ => true;
 
+    /// <summary>When the fault with this id was injected; null: not known.</summary>
+    public Func<int, long?> AppliedNanos { get; init; } = _ => null;
+
     /// <summary>True when all nodes were back and one said that the cluster is LOST.</summary>
     public bool IsLost => _isLost;
 
     /// <summary>Begins to watch a node after its fault was healed.</summary>
     public void Begin(int faultId, int node, CancellationToken cancel)
     {
-        int? newest = TookAway(faultId) ? _newest[node] = faultId : null;
+        var backNanos = long.MaxValue;
+        if (TookAway(faultId))
+        {
+            backNanos = clock.NowNanos;
+            var taken = AppliedNanos(faultId) ?? backNanos;
+            _lastTakenNanos.AddOrUpdate(node, taken, (_, before) => Math.Max(before, taken));
+        }
+
         _caughtUpNanos.TryAdd((faultId, node), null);
-        _watches.Add(Task.Run(() => WatchAsync(faultId, node, newest, cancel), CancellationToken.None));
+        _watches.Add(Task.Run(() => WatchAsync(faultId, node, backNanos, cancel), CancellationToken.None));
     }
 
     /// <summary>
@@ -75,8 +85,8 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         while (true)
         {
             var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
-            var isCaughtUp = IsCaughtUp(status);
-            if (isCaughtUp || _isLost || RebuildStatus.Of(status) is { IsLost: true }
+            var isCaughtUp = status is { IsCaughtUp: true };
+            if (isCaughtUp || _isLost || status?.Rebuild is { IsLost: true }
                 || clock.NowNanos - begun > PatienceNanos)
             {
                 return isCaughtUp;
@@ -86,24 +96,24 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         }
     }
 
-    private async Task WatchAsync(int faultId, int node, int? newest, CancellationToken cancel)
+    private async Task WatchAsync(int faultId, int node, long backNanos, CancellationToken cancel)
     {
         try
         {
-            // A node that was away again since then never caught up after this one.
-            while (newest is null || _newest[node] == newest)
+            // A node that was taken away again since then never caught up after this one.
+            while (_lastTakenNanos.GetValueOrDefault(node) <= backNanos)
             {
                 var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
-                var rebuild = RebuildStatus.Of(status);
+                var rebuild = status?.Rebuild;
                 if (rebuild is { CameBackEmpty: true })
                 {
                     _rebuilds[faultId] = rebuild;
                 }
 
-                if (IsCaughtUp(status))
+                if (status is { IsCaughtUp: true })
                 {
                     _caughtUpNanos.TryUpdate((faultId, node), clock.NowNanos, null);
-                    _bySnapshot[faultId] = NodeStatus.Number(status, "snapshots_installed") > 0;
+                    _bySnapshot[faultId] = status.SnapshotsInstalled > 0;
                     return;
                 }
 
@@ -121,7 +131,4 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
             // Not caught up in time: the figure stays empty and the summary says so.
         }
     }
-
-    private static bool IsCaughtUp(IReadOnlyDictionary<string, string>? status) =>
-        NodeStatus.Text(status, "caught_up") == "1";
 }

@@ -32,6 +32,8 @@ internal sealed class ClusterWatch : IDisposable
         CatchUp = new CatchUpWatch(cluster, clock)
         {
             TookAway = id => plan.Faults.FirstOrDefault(fault => fault.Id == id)?.Kind.TakesAway != false,
+            AppliedNanos = id =>
+                Tracker!.Records.FirstOrDefault(record => record.Fault.Id == id)?.AppliedNanos,
         };
         Tracker = new PhaseTracker(
             options.UpgradeTo is null ? plan : RollingUpgrade.PlanOf(options), view, recorder.SetPhase,

@@ -41,7 +41,7 @@ internal static class NodeBuild
         var statuses = await Task.WhenAll(
             Enumerable.Range(0, cluster.Count).Select(node => StatusAsync(cluster, node, cancel)))
             .ConfigureAwait(false);
-        var sources = statuses.Select(status => NodeStatus.Text(status, "source"))
+        var sources = statuses.Select(status => status?.Source ?? "")
             .Where(source => source.Length > 0)
             .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         return string.Join(" and ", sources) is { Length: > 0 } text ? text : "unknown";
@@ -50,7 +50,7 @@ internal static class NodeBuild
     /// <summary>
     /// On a busy machine a node that has just begun may leave the first question unanswered.
     /// </summary>
-    private static async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
+    private static async Task<NodeStatus?> StatusAsync(
         ICluster cluster, int node, CancellationToken cancel)
     {
         const int mostQuestions = 5;

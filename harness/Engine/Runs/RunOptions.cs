@@ -284,7 +284,7 @@ internal sealed record RunOptions
         Nodes = Nodes,
         DataElements = DataElements,
         Settings = Settings,
-        Durability = Durability,
+        Durability = Level.GetValueOrDefault(),
         BasePort = BasePort,
         LyingNodes = LyingNodes,
         Plant = Plant,

@@ -105,7 +105,7 @@ internal sealed class RunSession(
     private async Task<ICluster> StartClusterAsync(string? certificates, CancellationToken cancel)
     {
         RunNeeds.Require(options, workload.Spec);
-        var cluster = await ClusterFactory.StartAsync(options.Cluster, options.ForCluster(plan) with
+        var cluster = await ClusterFactory.StartAsync(options.Kind, options.ForCluster(plan) with
         {
             Certificates = certificates,
             LogFolder = folder.LogFolder,

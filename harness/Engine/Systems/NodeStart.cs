@@ -1,3 +1,5 @@
+using Testbed.Operations;
+
 namespace Testbed.Harness.Systems;
 
 /// <summary>What one node is told when it starts.</summary>
@@ -18,8 +20,7 @@ internal sealed record NodeStart
     /// <summary>The first so many nodes found the cluster, the others join it; 0: all.</summary>
     public int Founders { get; init; }
 
-    /// <summary>memory, os or fsync.</summary>
-    public required string Durability { get; init; }
+    public required Durability Durability { get; init; }
 
     /// <summary>Directory of its data.</summary>
     public required string DataFolder { get; init; }
@@ -35,9 +36,6 @@ internal sealed record NodeStart
 
     /// <summary>It ends with its standard input.</summary>
     public bool EndsWithParent { get; init; }
-
-    /// <summary>It injects faults into itself when it is told to.</summary>
-    public bool AllowsFaults { get; init; }
 
     /// <summary>Test only: it answers wrongly.</summary>
     public bool Lies { get; init; }

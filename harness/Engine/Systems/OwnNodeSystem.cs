@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Systems;
 
@@ -49,7 +50,7 @@ internal abstract class OwnNodeSystem : SystemDescription
         List<string> words =
         [
             "--id", Text(node.Node), "--strategy", Name, "--nodes", string.Join(',', node.Addresses),
-            "--data-elements", Text(node.Layout.DataElements), "--durability", node.Durability,
+            "--data-elements", Text(node.Layout.DataElements), "--durability", node.Durability.Word(),
             "--data", node.DataFolder, "--seed", node.Seed.ToString(CultureInfo.InvariantCulture),
             "--metrics", node.Metrics,
         ];
@@ -75,11 +76,6 @@ internal abstract class OwnNodeSystem : SystemDescription
         if (node.Certificates is { } certificates)
         {
             words.AddRange(["--certificates", certificates]);
-        }
-
-        if (node.AllowsFaults)
-        {
-            words.Add("--allow-faults");
         }
 
         if (node.Lies)

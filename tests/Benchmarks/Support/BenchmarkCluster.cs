@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Testbed.Client;
+using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
@@ -58,11 +59,11 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         {
             Strategy = strategy,
             Nodes = nodes,
-            Durability = durability,
+            Durability = DurabilityWords.Parse(durability)!.Value,
             LogFolder = Path.Combine(folder, "logs"),
             DataFolder = Path.Combine(folder, "data"),
             Seed = 1,
-            Faults = linkProxy ? [Testbed.Faults.FaultKinds.Partition] : [],
+            Faults = linkProxy ? [FaultKinds.Partition] : [],
             NodeAccess = access,
             Platform = Harness.Cli.Platforms.Of(Faults.ClusterKinds.Parse(kind)),
             NodeProgram = NamedProgram,
@@ -71,7 +72,8 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         ICluster cluster;
         try
         {
-            cluster = await ClusterFactory.StartAsync(kind, options, cancel).ConfigureAwait(false);
+            cluster = await ClusterFactory.StartAsync(ClusterKinds.Parse(kind), options, cancel)
+                .ConfigureAwait(false);
         }
         catch
         {

@@ -129,8 +129,7 @@ internal static class RecoveryVerb
     private static async Task<long> ReachedAsync(
         ICluster nodes, int node, string name, long least, CancellationToken cancel)
     {
-        while (NodeStatus.Number(
-            await nodes.StatusAsync(node, cancel).ConfigureAwait(false), name) is not { } value
+        while ((await nodes.StatusAsync(node, cancel).ConfigureAwait(false))?.Number(name) is not { } value
             || value < least)
         {
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
@@ -141,7 +140,7 @@ internal static class RecoveryVerb
 
     private static Task<long> FigureAsync(ICluster nodes, int node, string name, CancellationToken cancel) =>
         Patience.AskAsync(
-        async () => NodeStatus.Number(await nodes.StatusAsync(node, cancel).ConfigureAwait(false), name),
+        async () => (await nodes.StatusAsync(node, cancel).ConfigureAwait(false))?.Number(name),
         $"n{node} does not tell its {name}", cancel);
 
     private static double P99(IEnumerable<(long Begun, double Millis)> latencies)

@@ -1,5 +1,6 @@
 using Testbed.Clients;
 using Testbed.Harness.Systems;
+using Testbed.Operations;
 using Testbed.Tests.EndToEnd.Clients;
 using Testbed.Tests.EndToEnd.Nodes;
 
@@ -18,7 +19,7 @@ public sealed class GarnetTests
         var start = new NodeStart
         {
             Node = 0, Addresses = addresses, Places = NodePlace.Of(addresses),
-            Layout = new ClusterLayout(1, 1, SystemSettings.None), Durability = "memory",
+            Layout = new ClusterLayout(1, 1, SystemSettings.None), Durability = Durability.Memory,
             DataFolder = "{data}", Seed = 1, Metrics = "off",
         };
         using var server = new RealStore(Program, [.. KnownSystems.Find("garnet")!.Arguments(start)]);

@@ -9,14 +9,11 @@ internal sealed class FakeNodes : INodeControl, IFaultLog
 {
     private readonly ManualTime _time;
     private readonly string[] _states;
-    private readonly FaultTools _faults;
 
     public FakeNodes(int count, ManualTime time)
     {
         _time = time;
         _states = [.. Enumerable.Repeat("up", count)];
-        _faults = new FaultTools(
-            "a fake", SignalFaults.Of(this), [Noted(FaultKinds.Partition), Noted(FaultKinds.Throttle)]);
     }
 
     public List<string> Actions { get; } = [];
@@ -33,24 +30,17 @@ internal sealed class FakeNodes : INodeControl, IFaultLog
 
     public IReadOnlyList<string> States => _states;
 
-    public Task<string> KillAsync(int node, CancellationToken cancel) => Act("kill", node, "up", "down");
+    public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        fault.Kind.Name is "kill" or "stop" or "restart" or "pause" or "partition" or "throttle"
+            ? Act(fault.Kind == FaultKinds.Restart ? "stop" : fault.Kind.Name, node, "up", StateUnder(fault.Kind))
+            : throw new NodeControlException($"{fault.Kind} cannot be done to a fake");
 
-    public Task<string> StopAsync(int node, CancellationToken cancel) => Act("stop", node, "up", "down");
-
-    public Task<string> PauseAsync(int node, CancellationToken cancel) => Act("pause", node, "up", "paused");
-
-    public Task<string> ResumeAsync(int node, CancellationToken cancel) =>
-        Act("resume", node, "paused", "up");
-
-    public Task<string> StartAsync(int node, CancellationToken cancel) => FailingStarts.Remove(node)
-        ? Task.FromException<string>(new NodeControlException($"n{node} did not start"))
-        : Act("start", node, "down", "up");
-
-    public Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        _faults.InflictAsync(fault, node, cancel);
-
-    public Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        _faults.RelieveAsync(fault, node, cancel);
+    public Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        fault.Kind.EndsNode && FailingStarts.Remove(node)
+            ? Task.FromException<FaultEvidence>(new NodeControlException($"n{node} did not start"))
+            : Act(
+                fault.Kind.EndsNode ? "start" : fault.Kind == FaultKinds.Pause ? "resume" : $"end of {fault.Kind}",
+                node, StateUnder(fault.Kind), "up");
 
     public Task<int?> LeaderAsync(CancellationToken cancel)
     {
@@ -60,25 +50,23 @@ internal sealed class FakeNodes : INodeControl, IFaultLog
 
     public void Updated(FaultRecord record) => Log.Add(record);
 
-    /// <summary>A fault that leaves the process as it is.</summary>
-    private FaultMeans Noted(FaultKind kind) => new(
-        kind, (_, node, _) => Act(kind.Name, node, "up", "up"),
-        (_, node, _) => Act($"end of {kind}", node, "up", "up"));
+    private static string StateUnder(FaultKind kind) =>
+        kind.EndsNode ? "down" : kind == FaultKinds.Pause ? "paused" : "up";
 
     /// <summary>The node goes down by itself.</summary>
     public void Crash(int node) => _states[node] = "down";
 
-    private Task<string> Act(string what, int node, string from, string to)
+    private Task<FaultEvidence> Act(string what, int node, string from, string to)
     {
         if (_states[node] != from)
         {
-            return Task.FromException<string>(
+            return Task.FromException<FaultEvidence>(
                 new NodeControlException($"n{node} is already {_states[node]}"));
         }
 
         _states[node] = to;
         Actions.Add(string.Create(
             CultureInfo.InvariantCulture, $"{DurationText.Format(_time.Nanos)} {what} n{node}"));
-        return Task.FromResult("evidence of " + what);
+        return Task.FromResult<FaultEvidence>("evidence of " + what);
     }
 }

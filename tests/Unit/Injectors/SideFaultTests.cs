@@ -63,29 +63,18 @@ public sealed class SideFaultTests
     {
         public int Count => nodes.Count;
 
-        public Task<string> KillAsync(int node, CancellationToken cancel) => nodes.KillAsync(node, cancel);
-
-        public Task<string> StopAsync(int node, CancellationToken cancel) => nodes.StopAsync(node, cancel);
-
-        public Task<string> StartAsync(int node, CancellationToken cancel) => nodes.StartAsync(node, cancel);
-
-        public Task<string> PauseAsync(int node, CancellationToken cancel) => nodes.PauseAsync(node, cancel);
-
-        public Task<string> ResumeAsync(int node, CancellationToken cancel) =>
-            nodes.ResumeAsync(node, cancel);
-
         public Task<int?> LeaderAsync(CancellationToken cancel) => nodes.LeaderAsync(cancel);
 
-        public Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-            node == FaultTarget.NoNode ? Say("cut", fault) : nodes.InflictAsync(fault, node, cancel);
+        public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+            node == FaultTarget.NoNode ? Say("cut", fault) : nodes.InjectAsync(fault, node, cancel);
 
-        public Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-            node == FaultTarget.NoNode ? Say("mend", fault) : nodes.RelieveAsync(fault, node, cancel);
+        public Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+            node == FaultTarget.NoNode ? Say("mend", fault) : nodes.HealAsync(fault, node, cancel);
 
-        private Task<string> Say(string what, PlannedFault fault)
+        private Task<FaultEvidence> Say(string what, PlannedFault fault)
         {
             nodes.Actions.Add($"{what} {fault.Target}");
-            return Task.FromResult(what);
+            return Task.FromResult<FaultEvidence>(what);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class LinkController(ILinkControl control, int nodes, LinkLimits
     /// Puts a link fault in force and returns once bytes were seen to be held back or to take their time,
     /// with figures. Throws <see cref="NodeControlException"/>, with the fault undone, when they were not.
     /// </summary>
-    public async Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel)
+    public async Task<string> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var rules = new LinkRules(LinkSet.Of(fault, node, nodes), LinkEffect.Of(fault));
         try
@@ -42,7 +42,7 @@ internal sealed class LinkController(ILinkControl control, int nodes, LinkLimits
     /// Lifts a link fault and returns once bytes flow again, with figures. Throws
     /// <see cref="NodeControlException"/> when none do.
     /// </summary>
-    public async Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel)
+    public async Task<string> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var links = LinkSet.Of(fault, node, nodes);
         var before = await _watch.CountersAsync(cancel).ConfigureAwait(false);

@@ -9,17 +9,20 @@ internal sealed record LinkRules(LinkSet Links, LinkEffect Effect);
 /// <summary>How faults of links are done: those whose kinds say that they act on links.</summary>
 internal static class LinkFaults
 {
-    /// <summary>The means of a cluster whose links run through a proxy.</summary>
     /// <param name="proxy">The proxy once the cluster runs; null where it was started without.</param>
-    public static IEnumerable<FaultMeans> Of(Func<LinkController?> proxy)
+    public static IEnumerable<FaultProvider> Of(Func<LinkController?> proxy)
     {
-        return FaultKinds.All.Where(kind => kind.Links is not null).Select(kind => kind == FaultKinds.Reset
-            ? new FaultMeans(
-                kind, (fault, node, cancel) => Links(kind).ResetAsync(fault, node, cancel),
-                (fault, node, cancel) => Links(kind).ReconnectAsync(fault, node, cancel))
-            : new FaultMeans(
-                kind, (fault, node, cancel) => Links(kind).InflictAsync(fault, node, cancel),
-                (fault, node, cancel) => Links(kind).RelieveAsync(fault, node, cancel)));
+        return FaultKinds.All.Where(kind => kind.NeedsLinkProxy).Select(kind => new FaultProvider(
+            kind,
+            async (fault, node, cancel) => await (kind == FaultKinds.Reset
+                ? Links(kind).ResetAsync(fault, node, cancel)
+                : Links(kind).InjectAsync(fault, node, cancel)).ConfigureAwait(false),
+            async (fault, node, cancel) => await (kind == FaultKinds.Reset
+                ? Links(kind).ReconnectAsync(fault, node, cancel)
+                : Links(kind).HealAsync(fault, node, cancel)).ConfigureAwait(false))
+        {
+            Prepare = launch => launch with { LinkProxy = true },
+        });
 
         LinkController Links(FaultKind kind) => proxy() ?? throw new NodeControlException(
             $"{kind} needs a cluster whose links run through the link proxy");

@@ -21,8 +21,10 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The means.</summary>
-    public FaultMeans Means => new(FaultKinds.LossyLink, InflictAsync, RelieveAsync);
+    public FaultProvider Provider => new(FaultKinds.LossyLink, InjectAsync, HealAsync)
+    {
+        Prepare = launch => launch with { PacketQueue = true },
+    };
 
     /// <summary>What netem shall do, in the words of <c>tc</c>.</summary>
     public static string NetemOf(PlannedFault fault)
@@ -40,7 +42,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     private IPacketQueue Queue => queue()
         ?? throw new NodeControlException("the cluster was started without a way to lose packets");
 
-    private async Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var netem = NetemOf(fault);
         try
@@ -73,7 +75,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
         }
     }
 
-    private async Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var counts = await Queue.CountAsync(node, cancel).ConfigureAwait(false);
         await Queue.EndAsync(node, cancel).ConfigureAwait(false);

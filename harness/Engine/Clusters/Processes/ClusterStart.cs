@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Injectors;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Clusters.Processes;
 
@@ -97,7 +98,7 @@ internal static class ClusterStart
         Strategy = options.Strategy,
         DataElements = options.DataElements,
         Settings = options.Settings,
-        Durability = options.Durability,
+        Durability = options.Durability.Word(),
         Seed = options.Seed,
         NodeProgram = options.NodeProgram,
         LogFolder = options.LogFolder,

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Testbed.Harness.Systems;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Clusters.Processes;
 
@@ -75,9 +76,13 @@ internal sealed record ClusterState
     [JsonIgnore]
     public string? Certificates => Tls ? CertificatesIn(Folder) : null;
 
+    /// <summary>A node that ends forgets.</summary>
+    [JsonIgnore]
+    public bool IsVolatile => DurabilityWords.Parse(Durability) == Operations.Durability.Memory;
+
     /// <summary>What the nodes hold outlives their processes, and lies there.</summary>
     [JsonIgnore]
-    public bool HasKeptData => Durability != "memory" && Directory.Exists(DataFolder);
+    public bool HasKeptData => !IsVolatile && Directory.Exists(DataFolder);
 
     /// <summary>The system.</summary>
     [JsonIgnore]

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Clusters.Processes;
 
@@ -79,20 +80,21 @@ internal sealed class DetachedCluster : IDisposable
         : "up";
 
     /// <summary>Status of a node by name; null when it does not answer.</summary>
-    public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(int node, CancellationToken cancel) =>
+    public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel) =>
         StateOf(node) == "up"
-            ? await NodeStatus.AskAsync(Probe, State.Members[node].Address, StatusLimit, cancel)
+            ? await NodeStatus.AskAsync(
+                Probe, State.Members[node].Address, StatusLimit, TimeProvider.System, cancel)
                 .ConfigureAwait(false)
             : null;
 
     /// <summary>What every node has of its share, and what each says.</summary>
-    public async Task<(ClusterPicture Picture, IReadOnlyList<IReadOnlyDictionary<string, string>?> Statuses)>
+    public async Task<(ClusterPicture Picture, IReadOnlyList<NodeStatus?> Statuses)>
         LookAsync(CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(State.Members.Select((_, i) => StatusAsync(i, cancel)))
             .ConfigureAwait(false);
         var picture = ClusterPicture.Of(
-            State.Strategy, State.DataElements, State.Durability == "memory", statuses, IsAlive,
+            State.Strategy, State.DataElements, State.IsVolatile, statuses, IsAlive,
             node => State.Members[node].Removed);
         return (picture, statuses);
     }
@@ -139,7 +141,8 @@ internal sealed class DetachedCluster : IDisposable
             Founders = State.Founders,
             DataElements = State.DataElements,
             Settings = State.Settings,
-            Durability = State.Durability,
+            Durability = DurabilityWords.Parse(State.Durability)
+                ?? throw new NodeControlException($"{_path} names no level of durability that is known here"),
             LogFolder = State.LogFolder,
             DataFolder = State.DataFolder,
             Seed = State.Seed,
@@ -147,7 +150,7 @@ internal sealed class DetachedCluster : IDisposable
         var data = Path.Combine(State.DataFolder, NameOf(node));
 
         // Whoever emptied a node's folder took its votes with it: as a founder it would vote twice.
-        var joins = member.Joins || (State.Durability != "memory" && !DataFolders.HoldsAnything(data));
+        var joins = member.Joins || (!State.IsVolatile && !DataFolders.HoldsAnything(data));
         var site = new NodeSite(member.Address, [.. State.Members.Select(m => m.Address)], data)
         {
             Metrics = member.Metrics, Certificates = State.Certificates,

@@ -18,6 +18,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     private readonly ProcessTree? _tree;
     private readonly string _logFile;
     private volatile bool _isEnding;
+    private volatile int _daemon;
 
     /// <summary>Starts it; throws <see cref="ClusterStartException"/>.</summary>
     /// <param name="name">For messages.</param>
@@ -61,7 +62,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     /// <summary>Called after each look at its processes, and after its exit.</summary>
     public Action Looked { get; set; } = () => { };
 
-    public string Where => FormattableString.Invariant($"pid {Pid}");
+    public string Where => FormattableString.Invariant($"pid {(_daemon == 0 ? Pid : _daemon)}");
 
     /// <summary>Those that lived when it was last looked at.</summary>
     public IEnumerable<(int Pid, string? StartToken)> Processes =>
@@ -72,9 +73,6 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     public string States => string.Concat(_tree?.Look().Select(stat => stat.State) ?? []);
 
     private string LastLogLine => LogTail.LastLine(_logFile, Ended?.Code);
-
-    /// <summary>An exit code in words.</summary>
-    public static string ExitText(int? code) => new NodeEnd(code).ToString();
 
     public Task<string> LastLogLineAsync() => Task.FromResult(LastLogLine);
 
@@ -177,8 +175,15 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         {
             // A launcher that succeeded has left a daemon, which is the node now. What a server that failed
             // has left would only hold its ports and files.
-            _ = code == 0 ? 0 : _tree.Signal(UnixSignal.Kill);
-            code = code == 0 ? null : code;
+            if (code == 0)
+            {
+                (code, _daemon) = (null, _tree.Look() is [var first, ..] ? first.Pid : 0);
+            }
+            else
+            {
+                _ = _tree.Signal(UnixSignal.Kill);
+            }
+
             Looked();
         }
 

@@ -65,30 +65,6 @@ internal static class NodeProgram
     }
 
     /// <summary>
-    /// Arguments of one node; <paramref name="addresses"/> as this node sees them, its own included.
-    /// </summary>
-    public static IEnumerable<string> Arguments(
-        ClusterOptions options, int node, IReadOnlyList<string> addresses, string dataFolder,
-        string metrics) =>
-        options.System.Arguments(new NodeStart
-        {
-            Node = node,
-            Addresses = addresses,
-            Layout = new ClusterLayout(options.Nodes, options.DataElements, options.Settings),
-            Founders = options.Founders,
-            Durability = options.Durability,
-            DataFolder = dataFolder,
-            Seed = options.Seed,
-            Metrics = metrics,
-            Certificates = options.Certificates,
-            EndsWithParent = options.TieToParent,
-            AllowsFaults = options.AllowsFaults,
-            Lies = options.LyingNodes.Contains(node),
-            Plant = options.Plant,
-            TestArguments = options.TestArguments,
-        });
-
-    /// <summary>
     /// How to start a command with its output in a file, and with a <see cref="ProcessMark"/>.
     /// </summary>
     public static ProcessStartInfo StartInfo(

@@ -9,27 +9,27 @@ internal static class ShareProgress
     /// <summary>
     /// Changes whenever the node gets something; what clients write to the others meanwhile does not count.
     /// </summary>
-    public static string Mark(int node, IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses)
+    public static string Mark(int node, IReadOnlyList<NodeStatus?> statuses)
     {
         string[] own =
         [
             "part", "applied_index", "snapshots_installed", "standing", "slots_ready", "rebuilt_bytes",
             "missing_elements",
         ];
-        return string.Join(' ', own.Select(name => NodeStatus.Text(statuses[node], name))
-            .Concat(statuses.Select(status => NodeStatus.Text(status, "snapshot_bytes_sent"))));
+        return string.Join(' ', own.Select(name => statuses[node]?.Text(name) ?? "")
+            .Concat(statuses.Select(status => status?.Text("snapshot_bytes_sent") ?? "")));
     }
 
     /// <summary>The line.</summary>
-    public static string Of(int node, IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses)
+    public static string Of(int node, IReadOnlyList<NodeStatus?> statuses)
     {
         var status = statuses[node];
-        long Number(string name) => NodeStatus.Number(status, name) ?? 0;
+        long Number(string name) => status?.Number(name) ?? 0;
         var how = status is null ? "does not answer"
-            : KnownSystems.Of(NodeStatus.Text(status, "strategy")).Facts.HasLeader
-            ? Invariant($"{NodeStatus.Text(status, "part")}, has applied {Number("applied_index"):N0} of ")
+            : KnownSystems.Of(status.Strategy).Facts.HasLeader
+            ? Invariant($"{status.Text("part")}, has applied {Number("applied_index"):N0} of ")
                 + Invariant($"{Commit(statuses):N0} entries, {Number("snapshots_installed")} snapshots")
-            : RebuildStatus.Of(status) is { CameBackEmpty: true, Standing: not "ready" } rebuild
+            : status.Rebuild is { CameBackEmpty: true, IsReady: false } rebuild
             ? Invariant($"{rebuild.Standing}, {rebuild.SlotsReady} of {rebuild.Slots} slots, ")
                 + Invariant($"{rebuild.RebuiltBytes / 1e6:F1} MB{Left(rebuild)}")
             : Invariant($"compares keys with the others, lacks {Number("missing_elements"):N0} elements");
@@ -39,8 +39,8 @@ internal static class ShareProgress
     private static string Left(RebuildStatus rebuild) =>
         rebuild.LeftMillis > 0 ? Invariant($", about {rebuild.LeftMillis / 1e3:F0} s left") : "";
 
-    private static long Commit(IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses) =>
-        statuses.Max(s => NodeStatus.Number(s, "commit_index") ?? 0);
+    private static long Commit(IReadOnlyList<NodeStatus?> statuses) =>
+        statuses.Max(s => s?.Number("commit_index") ?? 0);
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

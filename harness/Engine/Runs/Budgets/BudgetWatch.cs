@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Harness.Clusters;
 using Testbed.Operations;
 using Testbed.Results;
 
@@ -13,7 +14,7 @@ namespace Testbed.Harness.Runs.Budgets;
 /// <param name="statuses">What its nodes said of themselves when they were sampled last.</param>
 /// <param name="faults">What became of the faults so far.</param>
 internal sealed class BudgetWatch(
-    RunOptions options, Func<IReadOnlyList<IReadOnlyDictionary<string, string>?>> statuses,
+    RunOptions options, Func<IReadOnlyList<NodeStatus?>> statuses,
     Func<IReadOnlyList<FaultRecord>> faults)
 {
     /// <summary>Samples; 10 s, and evidence is looked for at most half as long.</summary>
@@ -78,5 +79,5 @@ internal sealed class BudgetWatch(
     private static bool IsVolatile(RunOptions options) => options.Level == Durability.Memory;
 
     private sealed record Sample(
-        long TNs, IReadOnlyList<string> States, IReadOnlyList<IReadOnlyDictionary<string, string>?> Said);
+        long TNs, IReadOnlyList<string> States, IReadOnlyList<NodeStatus?> Said);
 }

@@ -10,7 +10,7 @@ namespace Testbed.Harness.Runs.Budgets;
 /// <param name="IsAway">A fault is in force under which the cluster cannot count on it.</param>
 /// <param name="IsEmptied">A fault is in force after which it comes back with nothing.</param>
 internal readonly record struct SeenNode(
-    string State, IReadOnlyDictionary<string, string>? Status, bool IsAway = false, bool IsEmptied = false);
+    string State, NodeStatus? Status, bool IsAway = false, bool IsEmptied = false);
 
 /// <summary>
 /// How many nodes may still fail, whichever they are, by what the nodes themselves say they hold. Follows a
@@ -35,7 +35,7 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
     /// <summary>The budget at the next sample; its time is left 0.</summary>
     public BudgetRow Next(IReadOnlyList<SeenNode> nodes)
     {
-        IReadOnlyList<IReadOnlyDictionary<string, string>?> statuses = [.. nodes.Select(node => node.Status)];
+        IReadOnlyList<NodeStatus?> statuses = [.. nodes.Select(node => node.Status)];
         var leader = NodeStatus.Leader(statuses);
         var leading = leader is { } known ? statuses[known] : null;
         var isLed = !system.Facts.HasLeader

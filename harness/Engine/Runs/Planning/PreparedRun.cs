@@ -62,7 +62,7 @@ internal sealed record PreparedRun
         RunNeeds.Require(Options, Workload);
 
         // The certificate is made for the run where none is given.
-        return Clusters.ClusterFactory.CheckAsync(Options.Cluster, Options.ForCluster(Plan) with
+        return Clusters.ClusterFactory.CheckAsync(Options.Kind, Options.ForCluster(Plan) with
         {
             Certificates = Options.Certificates ?? (Options.Tls ? "" : null),
         }, cancel);

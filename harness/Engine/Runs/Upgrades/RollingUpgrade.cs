@@ -108,7 +108,7 @@ internal sealed class RollingUpgrade(
             record = record with
             {
                 State = FaultState.Applied, AppliedNanos = wanted, ObservedNanos = gone,
-                HealRequestedNanos = gone, Evidence = ended,
+                HealRequestedNanos = gone, Evidence = ended.ToString(),
             };
             tracker.Updated(record);
             var started = await cluster.StartAsync(node, cancel).ConfigureAwait(false);

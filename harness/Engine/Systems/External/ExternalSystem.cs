@@ -149,7 +149,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     /// <inheritdoc/>
     public override IEnumerable<string> Arguments(NodeStart node) => Expanded(
-        [.. file.Arguments, .. file.Levels.First(level => level.Level.Word() == node.Durability).Arguments],
+        [.. file.Arguments, .. file.Levels.First(level => level.Level == node.Durability).Arguments],
         node);
 
     /// <inheritdoc/>

@@ -1,6 +1,5 @@
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
@@ -125,11 +124,11 @@ public sealed class RunOptionTests
         {
             Strategy = "ecc", LogFolder = "logs", DataFolder = "data", Seed = 1, Settings = settings,
         };
-        var words = NodeProgram.Arguments(
-            cluster, 0, ["127.0.0.1:1", "127.0.0.1:2"], "data/n0", "off").ToList();
+        var words = NodeLaunch.Of(cluster, 0, new("", ["127.0.0.1:1", "127.0.0.1:2"], "data/n0"), new(), joins: false)
+                .Arguments.ToList();
         Assert.Equal("2097152", words[words.IndexOf("--rebuild-rate") + 1]);
-        Assert.DoesNotContain("--rebuild-rate", NodeProgram.Arguments(
-            cluster with { Settings = SystemSettings.None }, 0, ["127.0.0.1:1"], "data/n0", "off"));
+        Assert.DoesNotContain("--rebuild-rate", NodeLaunch.Of(cluster with { Settings = SystemSettings.None }, 0, new("", ["127.0.0.1:1"], "data/n0"), new(), joins: false)
+                .Arguments);
     }
 
     [Fact]

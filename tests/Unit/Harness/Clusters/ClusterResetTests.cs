@@ -10,15 +10,12 @@ public sealed class ClusterResetTests
 {
     private static readonly string[] Addresses = ["a:1", "a:2", "a:3"];
 
-    private static Dictionary<string, string> Status(
-        int node, string standing, uint incarnation, string strategy = "ecc") => new()
-    {
-        ["node"] = string.Create(CultureInfo.InvariantCulture, $"n{node}"),
-        ["nodes"] = "3",
-        ["strategy"] = strategy,
-        ["standing"] = standing,
-        ["incarnation"] = incarnation.ToString(CultureInfo.InvariantCulture),
-    };
+    private static NodeStatus Status(int node, string standing, uint incarnation, string strategy = "ecc") => new(
+    [
+        new("node", string.Create(CultureInfo.InvariantCulture, $"n{node}")), new("nodes", "3"),
+        new("strategy", strategy), new("standing", standing),
+        new("incarnation", incarnation.ToString(CultureInfo.InvariantCulture)),
+    ]);
 
     [Fact]
     public void Every_node_of_a_lost_cluster_is_reset_under_its_own_incarnation() => Assert.Equal(
@@ -60,7 +57,7 @@ public sealed class ClusterResetTests
     [Fact]
     public void A_rebuild_is_shown_while_it_runs_and_when_it_is_over()
     {
-        var status = Status(1, "recovering", 1);
+        var status = Status(1, "recovering", 1).ToDictionary();
         foreach (var (name, value) in new[]
         {
             ("came_back_empty", "1"), ("slots", "256"), ("slots_ready", "12"), ("rebuilt_bytes", "3000"),
@@ -71,12 +68,12 @@ public sealed class ClusterResetTests
         }
 
         Assert.Equal(["recovering", "12/256", "3000", "9500", "8.1 s left"],
-            RebuildStatus.Cells(RebuildStatus.Of(status)));
+            RebuildStatus.Cells(new NodeStatus(status).Rebuild));
         status["standing"] = "ready";
-        Assert.Equal("took 0.4 s", RebuildStatus.Cells(RebuildStatus.Of(status))[4]);
+        Assert.Equal("took 0.4 s", RebuildStatus.Cells(new NodeStatus(status).Rebuild)[4]);
         status["came_back_empty"] = "0";
-        Assert.Equal(["ready", "12/256", "", "", ""], RebuildStatus.Cells(RebuildStatus.Of(status)));
-        Assert.Null(RebuildStatus.Of(Status(0, "", 1, "raft")));
+        Assert.Equal(["ready", "12/256", "", "", ""], RebuildStatus.Cells(new NodeStatus(status).Rebuild));
+        Assert.Null(Status(0, "", 1, "raft").Rebuild);
         Assert.All(RebuildStatus.Cells(null), Assert.Empty);
     }
 }

@@ -146,6 +146,11 @@ public sealed class ClusterTests
         await using var cluster = await StartAsync();
         _ = await Assert.ThrowsAsync<NodeControlException>(() => cluster[0].StartAsync(Cancel));
         _ = await Assert.ThrowsAsync<NodeControlException>(() => cluster[0].ResumeAsync(Cancel));
+        var oom = new PlannedFault
+        {
+            Id = 1, Kind = FaultKinds.Oom, Target = FaultTarget.Node(0), AtNanos = 0,
+        };
+        _ = await Assert.ThrowsAsync<NodeControlException>(() => cluster.InjectAsync(oom, 0, Cancel));
         _ = await cluster[0].PauseAsync(Cancel);
         Assert.Equal(1, await cluster.LeaderAsync(Cancel));
         Assert.Equal(0, Assert.IsType<NodeStopped>(await cluster[0].StopAsync(Cancel)).Exit?.Code);

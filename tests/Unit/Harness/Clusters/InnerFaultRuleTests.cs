@@ -1,6 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Tests.Unit.Faults;
+using Testbed.Harness.Clusters.Providers;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -10,26 +10,26 @@ public sealed class InnerFaultRuleTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("exit code 74, pid 7", false)]
-    [InlineData("container exited: exit code 74", false)]
-    [InlineData("exit code 70, pid 7", true)]
-    [InlineData("container exited: exit code 134", true)]
-    public async Task A_node_that_ends_while_its_disk_fails_but_not_for_that_has_crashed(string how, bool hasCrashed)
+    [InlineData(74, false)]
+    [InlineData(70, true)]
+    [InlineData(174, true)]
+    public async Task A_node_that_ends_while_its_disk_fails_but_not_for_that_has_crashed(int code, bool hasCrashed)
     {
-        List<string> crashes = [];
-        var faults = new InnerFaults(
-            new FakeNodes(3, new ManualTime()), _ => "127.0.0.1:1", (_, _, _) => Task.FromResult(how),
-            (_, what) => crashes.Add(what));
-        var means = faults.Means.Single(each => each.Kind == FaultKinds.DiskError);
+        var host = new FakeHost(TimeProvider.System);
+        await using var cluster = await Cluster.StartAsync(
+            new ClusterOptions { Strategy = "raft", LogFolder = "logs", DataFolder = "data", Seed = 7 }, _ => host,
+            Cancel);
+        List<int> crashed = [];
+        cluster.UnexpectedExit += (node, _) => crashed.Add(node);
         var fault = new PlannedFault
         {
             Id = 1, Kind = FaultKinds.DiskError, Target = FaultTarget.Node(2), AtNanos = 0,
         };
 
-        Assert.StartsWith(how, await means.Inflict(fault, 2, Cancel), StringComparison.Ordinal);
-        string[] told = hasCrashed
-            ? [$"n2 ended by itself while its disk failed, but not for that: {how}"] : [];
-        Assert.Equal(told, crashes);
+        var injected = cluster.InjectAsync(fault, 2, Cancel);
+        host.Crash(2, code);
+        Assert.StartsWith($"exit code {code}, ", (await injected).ToString(), StringComparison.Ordinal);
+        Assert.Equal(hasCrashed ? [2] : [], crashed);
     }
 
     [Theory]
@@ -41,5 +41,5 @@ public sealed class InnerFaultRuleTests
     [InlineData(0.02, 1, false)]
     public void A_clock_that_does_not_obey_is_told_from_one_that_is_read_inexactly(
         double measured, double asked, bool isNear) =>
-        Assert.Equal(isNear, InnerFaults.IsNear(measured, asked));
+        Assert.Equal(isNear, InProcessFaults.IsNear(measured, asked));
 }

@@ -1,4 +1,5 @@
-using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Providers;
+using Testbed.Injectors;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -10,7 +11,7 @@ public sealed class LastingUndoTests
     public async Task Who_gave_up_waiting_and_asks_again_hears_how_the_same_undoing_ends()
     {
         await using var undo = new LastingUndo(2);
-        var returned = new TaskCompletionSource<string>();
+        var returned = new TaskCompletionSource<FaultEvidence>();
         using var endOfRun = new CancellationTokenSource();
         var first = undo.RunAsync(1, _ => returned.Task, endOfRun.Token);
         await endOfRun.CancelAsync();
@@ -18,7 +19,7 @@ public sealed class LastingUndoTests
         var second = undo.RunAsync(1, _ => throw new InvalidOperationException("begun twice"), Cancel);
         returned.SetResult("n1 votes");
         Assert.Equal("n1 votes", await second);
-        Assert.Equal("another", await undo.RunAsync(1, _ => Task.FromResult("another"), Cancel));
+        Assert.Equal("another", await undo.RunAsync(1, _ => Task.FromResult<FaultEvidence>("another"), Cancel));
     }
 
     [Fact]

@@ -12,13 +12,13 @@ public sealed class MemberChangesTests
     [InlineData("n0.1 n3.2", "n0.1 n1.1", "n2.4", 4)]
     public void The_lowest_number_that_is_no_member_is_free(
         string voters, string outgoing, string learners, int free) =>
-        Assert.Equal(free, MemberChanges.FreeNumber(Status(voters, outgoing, learners)));
+        Assert.Equal(free, MemberChanges.FreeNumber(new(Status(voters, outgoing, learners))));
 
     [Fact]
     public void A_full_cluster_has_no_free_number()
     {
         var all = string.Join(' ', Enumerable.Range(0, 32).Select(n => $"n{n}.1"));
-        var e = Assert.Throws<NodeControlException>(() => MemberChanges.FreeNumber(Status(all, "", "")));
+        var e = Assert.Throws<NodeControlException>(() => MemberChanges.FreeNumber(new(Status(all, "", ""))));
         Assert.Equal("a cluster has at most 32 nodes", e.Message);
     }
 

@@ -125,8 +125,8 @@ public sealed class AttachmentTests
         Assert.Equal((2.5, 9, 8), (rows[1].CpuSeconds, rows[1].RssBytes, rows[1].DiskWriteBytes));
         Assert.Null(rows[2].CpuSeconds);
         Assert.Equal(1, await cluster.LeaderAsync(Cancel));
-        await Assert.ThrowsAsync<NodeControlException>(() => cluster.KillAsync(0, Cancel));
-        await Assert.ThrowsAsync<NodeControlException>(() => cluster.StartAsync(0, Cancel));
+        await Assert.ThrowsAsync<NodeControlException>(() => ((ICluster)cluster).KillAsync(0, Cancel));
+        await Assert.ThrowsAsync<NodeControlException>(() => ((ICluster)cluster).StartAsync(0, Cancel));
     }
 
     /// <summary>Nodes a0:1, a1:1, ... that say what the test wants.</summary>

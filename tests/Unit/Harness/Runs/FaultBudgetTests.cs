@@ -77,7 +77,7 @@ public sealed class FaultBudgetTests
             Node = 4, State = FaultState.Applied, RequestedNanos = 0, AppliedNanos = 0,
         };
         const string whole = "wwwww";
-        IReadOnlyDictionary<string, string>?[] said =
+        NodeStatus?[] said =
         [
             .. whole.Select((letter, node) =>
                 kind.EndsNode && node == 4 ? null : Seen(whole, letter, node).Status),
@@ -96,7 +96,7 @@ public sealed class FaultBudgetTests
     {
         Assert.True(FaultText.TryTarget(target, out var sides));
         const string whole = "wwwww";
-        IReadOnlyDictionary<string, string>?[] said =
+        NodeStatus?[] said =
             [.. whole.Select((letter, node) => Seen(whole, letter, node).Status)];
         Assert.Equal(expected, Watched(said, "memory", new FaultRecord
         {
@@ -109,7 +109,7 @@ public sealed class FaultBudgetTests
     public void A_fault_that_is_known_late_counts_from_when_it_was_in_force()
     {
         const string whole = "wwwww";
-        IReadOnlyDictionary<string, string>?[] said =
+        NodeStatus?[] said =
             [.. whole.Select((letter, node) => Seen(whole, letter, node).Status)];
         var fault = new FaultRecord
         {
@@ -197,7 +197,7 @@ public sealed class FaultBudgetTests
 
     /// <summary>The budget of five nodes of which all processes live, under a fault.</summary>
     private static string Watched(
-        IReadOnlyDictionary<string, string>?[] said, string level, FaultRecord fault)
+        NodeStatus?[] said, string level, FaultRecord fault)
     {
         var watch = new BudgetWatch(
             new RunOptions { Strategy = "raft", Durability = level }, () => said, () => [fault]);
@@ -225,7 +225,7 @@ public sealed class FaultBudgetTests
         };
         return letter switch
         {
-            'w' or 'r' or 'f' => new SeenNode("up", status),
+            'w' or 'r' or 'f' => new SeenNode("up", new(status)),
             'q' => new SeenNode("up", null),
             'p' => new SeenNode("paused", null, IsAway: true),
             'e' => new SeenNode("down", null, IsAway: true, IsEmptied: true),
@@ -237,7 +237,7 @@ public sealed class FaultBudgetTests
     {
         var figures = new Figures();
         report(figures);
-        return new SeenNode("up", new Dictionary<string, string>(figures.All) { ["node"] = $"n{node}" });
+        return new SeenNode("up", new(new Dictionary<string, string>(figures.All) { ["node"] = $"n{node}" }));
     }
 
     /// <summary>

@@ -70,6 +70,27 @@ public sealed class LossTests : IDisposable
         Assert.NotNull(watch.CaughtUpNanos(2));
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(long.MaxValue, false)]
+    public async Task Only_a_fault_that_came_after_a_node_was_back_ends_its_catching_up(long second, bool caughtUp)
+    {
+        var watch = new CatchUpWatch(_cluster, new RunClock())
+        {
+            AppliedNanos = fault => fault == 2 ? second : 0,
+        };
+        _nodes.Say(2, "recovering", slotsReady: 9);
+        watch.Begin(1, 2, Cancel);
+        watch.Begin(2, 2, Cancel);
+        if (caughtUp)
+        {
+            _nodes.Say(2, "ready", slotsReady: 256, caughtUp: true);
+        }
+
+        await watch.WaitAsync().WaitAsync(TimeSpan.FromSeconds(30), Cancel);
+        Assert.Equal(caughtUp, watch.CaughtUpNanos(1) is not null);
+    }
+
     [Fact]
     public async Task A_fault_of_two_nodes_is_made_good_once_both_have_caught_up()
     {
@@ -166,7 +187,7 @@ public sealed class LossTests : IDisposable
         }
 
         await _watch.WaitAsync();
-        NodeRow Row(int node) => NodeStatus.Row($"n{node}", "up", default, _nodes.StatusOf(node));
+        NodeRow Row(int node) => NodeStatus.Row($"n{node}", "up", default, new(_nodes.StatusOf(node)));
         _nodes.Say(3, "ready", slotsReady: 256, empty: false);
         _nodes.Say(4, "ready", slotsReady: 256, empty: false);
         return Build(options, new RunFindings

@@ -117,25 +117,25 @@ public sealed class RollingUpgradeTests : IDisposable
 
         public void UseProgram(int node, string program) => _programs[node] = program;
 
-        public Task<string> StopAsync(int node, CancellationToken cancel)
+        public Task<FaultEvidence> StopAsync(int node, CancellationToken cancel)
         {
             _log.Enqueue($"n{node} ends");
-            return Task.FromResult("exit code 0");
+            return Task.FromResult<FaultEvidence>("exit code 0");
         }
 
-        public Task<string> StartAsync(int node, CancellationToken cancel)
+        public Task<FaultEvidence> StartAsync(int node, CancellationToken cancel)
         {
             if (node == Broken)
             {
-                return Task.FromException<string>(new NodeControlException($"n{node} did not start"));
+                return Task.FromException<FaultEvidence>(new NodeControlException($"n{node} did not start"));
             }
 
             _asked[node] = 0;
             _log.Enqueue($"n{node} runs {_programs[node]}");
-            return Task.FromResult("serves");
+            return Task.FromResult<FaultEvidence>("serves");
         }
 
-        public Task<IReadOnlyDictionary<string, string>?> StatusAsync(int node, CancellationToken cancel)
+        public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
         {
             var asked = Interlocked.Increment(ref _asked[node]);
             if (asked == Questions && !StaysBehind)
@@ -143,26 +143,14 @@ public sealed class RollingUpgradeTests : IDisposable
                 _log.Enqueue($"n{node} holds");
             }
 
-            return Task.FromResult<IReadOnlyDictionary<string, string>?>(new Dictionary<string, string>
+            return Task.FromResult<NodeStatus?>(new(new Dictionary<string, string>
             {
                 ["source"] = _programs[node],
                 ["caught_up"] = asked >= Questions && !StaysBehind ? "1" : "0",
-            });
+            }));
         }
 
         public Task<NodeRow> SampleAsync(int node, CancellationToken cancel) => Never<NodeRow>();
-
-        public Task<string> KillAsync(int node, CancellationToken cancel) => Never<string>();
-
-        public Task<string> PauseAsync(int node, CancellationToken cancel) => Never<string>();
-
-        public Task<string> ResumeAsync(int node, CancellationToken cancel) => Never<string>();
-
-        public Task<string> InflictAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-            Never<string>();
-
-        public Task<string> RelieveAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-            Never<string>();
 
         public Task<int?> LeaderAsync(CancellationToken cancel) => Never<int?>();
 

@@ -270,7 +270,8 @@ public sealed class SystemFileTests
     internal static NodeStart Start(int node, string level) => new()
     {
         Node = node, Addresses = [.. Places.Select(place => place.Address)], Places = Places,
-        Layout = new ClusterLayout(Places.Length, 1, SystemSettings.None), Durability = level,
+        Layout = new ClusterLayout(Places.Length, 1, SystemSettings.None),
+        Durability = DurabilityWords.Parse(level)!.Value,
         DataFolder = $"/d/n{node}", Seed = 1, Metrics = "off",
     };
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
@@ -9,6 +10,7 @@ using Testbed.Harness.Systems.Raft;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 using Sample = Testbed.Tests.Unit.Results.Sample;
+using Testbed.Tests.Unit.Clusters;
 
 namespace Testbed.Tests.Unit.Systems;
 
@@ -44,7 +46,8 @@ public sealed class SystemTests
             Strategy = name, LogFolder = "logs", DataFolder = "data", Seed = 1, Settings = settings,
         };
         string[] Given(ClusterOptions of) =>
-            [.. NodeProgram.Arguments(of, 0, ["127.0.0.1:1"], "data/n0", "off")
+            [.. NodeLaunch.Of(of, 0, new("", ["127.0.0.1:1"], "data/n0"), new(), joins: false)
+                .Arguments
                 .Intersect(KnownSystems.Options.Select(option => option.Name))];
 
         Assert.Equal(options.System.Options.Select(option => option.Name), Given(options));
@@ -53,13 +56,18 @@ public sealed class SystemTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Only_nodes_of_a_run_that_harms_them_from_within_are_told_to_let_it(string name)
+    public async Task Only_nodes_of_a_run_that_harms_them_from_within_are_told_to_let_it(string name)
     {
         var options = new ClusterOptions { Strategy = name, LogFolder = "logs", DataFolder = "data", Seed = 1 };
-        IEnumerable<string> Arguments(ClusterOptions of) =>
-            NodeProgram.Arguments(of, 0, ["127.0.0.1:1"], "data/n0", "off");
-        Assert.DoesNotContain("--allow-faults", Arguments(options));
-        Assert.Contains("--allow-faults", Arguments(options with { AllowsFaults = true }));
+        Assert.DoesNotContain("--allow-faults", await ArgumentsAsync(options));
+        Assert.Contains("--allow-faults", await ArgumentsAsync(options with { Faults = [FaultKinds.Clock] }));
+
+        static async Task<IReadOnlyList<string>> ArgumentsAsync(ClusterOptions of)
+        {
+            var host = new FakeHost(TimeProvider.System);
+            await using var cluster = await Cluster.StartAsync(of, _ => host, CancellationToken.None);
+            return host.Launches.First().Arguments;
+        }
     }
 
     [Fact]

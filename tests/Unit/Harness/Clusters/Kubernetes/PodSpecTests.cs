@@ -4,6 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Kubernetes;
 using Testbed.Harness.Clusters.Kubernetes.Pods;
+using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -43,7 +44,7 @@ public sealed class PodSpecTests
     [Fact]
     public void A_node_that_must_keep_what_it_acknowledged_has_a_volume_that_outlives_its_Pod()
     {
-        var volume = Assert.Single(PodOf(Options() with { Durability = "fsync" }).Spec.Volumes);
+        var volume = Assert.Single(PodOf(Options() with { Durability = Durability.Fsync }).Spec.Volumes);
         var claim = PodSpecs.Claim(Id, "n1", KubeLabels.Of(Id, "run"), 1 << 30);
 
         Assert.Null(volume.EmptyDir);
@@ -103,7 +104,7 @@ public sealed class PodSpecTests
     {
         var (little, all) = (Options() with { NodeAccess = "direct" }, Options() with
         {
-            NodeAccess = "published", Durability = "fsync", Certificates = "/tmp/secret",
+            NodeAccess = "published", Durability = Durability.Fsync, Certificates = "/tmp/secret",
         });
 
         Assert.Equal(

@@ -69,14 +69,14 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var kind = FaultKinds.Find(name)!;
         await TalkAsync(0, 1);
         var fault = Fault(1, kind, 1);
-        var applied = await _controller.InflictAsync(fault, 1, Cancel);
+        var applied = await _controller.InjectAsync(fault, 1, Cancel);
         Assert.Matches(@"^nothing passed for \d+ ms; held back: ", applied);
         Assert.Equal(kind != FaultKinds.PartitionOut,
             applied.Contains("1 connection towards n1", StringComparison.Ordinal));
         Assert.Equal(kind != FaultKinds.PartitionIn,
             applied.Contains("1 connection from n1", StringComparison.Ordinal));
 
-        var healed = await _controller.RelieveAsync(fault, 1, Cancel);
+        var healed = await _controller.HealAsync(fault, 1, Cancel);
         Assert.Matches(
             @"^bytes flow (to and from|to|from) n1 again \d+ ms after the links were mended; ", healed);
         Assert.True(IsFree());
@@ -88,7 +88,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         await TalkAsync(0, 2);
         using var impatient = await ControllerAsync(Limits with { Effect = TimeSpan.FromMilliseconds(200) });
         var e = await Assert.ThrowsAsync<NodeControlException>(
-            () => impatient.InflictAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
+            () => impatient.InjectAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
         Assert.Equal(
             "nobody sent anything over the cut links of n1 for 0.2 s, so the cut had no effect", e.Message);
         Assert.True(IsFree());
@@ -103,11 +103,11 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var one = Fault(1, FaultKinds.Partition, 1);
         var two = Fault(2, FaultKinds.Partition, 2);
         await Task.WhenAll(
-            _controller.InflictAsync(one, 1, Cancel), _controller.InflictAsync(two, 2, Cancel));
-        await _controller.RelieveAsync(one, 1, Cancel);
+            _controller.InjectAsync(one, 1, Cancel), _controller.InjectAsync(two, 2, Cancel));
+        await _controller.HealAsync(one, 1, Cancel);
         Assert.True(Stalls("n1", "n2"));
         Assert.False(Stalls("n0", "n1"));
-        await _controller.RelieveAsync(two, 2, Cancel);
+        await _controller.HealAsync(two, 2, Cancel);
         Assert.True(IsFree());
     }
 
@@ -118,10 +118,10 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         await TalkAsync(1, 2);
         var inside = Fault(1, FaultKinds.PartitionIn, 1);
         var around = Fault(2, FaultKinds.Isolate, 1);
-        await _controller.InflictAsync(inside, 1, Cancel);
-        await _controller.InflictAsync(around, 1, Cancel);
+        await _controller.InjectAsync(inside, 1, Cancel);
+        await _controller.InjectAsync(around, 1, Cancel);
         Assert.Equal(
-            "lifted; its links stay cut by other faults", await _controller.RelieveAsync(inside, 1, Cancel));
+            "lifted; its links stay cut by other faults", await _controller.HealAsync(inside, 1, Cancel));
     }
 
     [Fact]
@@ -134,11 +134,11 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var fault = Fault(1, FaultKinds.Partition, 0) with { Target = sides };
         Assert.Matches(
             @"^nothing passed for \d+ ms; held back: .* towards n0,n1, .* from n0,n1$",
-            await _controller.InflictAsync(fault, FaultTarget.NoNode, Cancel));
+            await _controller.InjectAsync(fault, FaultTarget.NoNode, Cancel));
         Assert.True(Stalls("n0", "n2") && Stalls("n2", "n1"));
         Assert.False(Stalls("n0", "n1") || Stalls("n1", "n0"));
         Assert.StartsWith(
-            "bytes flow to and from n0,n1 again ", await _controller.RelieveAsync(fault, FaultTarget.NoNode, Cancel),
+            "bytes flow to and from n0,n1 again ", await _controller.HealAsync(fault, FaultTarget.NoNode, Cancel),
             StringComparison.Ordinal);
     }
 
@@ -147,7 +147,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
     {
         await TalkAsync(0, 1);
         var fault = Fault(1, FaultKinds.SlowLink, 1) with { Amounts = [20e6, 0, 0] };
-        var applied = Slow().Match(await _controller.InflictAsync(fault, 1, Cancel));
+        var applied = Slow().Match(await _controller.InjectAsync(fault, 1, Cancel));
         Assert.True(applied.Success);
         foreach (var way in (string[])["towards", "from"])
         {
@@ -156,7 +156,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
 
         Assert.Matches(
             @"^bytes flow to and from n1 again \d+ ms after the links were mended; they had taken \d+\.\d ms on average, \d+\.\d ms at most$",
-            await _controller.RelieveAsync(fault, 1, Cancel));
+            await _controller.HealAsync(fault, 1, Cancel));
         Assert.All(Names, name => Assert.True(name == "n1" || IsQuick(name, "n1")));
     }
 
@@ -167,7 +167,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         using var impatient = await ControllerAsync(Limits with { Effect = TimeSpan.FromMilliseconds(200) });
         var fault = Fault(1, FaultKinds.SlowLinkIn, 1) with { Amounts = [0, 0, 1e12] };
         var e = await Assert.ThrowsAsync<NodeControlException>(
-            () => impatient.InflictAsync(fault, 1, Cancel));
+            () => impatient.InjectAsync(fault, 1, Cancel));
         Assert.Equal(
             "nothing on the links of n1 took longer or had to wait within 0.2 s; asked for: rate 1TB",
             e.Message);
@@ -197,7 +197,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
     {
         await _control.DisposeAsync();
         _ = await Assert.ThrowsAsync<NodeControlException>(
-            () => _controller.RelieveAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
+            () => _controller.HealAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
         Assert.Null(await LinkControl.ConnectAsync("127.0.0.1:1", TimeSpan.Zero, Cancel));
     }
 

@@ -40,14 +40,14 @@ public sealed class PacketFaultTests
     public async Task A_fault_is_applied_once_a_packet_was_lost_and_undone_with_what_became_of_them()
     {
         var queue = new FakeQueue([default, new(12, 0, 0), new(31, 2, 0), new(100, 6, 0)]);
-        var (fault, means) = (PlanOf("lossy-link:1@1s").Faults[0], new PacketFaults(() => queue).Means);
+        var (fault, provider) = (PlanOf("lossy-link:1@1s").Faults[0], new PacketFaults(() => queue).Provider);
         Assert.Equal(
             "of 33 packets 2 (6.1 %) were lost, 0 overtook others; asked for: loss 5%",
-            await means.Inflict(fault, 1, Cancel));
+            await provider.Inject(fault, 1, Cancel));
         Assert.Equal("loss 5%", queue.Netem);
         Assert.Equal(
             "netem removed; of 106 packets 6 (5.7 %) were lost, 0 overtook others; asked for: loss 5%",
-            await means.Relieve(fault, 1, Cancel));
+            await provider.Heal(fault, 1, Cancel));
         Assert.Null(queue.Netem);
     }
 
@@ -55,9 +55,9 @@ public sealed class PacketFaultTests
     public async Task What_the_kernel_refuses_is_said_and_nothing_is_left()
     {
         var queue = new FakeQueue([]);
-        var means = new PacketFaults(() => queue).Means;
+        var provider = new PacketFaults(() => queue).Provider;
         await Assert.ThrowsAsync<NodeControlException>(
-            () => means.Inflict(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
+            () => provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
         Assert.Null(queue.Netem);
         Assert.Equal(
             "the kernel's netem cannot be used: tc says RTNETLINK answers: Operation not permitted",
@@ -69,7 +69,7 @@ public sealed class PacketFaultTests
     {
         var queue = new FakeQueue([]) { RefusesEnd = true };
         var refusal = await Assert.ThrowsAsync<NodeControlException>(
-            () => new PacketFaults(() => queue).Means.Inflict(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
+            () => new PacketFaults(() => queue).Provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
         Assert.EndsWith("tc says no", refusal.Message, StringComparison.Ordinal);
     }
 

@@ -18,14 +18,14 @@ public sealed class ProcessHostTests
         await using var cluster = await nodes.StartAsync(nodes.Options(2), Cancel);
         Assert.Equal(2, cluster.Addresses.Distinct().Count());
 
-        var evidence = await cluster.KillAsync(1, Cancel);
+        var evidence = (await cluster.KillAsync(1, Cancel)).ToString();
         Assert.Contains("exit code 137 (SIGKILL)", evidence, StringComparison.Ordinal);
         var rows = await cluster.SampleAsync(Cancel);
         Assert.Equal(["up", "down"], rows.Select(r => r.State));
         Assert.NotNull(rows[0].RssBytes);
         Assert.Null(rows[1].RssBytes);
 
-        var again = await cluster.StartAsync(1, Cancel);
+        var again = (await cluster.StartAsync(1, Cancel)).ToString();
         Assert.Contains("serving after", again, StringComparison.Ordinal);
         Assert.Equal(["up", "up"], (await cluster.SampleAsync(Cancel)).Select(r => r.State));
     }
@@ -36,7 +36,7 @@ public sealed class ProcessHostTests
         NotOnWindows();
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
         await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
-        var evidence = await cluster.StopAsync(0, Cancel);
+        var evidence = (await cluster.StopAsync(0, Cancel)).ToString();
         Assert.Contains("exit code 143 (SIGTERM)", evidence, StringComparison.Ordinal);
     }
 
@@ -46,10 +46,10 @@ public sealed class ProcessHostTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "process states are read from /proc");
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
         await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
-        Assert.Contains("state T", await cluster.PauseAsync(0, Cancel), StringComparison.Ordinal);
+        Assert.Contains("state T", (await cluster[0].PauseAsync(Cancel)).ToString(), StringComparison.Ordinal);
         Assert.Equal("paused", (await cluster.SampleAsync(Cancel))[0].State);
-        await Assert.ThrowsAsync<NodeControlException>(() => cluster.PauseAsync(0, Cancel));
-        Assert.Matches("state [RSD]", await cluster.ResumeAsync(0, Cancel));
+        await Assert.ThrowsAsync<NodeControlException>(() => cluster[0].PauseAsync(Cancel));
+        Assert.Matches("state [RSD]", (await cluster[0].ResumeAsync(Cancel)).ToString());
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public sealed class ProcessHostTests
             Id = 1, Kind = FaultKinds.Starve, Target = FaultTarget.Node(0), AtNanos = 0, Amounts = [0.5],
         };
         Assert.Matches(
-            @"^it ran \d+\.\d % of \d+\.\d s \(asked for: 50 %\)$", await cluster.InflictAsync(fault, 0, Cancel));
-        Assert.Matches("^process state [RSD]; it ran ", await cluster.RelieveAsync(fault, 0, Cancel));
+            @"^it ran \d+\.\d % of \d+\.\d s \(asked for: 50 %\)$", (await cluster.InjectAsync(fault, 0, Cancel)).ToString());
+        Assert.Matches("^process state [RSD]; it ran ", (await cluster.HealAsync(fault, 0, Cancel)).ToString());
 
         // One that is gone is left alone.
-        _ = await cluster.InflictAsync(fault, 0, Cancel);
+        _ = await cluster.InjectAsync(fault, 0, Cancel);
         await cluster.KillAsync(0, Cancel);
-        Assert.Matches("^the process is gone; it ran ", await cluster.RelieveAsync(fault, 0, Cancel));
+        Assert.Matches("^the process is gone; it ran ", (await cluster.HealAsync(fault, 0, Cancel)).ToString());
     }
 
     [Fact]
@@ -98,9 +98,9 @@ public sealed class ProcessHostTests
             Id = 1, Kind = FaultKinds.Replace, Target = FaultTarget.Node(1), AtNanos = 0,
         };
         Assert.Contains(
-            "its data removed", await cluster.InflictAsync(fault, 1, Cancel), StringComparison.Ordinal);
+            "its data removed", (await cluster.InjectAsync(fault, 1, Cancel)).ToString(), StringComparison.Ordinal);
         await cluster.StartAsync(1, Cancel);
-        Assert.Equal("it serves already", await cluster.RelieveAsync(fault, 1, Cancel));
+        Assert.Equal("it serves already", await cluster.HealAsync(fault, 1, Cancel));
     }
 
     [Fact]
@@ -183,7 +183,7 @@ public sealed class ProcessHostTests
         using var nodes = new ScriptedNodes(ScriptedNodes.Well);
         var cluster = await nodes.StartAsync(nodes.Options(2), Cancel);
         NodeProcess[] processes = [(NodeProcess)cluster[0].Running!, (NodeProcess)cluster[1].Running!];
-        await cluster.PauseAsync(1, Cancel);
+        await cluster[1].PauseAsync(Cancel);
         await cluster.DisposeAsync();
         Assert.All(processes, p => Assert.Null(ProcessIdentity.StartToken(p.Pid)));
         Assert.False(Directory.Exists(nodes.Options(2).DataFolder));
@@ -224,12 +224,11 @@ public sealed class ProcessHostTests
     [Fact]
     public void The_leader_is_the_one_with_the_highest_term()
     {
-        static Dictionary<string, string> Status(string role, string term) =>
-            new() { ["role"] = role, ["term"] = term };
+        static NodeStatus Status(string role, string term) => new([new("role", role), new("term", term)]);
         Assert.Equal(2, NodeStatus.Leader(
             [Status("leader", "3"), null, Status("leader", "10"), Status("follower", "11")]));
         Assert.Null(NodeStatus.Leader([Status("follower", "3"), null]));
-        Assert.Null(NodeStatus.Leader([new Dictionary<string, string>()]));
+        Assert.Null(NodeStatus.Leader([new NodeStatus([])]));
     }
 
     [Fact]

@@ -68,7 +68,9 @@ public sealed class StepRuleTests
         };
         Dictionary<string, string> joining = new() { ["part"] = "joining", ["applied_index"] = "0" };
         Assert.Equal(
-            expected, ShareProgress.Mark(0, [joining, Leader("6")]) != ShareProgress.Mark(0, [joining, Leader("7")]));
+            expected,
+            ShareProgress.Mark(0, [new(joining), new(Leader("6"))])
+                != ShareProgress.Mark(0, [new(joining), new(Leader("7"))]));
     }
 
     /// <summary>
@@ -110,9 +112,9 @@ public sealed class StepRuleTests
     [Fact]
     public void The_picture_is_what_nodes_say()
     {
-        IReadOnlyDictionary<string, string> Node(params (string Name, string Value)[] words) =>
-            words.ToDictionary(w => w.Name, w => w.Value);
-        IReadOnlyDictionary<string, string>?[] raft =
+        NodeStatus Node(params (string Name, string Value)[] words) =>
+            new(words.ToDictionary(w => w.Name, w => w.Value));
+        NodeStatus?[] raft =
         [
             Node(("part", "voter"), ("caught_up", "1"), ("role", "leader"), ("term", "3"),
                 ("voters", "n0.1 n1.1 n2.2 n3.1 n4.1")),
@@ -123,7 +125,7 @@ public sealed class StepRuleTests
         Assert.Equal(
             [NodeShare.Whole, NodeShare.Votes, NodeShare.Recovering, NodeShare.Silent, NodeShare.Empty,
                 NodeShare.Removed], picture.Nodes);
-        IReadOnlyDictionary<string, string>?[] ecc =
+        NodeStatus?[] ecc =
         [
             Node(("standing", "ready"), ("caught_up", "1")), Node(("standing", "recovering")), null,
         ];
@@ -145,7 +147,7 @@ public sealed class StepRuleTests
             ["voters"] = "n0.1 n1.2 n2.1", ["voters_outgoing"] = outgoing,
         };
         var picture = ClusterPicture.Of(
-            Raft, 0, isVolatile: true, [null, status, null], _ => true, _ => false);
+            Raft, 0, isVolatile: true, [null, new(status), null], _ => true, _ => false);
         Assert.Equal((NodeShare)expected, picture.Nodes[1]);
     }
 

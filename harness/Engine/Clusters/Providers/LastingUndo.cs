@@ -1,4 +1,6 @@
-namespace Testbed.Harness.Clusters;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
 /// Undoings that take steps which cannot be taken twice. Whoever gives up waiting for one, as a run does at
@@ -6,15 +8,15 @@ namespace Testbed.Harness.Clusters;
 /// </summary>
 internal sealed class LastingUndo(int nodes) : IAsyncDisposable
 {
-    private readonly Task<string>?[] _under = new Task<string>?[nodes];
+    private readonly Task<FaultEvidence>?[] _under = new Task<FaultEvidence>?[nodes];
     private readonly CancellationTokenSource _end = new();
 
     /// <summary>
     /// Waits for the undoing of a node that is under way, or else for <paramref name="undo"/>, which is
     /// cancelled only when this object ends.
     /// </summary>
-    public async Task<string> RunAsync(
-        int node, Func<CancellationToken, Task<string>> undo, CancellationToken cancel)
+    public async Task<FaultEvidence> RunAsync(
+        int node, Func<CancellationToken, Task<FaultEvidence>> undo, CancellationToken cancel)
     {
         var under = _under[node] ??= undo(_end.Token);
         try

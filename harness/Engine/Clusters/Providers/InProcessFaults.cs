@@ -3,68 +3,54 @@ using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters;
+namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// Does to a node what makes it end by itself, and returns how it ended once it has: that is no crash.
+/// Faults that a built-in node injects into itself when its admin service is told to: of disk, power and
+/// clocks.
 /// </summary>
-internal delegate Task<string> EndBy(int node, Func<Task> cause, CancellationToken cancel);
-
-/// <summary>
-/// Faults within nodes of ours, which harm themselves when they are told over their admin service: their
-/// disks, their power, their clocks.
-/// </summary>
-/// <param name="nodes">Kills and starts them.</param>
-/// <param name="address">host:port of a node, past the link proxy.</param>
-/// <param name="endBy">Waits for their ends.</param>
-/// <param name="crashed">Told of a node that ended for another reason than its failing disk.</param>
-/// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
-internal sealed class InnerFaults(
-    INodeControl nodes, Func<int, string> address, EndBy endBy, Action<int, string> crashed,
-    string? certificates = null)
+internal sealed class InProcessFaults(Cluster cluster)
 {
-    /// <summary>How a node says that it ended because its disk failed.</summary>
-    private const string DiskEnd = "exit code 74";
-
     private const int Writes = 5;
     private const double NanosPerTick = 100;
     private const int PpmPerPercent = 10_000;
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(4);
 
-    /// <summary>The means of a cluster of such nodes.</summary>
-    public IEnumerable<FaultMeans> Means
-    {
-        get
-        {
-            FaultStep start = (_, node, cancel) => nodes.StartAsync(node, cancel);
-            return
-            [
-                new FaultMeans(FaultKinds.SlowDisk, SlowDownAsync, SpeedUpAsync),
-                new FaultMeans(FaultKinds.DiskError, FailDiskAsync, start),
-                new FaultMeans(FaultKinds.PowerOff, TakePowerAsync, start),
-                new FaultMeans(FaultKinds.Clock, SetWrongAsync, SetRightAsync),
-            ];
-        }
-    }
+    public IEnumerable<FaultProvider> Providers =>
+    [
+        new(FaultKinds.SlowDisk, SlowDownAsync, SpeedUpAsync) { Prepare = Allow },
+        new(FaultKinds.DiskError, FailDiskAsync, StartAsync) { Prepare = Allow },
+        new(FaultKinds.PowerOff, TakePowerAsync, StartAsync) { Prepare = Allow },
+        new(FaultKinds.Clock, SetWrongAsync, SetRightAsync) { Prepare = Allow },
+    ];
+
+    private static Launch Allow(Launch launch) =>
+        launch with { Arguments = [.. launch.Arguments.Union(["--allow-faults"])] };
+
+    private NodeAdminClient AdminOf(int node) =>
+        new(node, cluster.Site.Nodes[node].Address, cluster.Options.Certificates);
+
+    private Task<FaultEvidence> StartAsync(PlannedFault fault, int node, CancellationToken cancel) =>
+        cluster[node].EnsureRunningAsync(cancel);
 
     /// <summary>Returns once syncs were held up, with what writes take from then on.</summary>
-    private async Task<string> SlowDownAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> SlowDownAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        using var told = new ToldNode(node, address(node), certificates);
-        var before = await told.WritesAsync(cancel).ConfigureAwait(false);
+        using var admin = AdminOf(node);
+        var before = await admin.WritesAsync(cancel).ConfigureAwait(false);
         var (delay, rate) = (Time(fault[FaultKinds.SyncDelay]), (int)fault[FaultKinds.SyncRate]);
-        var held = (await told.HarmAsync(new NodeHarm { SyncTime = delay, SyncsPerSecond = rate }, cancel)
+        var held = (await admin.HarmAsync(new NodeHarm { SyncTime = delay, SyncsPerSecond = rate }, cancel)
             .ConfigureAwait(false)).HeldSyncs;
         var limit = s_limit + (delay * (Writes + 2));
         LogWrites? first = null;
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < limit;)
         {
             await Task.Delay(s_poll, cancel).ConfigureAwait(false);
-            var now = await told.WritesAsync(cancel).ConfigureAwait(false);
+            var now = await admin.WritesAsync(cancel).ConfigureAwait(false);
             if (first is null)
             {
-                var state = await told.HarmAsync(new NodeHarm(), cancel).ConfigureAwait(false);
+                var state = await admin.HarmAsync(new NodeHarm(), cancel).ConfigureAwait(false);
                 first = state.HeldSyncs > held ? now : null;
             }
             else if (now is not null && now.Count >= first.Count + Writes)
@@ -81,36 +67,38 @@ internal sealed class InnerFaults(
             $"n{node} wrote too little within {limit.TotalSeconds:F0} s to notice that its disk was slow"));
     }
 
-    private async Task<string> SpeedUpAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> SpeedUpAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        using var told = new ToldNode(node, address(node), certificates);
-        var now = await told.HarmAsync(new NodeHarm { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel)
+        using var admin = AdminOf(node);
+        var now = await admin.HarmAsync(new NodeHarm { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel)
             .ConfigureAwait(false);
         return Text($"as fast as its disk again; {now.HeldSyncs} syncs were held up since the node started");
     }
 
     /// <summary>Returns once the node has ended of the first error.</summary>
-    private async Task<string> FailDiskAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> FailDiskAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        using var told = new ToldNode(node, address(node), certificates);
+        using var admin = AdminOf(node);
         var (begun, isAsked, refusal) = (0L, false, (string?)null);
         try
         {
-            var ended = await endBy(node, BeginAsync, cancel).ConfigureAwait(false);
-            var took = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
-            if (!ended.Contains(DiskEnd, StringComparison.Ordinal))
+            var where = cluster[node].Running?.Where ?? "";
+            var ended = await cluster[node].EndByAsync(BeginAsync, cancel).ConfigureAwait(false);
+            if (ended.Code != NodeEnd.DiskFailed)
             {
-                crashed(node, Text($"n{node} ended by itself while its disk failed, but not for that: {ended}"));
+                cluster.ReportCrash(
+                    Text($"n{node} ended by itself while its disk failed, but not for that: {ended}"), node);
             }
 
-            return Text($"{ended}, {took:F0} ms after its disk began to fail");
+            return new NodeKilled(ended, where).Then(
+                Text($"{Stopwatch.GetElapsedTime(begun).TotalMilliseconds:F0} ms after its disk began to fail"));
         }
         catch (NodeControlException) when (isAsked)
         {
             if (refusal is null)
             {
                 var harmless = new NodeHarm { FailingWrites = 0, FailingSyncs = 0 };
-                _ = await told.HarmAsync(harmless, cancel).ConfigureAwait(false);
+                _ = await admin.HarmAsync(harmless, cancel).ConfigureAwait(false);
             }
 
             throw new NodeControlException(
@@ -127,7 +115,7 @@ internal sealed class InnerFaults(
             };
             try
             {
-                _ = await told.HarmAsync(harm, cancel).ConfigureAwait(false);
+                _ = await admin.HarmAsync(harm, cancel).ConfigureAwait(false);
             }
             catch (NodeControlException refused)
             {
@@ -138,24 +126,24 @@ internal sealed class InnerFaults(
     }
 
     /// <summary>Returns once the node is gone, with what its log has lost.</summary>
-    private async Task<string> TakePowerAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> TakePowerAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        using var told = new ToldNode(node, address(node), certificates);
-        var loss = await told.HarmAsync(new NodeHarm { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel)
+        using var admin = AdminOf(node);
+        var loss = await admin.HarmAsync(new NodeHarm { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel)
             .ConfigureAwait(false);
-        var killed = await nodes.KillAsync(node, cancel).ConfigureAwait(false);
+        var killed = await cluster[node].KillAsync(cancel).ConfigureAwait(false);
         return Text($"{loss.LostBytes} B were never synced and are lost")
             + (loss.TornBytes > 0 ? Text($", of a torn write {loss.TornBytes} B are left") : "") + $"; {killed}";
     }
 
-    private async Task<string> SetWrongAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> SetWrongAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        using var told = new ToldNode(node, address(node), certificates);
+        using var admin = AdminOf(node);
         var (ahead, percent) = (Time(fault[FaultKinds.Ahead]), fault[FaultKinds.Drift]);
-        var right = await told.ClockAsync(cancel).ConfigureAwait(false);
+        var right = await admin.ClockAsync(cancel).ConfigureAwait(false);
         var harm = new NodeHarm { Ahead = ahead, FasterPpm = (int)(percent * PpmPerPercent) };
-        _ = await told.HarmAsync(harm, cancel).ConfigureAwait(false);
-        var wrong = await told.ClockAsync(cancel).ConfigureAwait(false);
+        _ = await admin.HarmAsync(harm, cancel).ConfigureAwait(false);
+        var wrong = await admin.ClockAsync(cancel).ConfigureAwait(false);
         var (jumped, faster) = ((wrong.Ahead - right.Ahead).TotalSeconds, 0.0);
 
         // The longer it is watched, the less it counts that readings are inexact on a busy machine.
@@ -163,7 +151,7 @@ internal sealed class InnerFaults(
             !IsNear(faster, percent) && Stopwatch.GetElapsedTime(begun) < s_limit;)
         {
             await Task.Delay(TimeSpan.FromSeconds(1), cancel).ConfigureAwait(false);
-            faster = (await told.ClockAsync(cancel).ConfigureAwait(false)).PercentFaster(wrong);
+            faster = (await admin.ClockAsync(cancel).ConfigureAwait(false)).PercentFaster(wrong);
         }
 
         var found = Text($"{jumped:F3} s ahead (asked for: {ahead.TotalSeconds:0.###} s), ")
@@ -177,12 +165,12 @@ internal sealed class InnerFaults(
         throw new NodeControlException(Text($"the clocks of n{node} are not as it was told: {found}"));
     }
 
-    private async Task<string> SetRightAsync(PlannedFault fault, int node, CancellationToken cancel)
+    private async Task<FaultEvidence> SetRightAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        using var told = new ToldNode(node, address(node), certificates);
-        _ = await told.HarmAsync(new NodeHarm { Ahead = TimeSpan.Zero, FasterPpm = 0 }, cancel)
+        using var admin = AdminOf(node);
+        _ = await admin.HarmAsync(new NodeHarm { Ahead = TimeSpan.Zero, FasterPpm = 0 }, cancel)
             .ConfigureAwait(false);
-        var clock = await told.ClockAsync(cancel).ConfigureAwait(false);
+        var clock = await admin.ClockAsync(cancel).ConfigureAwait(false);
         return Text($"right again: {clock.Ahead.Duration().TotalSeconds:F3} s from ours");
     }
 

@@ -2,13 +2,13 @@ using System.Diagnostics;
 using Testbed.Client;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Clusters;
+namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>
-/// A node that harms itself when it is told, and what it shows of that. Throws
+/// Tells a built-in node to inject faults into itself, and reads what shows them. Throws
 /// <see cref="NodeControlException"/> where it refuses or does not answer.
 /// </summary>
-internal sealed class ToldNode(int node, string address, string? certificates) : IDisposable
+internal sealed class NodeAdminClient(int node, string address, string? certificates) : IDisposable
 {
     private const int Readings = 3;
 
@@ -30,9 +30,9 @@ internal sealed class ToldNode(int node, string address, string? certificates) :
     /// <summary>What it has written to its log since it started; null when it does not answer.</summary>
     public async Task<LogWrites?> WritesAsync(CancellationToken cancel)
     {
-        var status = await _probe.StatusAsync(cancel).ConfigureAwait(false);
-        return NodeStatus.Number(status, "log_write_micros_count") is { } count
-            && NodeStatus.Number(status, "log_write_micros_sum") is { } micros
+        var status = NodeStatus.Of(await _probe.StatusAsync(cancel).ConfigureAwait(false));
+        return status?.Number("log_write_micros_count") is { } count
+            && status?.Number("log_write_micros_sum") is { } micros
             ? new LogWrites(count, micros, Stopwatch.GetTimestamp()) : null;
     }
 
