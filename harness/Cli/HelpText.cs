@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>Help as text: the same on a terminal, in a pipe, and in docs/CLI.md.</summary>
+/// <summary>Help as text: the same on a terminal, in a pipe, and in the manual.</summary>
 internal static class HelpText
 {
     private const int WidestText = 100;
@@ -85,7 +85,7 @@ internal static class HelpText
         return sections.Where(s => s.Title != "Options").Append(("Options", common));
     }
 
-    private static string Names(Option option)
+    public static string Names(Option option)
     {
         var aliases = option.Aliases.Where(
             a => a.StartsWith('-') && a is not ("-?" or "/h" or "/?")).ToList();
@@ -95,7 +95,7 @@ internal static class HelpText
             : names;
     }
 
-    private static string Describe(Option option)
+    public static string Describe(Option option)
     {
         var description = option.Description ?? "";
         return option.HasDefaultValue && option.ValueType != typeof(bool)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Docker.DotNet.Models;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Docker.Images;
 using Testbed.Harness.Clusters.Links;

@@ -3,7 +3,6 @@ using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Runs.Comparing;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Verbs;

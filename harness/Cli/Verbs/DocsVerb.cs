@@ -1,128 +1,160 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text;
 using Testbed.Faults;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Systems;
 using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Verbs;
 
-/// <summary>
-/// <c>docs</c>: what the manual takes from the code. <c>docs cli</c> is docs/CLI.md, made of the help of
-/// every verb, <c>docs faults</c> the table of docs/CHAOS.md, <c>docs limits</c> that of docs/LIMITS.md.
-/// </summary>
+/// <summary><c>docs</c>: the pages of docs/reference that are generated from the code.</summary>
 internal static class DocsVerb
 {
-    private const string Values = """
+    private const string Conventions = """
+        `harness` is the [installed](../start/install.md) command; in a clone, type `./harness.sh` (`harness.cmd` on Windows).
+        Each option is described once, at the first command that takes it. See also [exit codes](verdicts.md#exit-codes).
 
-        How values are written, capitals or not:
+        ## Values
 
-        | | such as | |
+        | kind | examples | rule |
         |---|---|---|
-        | sizes | `1000`, `2,000`, `1K`, `"1 KiB"`, `1KB` | K, M, G and KiB, MiB, GiB go by 1,024; KB, MB, GB by 1,000 |
-        | counts, rates | `2000`, `2,000`, `2k`, `1.5M` | k and M go by thousands |
-        | times | `500ms`, `30s`, `30sec`, `1m30s`, `30` | without a unit: seconds; limits on latencies need one |
-        | runs | `latest`, a folder, a run's name, a `--label` of it | of several runs with a label the newest |
+        | size | `1000`, `2,000`, `1K`, `"1 KiB"`, `1KB` | K, M, G, KiB, MiB and GiB are powers of 1,024; KB, MB and GB of 1,000 |
+        | count, rate | `2000`, `2,000`, `2k`, `1.5M` | k and M are powers of 1,000 |
+        | time | `500ms`, `30s`, `1m30s`, `30` | seconds by default; latency thresholds need a unit |
+        | run | `latest`, a directory, a run's name, a `--label` | a label means its newest run |
 
-        `1,5` means different numbers in different countries and is refused, as is `2.000` for a size or a count; a rate of `2.000` is 2. Workload files: [WORKLOADS.md](WORKLOADS.md).
+        Case does not matter. `1,5` is ambiguous and is refused, as is `2.000` for a size or a count.
 
-        Options of `run` and `compare` also come from variables and from a file:
+        ## Options files
 
             TESTBED_RATE=500 harness run --options nightly.options
 
-        A variable is named after its option (`--max-lag`: `TESTBED_MAX_LAG`); options that may come many times take a value from each of its lines. The file has one option a line, `rate=500` or `rate: 500`
-        (`#` begins a comment), or is one JSON object. The command line comes before variables, variables before the file; a value also overrides those that contradict it, as `--records` does `property=recordcount=5`.
-        Thresholds (`--limit`, `--limits`, `--fail-on`), `--allow` and workload properties add up. Where
-        a value came from is shown by `--dry-run` and kept in `manifest.json`. `TESTBED_CLUSTER_KIND` stands for `--cluster`, since `TESTBED_CLUSTER` names the cluster that a node belongs to. `TESTBED_RESULTS` also says where
-        other verbs look for runs. `rerun` and `shrink` take no variables: the run stays as it was, with the description and the thresholds that it had.
-
-        With an external store every option acts or is refused in one line. Help marks those that are for the built-in stores, Raft and ECC, alone.
-
+        An options file has one option a line (`rate=500` or `rate: 500`, `#` for comments), or is one JSON object. The command
+        line overrides [environment variables](environment.md), which override the file. A value also overrides those that
+        contradict it. Thresholds, `--fail-on`, `--allow` and workload properties add up. `--dry-run` and `manifest.json` say
+        where each value came from. With an external store, every option takes effect or is refused.
         """;
 
-    /// <summary>The verb; not shown in the help.</summary>
+    private static readonly ClusterKind[] Clusters = [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes];
+
+    /// <summary>The command; not shown in the help.</summary>
     public static Verb Create(CliContext context)
     {
-        var cli = new Verb("cli", "Prints docs/CLI.md.", "harness docs cli > docs/CLI.md").Does((parse, _) =>
-        {
-            context.Out.Write(Render(parse.RootCommandResult.Command));
-            return Task.FromResult(ExitCodes.Ok);
-        });
-        var faults = new Verb("faults", "Prints the table of docs/CHAOS.md.", "harness docs faults").Does(
-            (_, _) =>
+        Verb Page(string name, string file, string title, Func<Command, IEnumerable<string>> lines) =>
+            new Verb(name, $"Prints docs/reference/{file}.", $"harness docs {name}").Does((parse, _) =>
             {
-                context.Out.Write(Faults());
-                return Task.FromResult(ExitCodes.Ok);
+                context.Out.Write($"# {title}\n\n<!-- harness docs {name} > docs/reference/{file} -->\n\n");
+                context.Out.Write(string.Join('\n', lines(parse.RootCommandResult.Command)) + "\n");
+                return ExitCodes.Ok;
             });
-        var limits = new Verb("limits", "Prints the table of docs/LIMITS.md.", "harness docs limits").Does(
-            (_, _) =>
-            {
-                context.Out.Write(Limits());
-                return Task.FromResult(ExitCodes.Ok);
-            });
-        return new Verb("docs", "Prints parts of the documentation.", "harness docs cli > docs/CLI.md")
-        {
-            Hidden = true,
-        }.With(cli, faults, limits);
+
+        return new Verb("docs", "Prints the generated pages of the manual.", "harness docs cli") { Hidden = true }.With(
+            Page("cli", "cli.md", "Command line", root => [Conventions, .. Commands(root, [])]),
+            Page("faults", "faults.md", "Faults", _ => Faults()),
+            Page("limits", "thresholds.md", "Metrics for thresholds", _ => Thresholds()));
     }
 
-    /// <summary>Every kind of fault as it describes itself.</summary>
-    private static string Faults()
+    private static IEnumerable<string> Commands(Command parent, HashSet<string> described)
     {
-        var text = new StringBuilder(
-            "| kind | what it does | clusters | means | evidence that it took effect | undone by, with evidence |\n"
-            + "|---|---|---|---|---|---|\n");
+        foreach (var command in parent.Subcommands.Where(each => !each.Hidden))
+        {
+            if (command.Action is not null)
+            {
+                yield return $"\n## {HelpText.Path(command)}\n\n{Text(command.Description)}\n";
+                foreach (var argument in command.Arguments.Where(each => !each.Hidden))
+                {
+                    yield return $"- `{argument.HelpName ?? argument.Name}`: {Text(argument.Description)}";
+                }
+
+                List<string> known = [];
+                foreach (var option in command.Options.Where(each => !each.Hidden))
+                {
+                    var line = $"- `{HelpText.Names(option)}`: {Text(HelpText.Describe(option))}";
+                    if (described.Add(line))
+                    {
+                        yield return line;
+                    }
+                    else
+                    {
+                        known.Add(option.Name);
+                    }
+                }
+
+                if (known.Count > 0)
+                {
+                    yield return $"- Also {Known(parent, known)}.";
+                }
+            }
+
+            foreach (var line in Commands(command, described))
+            {
+                yield return line;
+            }
+        }
+    }
+
+    /// <summary>Names the options, or those of <c>run</c> that are not among them where that is shorter.</summary>
+    private static string Known(Command parent, List<string> known)
+    {
+        var ofRun = parent.Subcommands.FirstOrDefault(command => command.Name == "run")?.Options
+            .Where(option => !option.Hidden).Select(option => option.Name).ToList() ?? [];
+        List<string> others = [.. ofRun.Except(known)];
+        return ofRun.Count == 0 || others.Count >= known.Count ? Code(known)
+            : string.Concat(known.Except(ofRun).Select(name => $"`{name}`, ")) + "the options of `run`"
+                + (others.Count == 0 ? "" : $", except {Code(others)}");
+    }
+
+    private static IEnumerable<string> Faults()
+    {
+        SystemDescription[] systems = [.. KnownSystems.All, KnownSystems.Of("etcd")];
+        yield return """
+            The [fault injection guide](../guides/fault-injection.md) shows how to schedule faults.
+
+            ## Support matrix
+
+            Each cell names the kinds of cluster in which the fault works. An attached cluster takes no faults. Faults on the
+            links of an external store need Linux, and `{reach}` or `{peers}` in its [description](description.md).
+
+            """;
+        yield return Row(["fault", .. KnownSystems.All.Select(system => system.Facts.Title), "external stores"]);
+        yield return "|---" + string.Concat(systems.Select(_ => "|---")) + "|";
+        foreach (var kinds in FaultKinds.All.GroupBy(kind => Row(systems.Select(system => Support(kind, system)))))
+        {
+            yield return $"| {Code(kinds.Select(kind => kind.Name))} {kinds.Key}";
+        }
+
+        yield return "\n## What each fault does\n\nA fault without its evidence makes the run VOID.\n";
+        yield return "| fault | effect | means | evidence | healing and its evidence |\n|---|---|---|---|---|";
         foreach (var kind in FaultKinds.All)
         {
-            var clusters = string.Join(", ", kind.Clusters.Select(cluster => cluster.Name()));
-            text.Append(CultureInfo.InvariantCulture, $"| `{kind}` | {kind.Does} | {clusters} | {kind.Means} ")
-                .Append(CultureInfo.InvariantCulture, $"| {kind.Evidence} | {kind.Undo} |\n");
-        }
-
-        return text.ToString();
-    }
-
-    /// <summary>Everything that can be limited.</summary>
-    private static string Limits()
-    {
-        var text = new StringBuilder(
-            "| figure | what it is | a value | phases |\n|---|---|---|---|\n");
-        foreach (var (names, first) in LimitFigures.Alike)
-        {
-            text.Append(CultureInfo.InvariantCulture,
-                $"| `{names.Replace("|", "\\|", StringComparison.Ordinal)}` | {first.Means} ")
-                .Append(CultureInfo.InvariantCulture,
-                    $"| `{first.Unit.Example}` | {(first.HasPhases ? "yes" : "")} |\n");
-        }
-
-        return text.ToString();
-    }
-
-    /// <summary>The document.</summary>
-    public static string Render(Command root)
-    {
-        var text = new StringBuilder();
-        text.Append("# Command line\n\nMade by `harness docs cli > docs/CLI.md`; a test keeps it so.\n\n");
-        text.Append(
-            "Installed it is called `harness` ([INSTALL.md](INSTALL.md)). In the repository start it with "
-                + "`./harness.sh` (`harness.cmd` on Windows), or `dotnet run -c Release --project harness --`.\n\n");
-        text.Append(
-            "Exit codes: 0 ok · 1 threshold missed, key absent or operation failed · 2 history invalid · ");
-        text.Append(
-            "3 history or outcome undecided · 4 run void (load came late, fault not applied, "
-                + "cluster did not start, no operation succeeded, disk full) · ");
-        text.Append("64 wrong usage · 70 bug in the harness · 130 interrupted.\n");
-        text.Append(Values);
-        Append(text, root);
-        return text.ToString();
-    }
-
-    private static void Append(StringBuilder text, Command command)
-    {
-        text.Append("\n## ").Append(HelpText.Path(command)).Append("\n\n```\n").Append(HelpText.Of(command))
-            .Append("```\n");
-        foreach (var child in command.Subcommands.Where(c => !c.Hidden))
-        {
-            Append(text, child);
+            yield return Row([$"`{kind}`", kind.Does, kind.Means, kind.Evidence, kind.Undo]);
         }
     }
+
+    private static string Support(FaultKind kind, SystemDescription system)
+    {
+        List<string> names = [.. from cluster in Clusters
+                                 where kind.Clusters.Contains(cluster) && (system.ChangesMembers || !kind.IsMembership)
+                                     && RunRules.WhyNotSupported(kind, system, cluster) is null
+                                 select cluster.Name()];
+        return (names.Count == Clusters.Length ? "all" : names.Count == 0 ? "none" : string.Join(", ", names))
+            + (names.Count > 0 && kind.Levels.Count > 0 ? $"; durability {string.Join(" or ", kind.Levels)}" : "");
+    }
+
+    private static IEnumerable<string> Thresholds() =>
+    [
+        "`--limit` takes these metrics; the [CI guide](../guides/ci.md#set-thresholds) has the syntax. `write.p99` is short",
+        "for `writes.p99`. `reads` includes scans, `read` does not.\n",
+        "| metric | meaning | example | by phase |\n|---|---|---|---|",
+        .. LimitFigures.Alike.Select(alike => Row(
+        [
+            $"`{alike.Names.Replace("|", "\\|", StringComparison.Ordinal)}`", alike.First.Means,
+            $"`{alike.First.Unit.Example}`", alike.First.HasPhases ? "yes" : "no",
+        ])),
+    ];
+
+    private static string Row(IEnumerable<string> cells) => $"| {string.Join(" | ", cells)} |";
+
+    private static string Code(IEnumerable<string> names) => string.Join(", ", names.Select(name => $"`{name}`"));
+
+    private static string Text(string? help) => (help ?? "").Replace("<", "\\<", StringComparison.Ordinal);
 }

@@ -193,21 +193,29 @@ internal static class RunRules
                 // Packets of Pods cannot be lost at all, which their plan says.
                 { ActsOnPackets: true } when cluster != ClusterKind.Kubernetes
                     && TrafficControl.Missing(run.Cluster) is { } missing => missing,
-                { } kind when ((kind.IsMembership || kind.Empties) && !system.CanRejoin)
-                    || (kind.AsksNode && !system.HasInProcessFaults) =>
-                    $"{kind} is supported only for the built-in stores; for {name} use kill, pause, starve, "
-                    + "slow-link or partition",
-                { NeedsLinkProxy: true } when !system.CanBeCutOff =>
-                    $"links can be cut on Linux, where the description of {name} tells its nodes how to reach "
-                    + "each other with {reach} or {peers}",
-                { NeedsLinkProxy: true } when !system.UsesBundledNode
-                    && cluster is ClusterKind.Docker or ClusterKind.Kubernetes =>
-                    $"links of {name} can be cut between processes; leave --cluster out",
+                { } kind => WhyNotSupported(kind, system, cluster),
                 _ => null,
             };
             ThrowIf(why is not null, $"--fault \"{text}\": {why}", Flags.Fault);
         }
     }
+
+    /// <summary>Why a store cannot have a fault in a cluster that offers it; null: it can.</summary>
+    public static string? WhyNotSupported(FaultKind kind, SystemDescription system, ClusterKind cluster) =>
+        kind switch
+        {
+            _ when ((kind.IsMembership || kind.Empties) && !system.CanRejoin)
+                || (kind.AsksNode && !system.HasInProcessFaults) =>
+                $"{kind} is supported only for the built-in stores; for {system.Name} use kill, pause, starve, "
+                + "slow-link or partition",
+            { NeedsLinkProxy: true } when !system.CanBeCutOff =>
+                $"links can be cut on Linux, where the description of {system.Name} tells its nodes how to reach "
+                + "each other with {reach} or {peers}",
+            { NeedsLinkProxy: true } when !system.UsesBundledNode
+                && cluster is ClusterKind.Docker or ClusterKind.Kubernetes =>
+                $"links of {system.Name} can be cut between processes; leave --cluster out",
+            _ => null,
+        };
 
     /// <summary>
     /// Refuses thresholds on what the run cannot have. The three short ones are held against any run.

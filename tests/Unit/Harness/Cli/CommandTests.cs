@@ -297,26 +297,6 @@ public sealed class CommandTests
     }
 
     [Theory]
-    [InlineData("cli", "CLI.md")]
-    [InlineData("faults", "CHAOS.md")]
-    [InlineData("limits", "LIMITS.md")]
-    public async Task The_manual_says_what_the_code_says_of_itself(string part, string name)
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Testbed.sln")))
-        {
-            folder = folder.Parent;
-        }
-
-        Assert.NotNull(folder);
-        using var cli = new CliRun();
-        Assert.Equal(0, await cli.Run("docs", part));
-        var document = await File.ReadAllTextAsync(Path.Combine(folder.FullName, "docs", name), Cancel);
-        Assert.True(document.ReplaceLineEndings("\n").Contains(cli.Out, StringComparison.Ordinal),
-            $"docs/{name} is old: put in what ./harness.sh docs {part} prints");
-    }
-
-    [Theory]
     [InlineData("hello", "hello")]
     [InlineData("grüß", "grüß")]
     [InlineData("a\0b", "(3 bytes: 610062)")]

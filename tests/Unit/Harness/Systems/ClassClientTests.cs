@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Testbed.Client;
-using Testbed.Clients;
 using Testbed.Harness;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;

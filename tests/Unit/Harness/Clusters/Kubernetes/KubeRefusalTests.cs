@@ -143,7 +143,7 @@ public sealed class KubeRefusalTests
     [Fact]
     public void The_Role_in_the_documentation_allows_what_is_needed_and_no_more()
     {
-        var lines = File.ReadAllLines(Path.Combine(ProjectReferenceTests.Root, "docs", "KUBERNETES.md"))
+        var lines = File.ReadAllLines(Path.Combine(ProjectReferenceTests.Root, "docs/guides/kubernetes.md"))
             .Select(line => line.Trim()).Where(line => line.StartsWith("- {apiGroups:", StringComparison.Ordinal));
 
         Assert.Equal(
