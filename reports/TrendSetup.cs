@@ -70,7 +70,7 @@ internal static class TrendSetup
 
     /// <summary>Random faults differ from seed to seed, and are one setup all the same.</summary>
     private static string Faults(RunData run) =>
-        (run.Manifest.Arguments ?? run.Manifest.Argv).Any(word => word.Split('=')[0] == "--chaos") ? "chaos"
+        run.Manifest.Spec?.GetValueOrDefault("chaos") is [var level] && level != "none" ? level
         : run.Summary.Faults.Count == 0 ? "none"
         : string.Join('+', run.Summary.Faults.CountBy(fault => fault.Kind)
             .Select(kind => string.Create(CultureInfo.InvariantCulture, $"{kind.Value}x{kind.Key}"))

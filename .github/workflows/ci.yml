@@ -12,7 +12,6 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq zlib1g-dev libhdrhistogram-java etcd-server
       - run: bash .ci/run
   packages:
     if: github.event_name == 'push'

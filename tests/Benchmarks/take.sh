@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# Takes the figures and pictures of docs/BENCHMARKS.md anew, on a Linux machine that does nothing else:
+# Takes the measurements and charts of docs/design/benchmarks.md anew, on a Linux machine that does nothing else:
 #   tests/Benchmarks/take.sh                     all sections, in about half an hour
 #   tests/Benchmarks/take.sh codec isal          these alone
 #   tests/Benchmarks/take.sh --anyway codec      on a busy machine, too, to see that it works; the page says so
 #
 # What a section's command prints stands between two markers of the page, which do not show. Below it stands when, at
 # which commit and on what it was taken, until that is the same for all sections: then the top of the page says it.
-# Where a command fails, such as for want of Docker, etcd or libisal2, the section keeps its figures.
+# Where a command fails, such as for want of Docker, etcd or libisal2, the section keeps its numbers.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
-page=docs/BENCHMARKS.md
+page=docs/design/benchmarks.md
 kept=artifacts/bench # all that was printed, and the runs
-most_busy=10         # percent of the processors' time that others may take
+most_busy=10         # percent of CPU time that others may take
 export TESTBED_NODE_PROGRAM=$PWD/artifacts/node/testbed-node TESTBED_RESULTS=$PWD/$kept/runs
 trap 'exit 130' INT
 
@@ -26,6 +26,7 @@ declare -A without=(
   [cluster]=' (get|put) +16 '
   [load]='^[ace] |open 20,000'
   [leader]='^(goodput|bytes|stor|heap|RSS|largest|operations|[a-z]+ p99[.]9|[a-z]+ p99, )'
+  [paused]='^(etcd|CPU|reads|updates|goodput|bytes|stor|heap|RSS|largest|operations)'
 )
 
 fail() {
@@ -37,7 +38,7 @@ fail() {
 harness() { ./harness.sh "$@"; }
 benchmark() { dotnet tests/Benchmarks/bin/Release/net10.0/Testbed.Benchmarks.dll "$@" | sed '1,/^$/d'; }
 
-# Percent of the processors' time that is taken now.
+# Percent of CPU time that is taken now.
 busy() {
   { head -n 1 /proc/stat; sleep 1; head -n 1 /proc/stat; } | awk '
     { idle = $5 + $6; all = 0; for (i = 2; i <= 9; i++) all += $i }
@@ -53,7 +54,7 @@ rest_before() {
     now=$(busy)
     [ "$now" -ge "$most_busy" ] || return 0
   done
-  fail "stopped before $1: other programs take $now % of the processors. End them, and take the rest by name"
+  fail "stopped before $1: other programs take $now % of the CPUs. End them, and take the rest by name"
 }
 
 # put MARKER TEXT: the text stands behind the marker now, up to the next end.
@@ -74,12 +75,13 @@ take() {
   printf '%s  %-11s' "$(date +%T)" "$section"
   if ! "$@" >"$kept/$section.txt" 2>"$kept/$section.log" ||
     grep ': skipped: ' "$kept/$section.txt" >>"$kept/$section.log"; then
-    echo "failed, the page keeps its old figures: $(tail -n 1 "$kept/$section.log")"
+    echo "failed, the page keeps its old numbers: $(tail -n 1 "$kept/$section.log")"
     failed="$failed $section"
     return 1
   fi
 
-  shown="$*"
+  shown=$(for word; do [[ $word == *' '* ]] && printf '"%s" ' "$word" || printf '%s ' "$word"; done)
+  shown=${shown% }
   text=$(
     echo "    ${shown/#benchmark/dotnet run -c Release --project tests/Benchmarks --}"
     echo
@@ -119,7 +121,7 @@ echo "building ..."
 {
   dotnet publish nodes/Node -c Release -r "$platform" -p:PublishAot=true -o artifacts/node &&
     dotnet build tests/Benchmarks -c Release
-} >"$kept/build.log" 2>&1 || fail "the build failed (ahead of time it needs gcc or clang); all it said is in $kept/build.log"
+} >"$kept/build.log" 2>&1 || fail "the build failed (Native AOT needs gcc or clang); all it said is in $kept/build.log"
 dotnet build-server shutdown >>"$kept/build.log" 2>&1 # they go on working after the build
 
 commit=$(git rev-parse --short HEAD)
@@ -146,6 +148,8 @@ take links benchmark links
 take unary benchmark unary
 take leader harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
   --kill 1 --kill-role leader --duration 15s --repeat 3
+take paused harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
+  --fault 'pause:leader@5s for 5s' --duration 15s --repeat 3
 
 # What all sections say of their taking is said once.
 if [ "$(grep -cxF -- "$taken" "$page")" -ge "$(grep -c '^<!-- take ' "$page")" ]; then

@@ -12,7 +12,7 @@ public sealed class OwnStoreTests
     public async Task The_dictionary_that_comes_with_the_harness_is_valid_unless_it_reads_stale_values(
         string arguments, int expected, VerdictKind verdict)
     {
-        Assert.SkipUnless(RealStore.IsInstalled("python3"), "python3 is not installed");
+        Installed.Program("python3");
         const string program = "\"{here}/dictionary.py\"";
         using var results = new ResultsFolder();
         foreach (var name in (string[])["dictionary.json", "dictionary.py"])

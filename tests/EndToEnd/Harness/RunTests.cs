@@ -10,7 +10,7 @@ public sealed class RunTests
     /// Each strategy at each level, with updates, inserts and scans; ECC at level os where puts have a fixed
     /// width. The other workloads and runs without a fault are those of <see cref="AttachTests"/>.
     /// </summary>
-    [Theory]
+    [Theory, Quick]
     [InlineData("raft", "a", "memory", 1)]
     [InlineData("raft", "d", "fsync", 1)]
     [InlineData("raft", "e", "os", 1)]
@@ -99,7 +99,7 @@ public sealed class RunTests
     }
 
     /// <summary>Those of ECC; Raft's are in the next test.</summary>
-    [Fact]
+    [Fact, Quick]
     public async Task Nodes_that_answer_wrongly_make_the_verdict_invalid()
     {
         using var results = new ResultsFolder();

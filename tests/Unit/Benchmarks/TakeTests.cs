@@ -4,7 +4,7 @@ using Testbed.Tests.Unit.Architecture;
 namespace Testbed.Tests.Unit.Benchmarks;
 
 /// <summary>
-/// <c>take.sh</c> puts what benchmarks print into docs/BENCHMARKS.md. They take half an hour, so scripts that
+/// <c>take.sh</c> puts what benchmarks print into docs/design/benchmarks.md. They take half an hour, so scripts that
 /// print at once stand in their place.
 /// </summary>
 [Slow]
@@ -50,7 +50,7 @@ public sealed class TakeTests : IDisposable
     public TakeTests()
     {
         Write("tests/Benchmarks/take.sh", File.ReadAllText(Script));
-        Write("docs/BENCHMARKS.md", Page(Before, OldFigures, OldFigures));
+        Write("docs/design/benchmarks.md", Page(Before, OldFigures, OldFigures));
         Write("docs/images/timeline.png", "old picture");
         WriteProgram("harness.sh", Harness);
         WriteProgram("bin/dotnet", Dotnet);
@@ -67,12 +67,12 @@ public sealed class TakeTests : IDisposable
         Assert.True(code == 0, said);
         var taken = Taken();
         Assert.EndsWith(" at commit abc1234, beside other work: a machine.", taken, StringComparison.Ordinal);
-        Assert.Equal(Page(Before, OldFigures, $"{Codec}\n\n{taken}"), Read("docs/BENCHMARKS.md"));
+        Assert.Equal(Page(Before, OldFigures, $"{Codec}\n\n{taken}"), Read("docs/design/benchmarks.md"));
         Assert.Equal("old picture", Read("docs/images/timeline.png"));
 
         (code, said) = await TakeAsync("compare codec");
         Assert.True(code == 0, said);
-        Assert.Equal(Page(Taken(), Comparison, Codec), Read("docs/BENCHMARKS.md"));
+        Assert.Equal(Page(Taken(), Comparison, Codec), Read("docs/design/benchmarks.md"));
         Assert.Equal("picture\n", Read("docs/images/timeline.png"));
     }
 
@@ -83,7 +83,7 @@ public sealed class TakeTests : IDisposable
         var (code, said) = await TakeAsync("codec", fails: true);
         Assert.Equal(1, code);
         Assert.Contains("failed: codec", said, StringComparison.Ordinal);
-        Assert.Equal(Page(Before, OldFigures, OldFigures), Read("docs/BENCHMARKS.md"));
+        Assert.Equal(Page(Before, OldFigures, OldFigures), Read("docs/design/benchmarks.md"));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class TakeTests : IDisposable
     [Fact]
     public void Each_section_of_the_page_is_taken_in_its_order()
     {
-        var page = File.ReadLines(Path.Combine(ProjectReferenceTests.Root, "docs", "BENCHMARKS.md"));
+        var page = File.ReadLines(Path.Combine(ProjectReferenceTests.Root, "docs/design/benchmarks.md"));
         Assert.Equal(Second(page, "<!-- take ", 2), Second(File.ReadLines(Script), "take ", 1));
 
         static IEnumerable<string> Second(IEnumerable<string> lines, string begin, int word) =>
@@ -147,7 +147,7 @@ public sealed class TakeTests : IDisposable
         return (process.ExitCode, await output + errors);
     }
 
-    private string Taken() => Read("docs/BENCHMARKS.md").Split('\n')
+    private string Taken() => Read("docs/design/benchmarks.md").Split('\n')
         .First(line => line.StartsWith("Taken on ", StringComparison.Ordinal));
 
     private string Read(string name) => File.ReadAllText(Path.Combine(_folder, name));
