@@ -1,13 +1,13 @@
 #!/bin/sh
 # Starts the harness; builds it first when a source file is newer than the program. Commands that measure get nodes that are
-# built ahead of time, where this machine can do that. With TESTBED_NODE_PROGRAM set, also to nothing, those are left out.
+# built with Native AOT, where this machine can do that. With TESTBED_NODE_PROGRAM set, also to nothing, those are left out.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 program=$root/harness/bin/Release/net10.0/harness
 stamp=$program.dll
 native=$root/artifacts/native
 
-# is_old STAMP FOLDER...
+# is_old STAMP DIR...
 is_old() (
   cd "$root"
   since=$1
@@ -45,10 +45,10 @@ build_harness() {
   fi
 }
 
-# In folders of its own, so that it can run beside the other build. One that failed is not tried again with the same sources.
+# In directories of its own, so that it can run beside the other build. One that failed is not tried again with the same sources.
 build_native() {
   is_old "$native/tried" nodes || return 0
-  echo "building the nodes ahead of time, about a minute (TESTBED_NODE_PROGRAM= does without) ..."
+  echo "building the nodes with Native AOT, about a minute (TESTBED_NODE_PROGRAM= does without) ..."
   mkdir -p "$native"
   rm -f "$native/tried" "$native/testbed-node"
   touch "$native/begun"
@@ -57,7 +57,7 @@ build_native() {
     --artifacts-path "$native/build" -o "$native/built" >"$native/log" 2>&1; then
     mv "$native/built/testbed-node" "$native/"
   else
-    echo "the nodes cannot be built ahead of time, so .NET runs them; why stands in $native/log"
+    echo "the nodes cannot be built with Native AOT, so .NET runs them; why stands in $native/log"
   fi
   mv "$native/begun" "$native/tried"
 }

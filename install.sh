@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the harness from this folder and installs it as the command `harness`, for the current user or into a folder:
+# Builds the harness from this directory and installs it as the command `harness`, for the current user or into a directory:
 #   ./install.sh [--tool-path DIR]
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -9,23 +9,23 @@ fail() {
 }
 
 case "$#:$1" in
-  0:) set -- --global; folder=${DOTNET_CLI_HOME:-$HOME}/.dotnet/tools ;;
+  0:) set -- --global; directory=${DOTNET_CLI_HOME:-$HOME}/.dotnet/tools ;;
   2:--tool-path)
-    case $2 in /*) folder=$2 ;; *) folder=$PWD/$2 ;; esac
-    set -- --tool-path "$folder"
+    case $2 in /*) directory=$2 ;; *) directory=$PWD/$2 ;; esac
+    set -- --tool-path "$directory"
     ;;
   *) fail "usage: install.sh [--tool-path DIR]" ;;
 esac
 echo "building the harness and its nodes ..." >&2
 "$root/pack.sh" >/dev/null
-# There global.json says which SDK is taken, not one of the folder that the user is in.
+# There global.json says which SDK is taken, not one of the directory that the user is in.
 cd "$root"
 # .NET replaces no later version by an earlier one.
 dotnet tool uninstall "$@" Testbed.Harness >/dev/null 2>&1 || true
 said=$(dotnet tool install "$@" Testbed.Harness --source artifacts/packages 2>&1) || fail "$said"
 found=$(command -v harness || true)
-if [ "$found" = "$folder/harness" ]; then
+if [ "$found" = "$directory/harness" ]; then
   echo "installed; try: harness run --kill 2"
 else
-  echo "installed; try: $folder/harness run --kill 2"
+  echo "installed; try: $directory/harness run --kill 2"
 fi

@@ -2,8 +2,8 @@
 # Makes what people install, in artifacts/packages: packages for `dotnet tool install`, and with --archives archives
 # that need no .NET.
 #   ./pack.sh [--archives] [PLATFORM ...]
-# Platforms are linux-x64 and linux-arm64, with nodes built ahead of time, and "any" for all others, with nodes compiled in
-# advance for this one. Without one: this machine's.
+# Platforms are linux-x64 and linux-arm64, with nodes built with Native AOT, and "any" for all others, with nodes built with
+# ReadyToRun for this one. Without one: this machine's.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 packages=$root/artifacts/packages
@@ -40,7 +40,7 @@ first() {
   return 1
 }
 
-# The node and link programs of a platform, ahead of time.
+# The node and link programs of a platform, with Native AOT.
 compile() {
   cross=
   if [ "$1" != "$(here)" ]; then
@@ -50,11 +50,11 @@ compile() {
     cross="-p:CppCompilerAndLinker=$clang -p:ObjCopyName=$triple-objcopy"
   fi
   for program in node:nodes/Node:testbed-node linkd:chaos/Links:testbed-linkd; do
-    folder=${program%%:*}; name=${program##*:}; project=${program#*:}; project=${project%:*}
+    directory=${program%%:*}; name=${program##*:}; project=${program#*:}; project=${project%:*}
     # shellcheck disable=SC2086 # no option holds a blank
-    quiet dotnet publish "$root/$project" -c Release -r "$1" -p:PublishAot=true $cross -o "$work/$1/$folder"
-    mkdir -p "$programs/$1/$folder"
-    cp -f "$work/$1/$folder/$name" "$programs/$1/$folder/"
+    quiet dotnet publish "$root/$project" -c Release -r "$1" -p:PublishAot=true $cross -o "$work/$1/$directory"
+    mkdir -p "$programs/$1/$directory"
+    cp -f "$work/$1/$directory/$name" "$programs/$1/$directory/"
   done
 }
 
@@ -66,7 +66,7 @@ fi
 if [ $# -eq 0 ]; then
   set -- "$(here)"
   if [ "$1" != any ] && ! first clang gcc >/dev/null; then
-    echo "pack: without gcc or clang the nodes are not built ahead of time, only compiled in advance" >&2
+    echo "pack: without gcc or clang the nodes are not built with Native AOT, only built with ReadyToRun" >&2
     set -- any
   fi
 fi
@@ -100,7 +100,7 @@ for platform; do
   quiet dotnet pack harness -c Release -r "$platform" -p:HarnessPrograms="$programs/$platform" \
     -p:PublishDir="$work/$platform/tool/" -o "$packages"
   if [ -n "$archives" ]; then
-    # One command to start and one folder, so that nothing is strewn about.
+    # One command to start and one directory, so that nothing is strewn about.
     name=testbed-$platform
     quiet dotnet publish harness -c Release -r "$platform" --self-contained -p:HarnessPrograms="$programs/$platform" \
       -o "$work/archive/$name"

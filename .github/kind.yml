@@ -1,4 +1,4 @@
-# The cluster for the tests of Kubernetes: see docs/KUBERNETES.md.
+# The cluster for the tests of Kubernetes: see docs/guides/kubernetes.md.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:

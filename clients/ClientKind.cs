@@ -25,7 +25,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
         NeedsNodes = true, Settings = RespClient.Settings,
     };
 
-    /// <summary>A program that takes requests as lines of JSON, see docs/CLIENTS.md.</summary>
+    /// <summary>A program that takes requests as lines of JSON, see docs/guides/write-a-client.md.</summary>
     public static ClientKind Exec { get; } = new("exec", options => new ExecClient(options))
     {
         NeedsProgram = true, Settings = [ExecClient.LogSetting],

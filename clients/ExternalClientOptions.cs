@@ -6,7 +6,7 @@ public sealed record ExternalClientOptions
     /// <summary>host:port that clients use, in node order.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
-    /// <summary>Most operations outstanding.</summary>
+    /// <summary>Maximum operations outstanding.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
     /// <summary>Chooses which node is asked first.</summary>

@@ -1,4 +1,4 @@
-# One node of Testbed, compiled ahead of time: the program and what it links to, no shell, no package manager.
+# One node of Testbed, built with Native AOT: the program and what it links to, no shell, no package manager.
 # From the root of the repository:
 #   docker build -f compose/Dockerfile -t testbed-node:local .
 # Without a registry at hand the harness makes the same image from a built node: harness cluster image.

@@ -11,11 +11,11 @@ public sealed record ComparisonResult
     internal ComparisonResult(string refusal) => Line = refusal;
 
     /// <summary>Writes the page, its charts, and the text as <c>name.txt</c>.</summary>
-    internal ComparisonResult(Document document, string folder, string name, ChartPainter? painter)
+    internal ComparisonResult(Document document, string directory, string name, ChartPainter? painter)
     {
         this.document = document;
         Line = TableLayout.Printable((document.NeedsWord ? document.Word + "  " : "") + document.Answer);
-        Files = [.. document.WritePage(folder, painter), Document.WriteFile(folder, name + ".txt", Text)];
+        Files = [.. document.WritePage(directory, painter), Document.WriteFile(directory, name + ".txt", Text)];
     }
 
     /// <summary>The runs were not compared, and the text says why.</summary>
@@ -40,29 +40,29 @@ public sealed record ComparisonResult
     public string TextFor(int width) => document is null ? Line + "\n" : PlainWriter.Write(document, width);
 }
 
-/// <summary>Compares runs from their folders alone.</summary>
+/// <summary>Compares runs from their directories alone.</summary>
 public static class ComparisonReport
 {
     /// <summary>
-    /// Compares folders pair by pair: the first baseline with the first candidate, and so on. Runs that
+    /// Compares directories pair by pair: the first baseline with the first candidate, and so on. Runs that
     /// differ in durability, node build or workload are refused unless forced; a forced comparison says so
     /// in every output. Runs of the same several sizes of values on both sides become a sweep. A run counts
     /// once, by whichever path or copy it is given.
     /// </summary>
-    /// <param name="baselineFolders">Runs of the baseline.</param>
-    /// <param name="candidateFolders">Runs of the candidate.</param>
-    /// <param name="outFolder">Where the comparison goes.</param>
+    /// <param name="baselineDirectories">Runs of the baseline.</param>
+    /// <param name="candidateDirectories">Runs of the candidate.</param>
+    /// <param name="outDirectory">Where the comparison goes.</param>
     /// <param name="force">Compares what differs, too.</param>
     /// <param name="judge">Holds a finished run against limits of today; null: it stays as it was.</param>
     /// <param name="rules">How strict; of a sweep each size has its own verdicts, and nothing fails.</param>
     /// <param name="painter">Draws the PNG files; null: there are none.</param>
     public static ComparisonResult Write(
-        IReadOnlyList<string> baselineFolders, IReadOnlyList<string> candidateFolders, string outFolder,
+        IReadOnlyList<string> baselineDirectories, IReadOnlyList<string> candidateDirectories, string outDirectory,
         bool force, Func<Summary, Summary>? judge = null, ComparisonRules? rules = null,
         ChartPainter? painter = null)
     {
-        RunData[] baseline = [.. baselineFolders.Select(Load)];
-        RunData[] candidate = [.. candidateFolders.Select(Load)];
+        RunData[] baseline = [.. baselineDirectories.Select(Load)];
+        RunData[] candidate = [.. candidateDirectories.Select(Load)];
         if (Twice(baseline, candidate) is { } twice)
         {
             return twice;
@@ -75,29 +75,29 @@ public static class ComparisonReport
                 + "several");
         }
 
-        ComparisonResult result = ResultsException.Guard(outFolder, () =>
+        ComparisonResult result = ResultsException.Guard(outDirectory, () =>
             isSweep
-                ? SweepReport.Write(baseline, candidate, outFolder, force, painter)
-                : Write(baseline, candidate, outFolder, force, rules, painter));
+                ? SweepReport.Write(baseline, candidate, outDirectory, force, painter)
+                : Write(baseline, candidate, outDirectory, force, rules, painter));
         return result.Refused ? result
             : result with { Runs = [.. baseline.Concat(candidate).Select(r => r.Summary)] };
 
-        RunData Load(string folder)
+        RunData Load(string directory)
         {
-            RunData run = RunData.Load(folder);
+            RunData run = RunData.Load(directory);
             return judge is null ? run : run with { Summary = judge(run.Summary) };
         }
     }
 
     /// <summary>Why runs would not be compared, as text that ends its line; null: they would be.</summary>
-    /// <param name="baselineFolders">Runs of the baseline.</param>
-    /// <param name="candidateFolders">Runs of the candidate.</param>
+    /// <param name="baselineDirectories">Runs of the baseline.</param>
+    /// <param name="candidateDirectories">Runs of the candidate.</param>
     /// <param name="force">Compares what differs, too.</param>
     public static string? Refusal(
-        IReadOnlyList<string> baselineFolders, IReadOnlyList<string> candidateFolders, bool force)
+        IReadOnlyList<string> baselineDirectories, IReadOnlyList<string> candidateDirectories, bool force)
     {
-        RunData[] baseline = [.. baselineFolders.Select(RunData.Load)];
-        RunData[] candidate = [.. candidateFolders.Select(RunData.Load)];
+        RunData[] baseline = [.. baselineDirectories.Select(RunData.Load)];
+        RunData[] candidate = [.. candidateDirectories.Select(RunData.Load)];
         Comparability comparability = Comparability.Of(baseline, candidate);
         return Twice(baseline, candidate) is { } twice ? twice.Text
             : force || comparability.Refusals.Count == 0 ? null : RefuseFor(comparability).Text;
@@ -105,7 +105,7 @@ public static class ComparisonReport
 
     /// <summary>Compares runs that are in memory.</summary>
     public static ComparisonResult Write(
-        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outFolder, bool force,
+        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outDirectory, bool force,
         ComparisonRules? rules = null, ChartPainter? painter = null)
     {
         if (baseline.Count == 0 || candidate.Count == 0)
@@ -119,34 +119,34 @@ public static class ComparisonReport
             return RefuseFor(model.Comparability);
         }
 
-        return Write(model, outFolder, painter);
+        return Write(model, outDirectory, painter);
     }
 
     /// <summary>Writes what a model says.</summary>
-    internal static ComparisonResult Write(ComparisonModel model, string outFolder, ChartPainter? painter)
+    internal static ComparisonResult Write(ComparisonModel model, string outDirectory, ChartPainter? painter)
     {
         Document document = ComparisonDocument.Of(model);
-        ComparisonResult result = new(document, outFolder, "compare", painter);
-        string csv = Path.Combine(outFolder, "compare.csv");
+        ComparisonResult result = new(document, outDirectory, "compare", painter);
+        string csv = Path.Combine(outDirectory, "compare.csv");
         CsvRows.Write(csv, ComparisonDocument.Rows(model));
         return result with
         {
             Files = [.. result.Files, csv,
-            Document.WriteFile(outFolder, "compare.md", MarkdownWriter.Write(document))],
+            Document.WriteFile(outDirectory, "compare.md", MarkdownWriter.Write(document))],
             Fails = [.. model.Fails.Select(f => f.State)],
         };
     }
 
-    /// <summary>True for a figure that a rule may name.</summary>
-    public static bool HasFigure(FailRule rule) => Metrics.Names.Contains(rule.Figure);
+    /// <summary>True for a metric that a rule may name.</summary>
+    public static bool HasMetric(FailRule rule) => Metrics.Names.Contains(rule.Metric);
 
-    /// <summary>The figures that decide, as rules call them.</summary>
-    public static IReadOnlyList<string> Figures => Metrics.Deciding;
+    /// <summary>The metrics that decide, as rules call them.</summary>
+    public static IReadOnlyList<string> MetricNames => Metrics.Deciding;
 
     /// <summary>Says why runs are not compared.</summary>
     internal static ComparisonResult RefuseFor(Comparability comparability) =>
         Refuse("not compared: " + string.Join("; ", comparability.Refusals)
-            + ". The difference would be in the figures. Use --force to compare all the same.");
+            + ". That would distort the results. Use --force to compare all the same.");
 
     private static ComparisonResult? Twice(RunData[] baseline, RunData[] candidate) =>
         baseline.Concat(candidate).GroupBy(r => r.Manifest.RunId)

@@ -5,7 +5,7 @@ namespace Testbed.Reports;
 /// <summary>Draws counterexamples as timelines: one page, no script, nothing loaded from anywhere.</summary>
 public static class CounterexampleReport
 {
-    /// <summary>Writes the page; creates its folder when that is missing.</summary>
+    /// <summary>Writes the page; creates its directory when that is missing.</summary>
     /// <param name="title">What the history is of.</param>
     /// <param name="verdict">The verdict on it.</param>
     /// <param name="counterexamples">What to draw; empty makes a page that says so.</param>
@@ -45,8 +45,8 @@ public static class CounterexampleReport
 
     private static IEnumerable<Block> Blocks(Counterexample one, int place)
     {
-        Figure figure = CounterexampleChart.Build($"timeline-{place}", one);
-        yield return new Chart(figure, figure.Subtitle);
+        Chart chart = CounterexampleChart.Build($"timeline-{place}", one);
+        yield return new ChartBlock(chart, chart.Subtitle);
         yield return new Paragraphs([one.Violation.Explanation]);
         yield return Table.Of(one.Operations.Where(o => o.IsWitness))
             .Text("process", o => Units.Count(o.Operation.Process))

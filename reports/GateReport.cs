@@ -13,19 +13,19 @@ public static class GateReport
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, where there were runs, the page that
     /// compares them. Returns the text for a screen with so many columns.
     /// </summary>
-    public static string Write(GateFindings gate, string folder, int width, ChartPainter? painter = null)
+    public static string Write(GateFindings gate, string directory, int width, ChartPainter? painter = null)
     {
         ArgumentNullException.ThrowIfNull(gate);
-        Directory.CreateDirectory(folder);
+        Directory.CreateDirectory(directory);
         if (gate.Series.Model is { } model)
         {
-            ComparisonReport.Write(model, folder, painter);
+            ComparisonReport.Write(model, directory, painter);
         }
 
         Document.WriteFile(
-            folder, "gate.json", JsonSerializer.Serialize(GateFile.Of(gate), GateJson.Default.GateFile) + "\n");
-        Document.WriteFile(folder, "gate.md", GateDocument.Markdown(gate));
-        Document.WriteFile(folder, "junit.xml", JUnitText.Render("testbed gate", GateDocument.Cases(gate)));
+            directory, "gate.json", JsonSerializer.Serialize(GateFile.Of(gate), GateJson.Default.GateFile) + "\n");
+        Document.WriteFile(directory, "gate.md", GateDocument.Markdown(gate));
+        Document.WriteFile(directory, "junit.xml", JUnitText.Render("testbed gate", GateDocument.Cases(gate)));
         return PlainWriter.Write(GateDocument.Of(gate), width);
     }
 

@@ -12,15 +12,15 @@ public static class RateReport
     /// Writes <c>find-rate.csv</c>, <c>find-rate.txt</c>, <c>find-rate.png</c> and <c>index.html</c>. Returns
     /// the text for a screen with so many columns.
     /// </summary>
-    public static string Write(RateFindings search, string folder, int width, ChartPainter? painter = null)
+    public static string Write(RateFindings search, string directory, int width, ChartPainter? painter = null)
     {
         ArgumentNullException.ThrowIfNull(search);
-        return ResultsException.Guard(folder, () =>
+        return ResultsException.Guard(directory, () =>
         {
             Document document = RateDocument.Of(search);
-            document.WritePage(folder, painter);
-            CsvRows.Write(Path.Combine(folder, "find-rate.csv"), RateDocument.Rows(search));
-            Document.WriteFile(folder, "find-rate.txt", PlainWriter.Write(document));
+            document.WritePage(directory, painter);
+            CsvRows.Write(Path.Combine(directory, "find-rate.csv"), RateDocument.Rows(search));
+            Document.WriteFile(directory, "find-rate.txt", PlainWriter.Write(document));
             return PlainWriter.Write(document, width);
         });
     }

@@ -2,18 +2,18 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Makes the report of a run from its folder alone.</summary>
+/// <summary>Makes the report of a run from its directory alone.</summary>
 public static class RunReport
 {
-    /// <summary>Writes <c>report/*.png</c> and <c>report/index.html</c> into the folder.</summary>
+    /// <summary>Writes <c>report/*.png</c> and <c>report/index.html</c> into the directory.</summary>
     /// <returns>Paths of the files written.</returns>
-    public static IReadOnlyList<string> Write(string runFolder, ChartPainter? painter = null) =>
-        Write(RunData.Load(runFolder), Path.Combine(runFolder, "report"), painter);
+    public static IReadOnlyList<string> Write(string runDirectory, ChartPainter? painter = null) =>
+        Write(RunData.Load(runDirectory), Path.Combine(runDirectory, "report"), painter);
 
     /// <summary>
-    /// Writes the report of data that is in memory into a folder; throws <see cref="ResultsException"/> when
+    /// Writes the report of data that is in memory into a directory; throws <see cref="ResultsException"/> when
     /// that cannot be written.
     /// </summary>
-    public static IReadOnlyList<string> Write(RunData run, string outFolder, ChartPainter? painter = null) =>
-        ResultsException.Guard(outFolder, () => RunDocument.Of(run).WritePage(outFolder, painter));
+    public static IReadOnlyList<string> Write(RunData run, string outDirectory, ChartPainter? painter = null) =>
+        ResultsException.Guard(outDirectory, () => RunDocument.Of(run).WritePage(outDirectory, painter));
 }

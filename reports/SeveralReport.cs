@@ -4,19 +4,19 @@ namespace Testbed.Reports;
 
 /// <summary>
 /// Compares runs of more than two systems: all in one table with ratios against the first, and the first with
-/// each other one in a folder below.
+/// each other one in a directory below.
 /// </summary>
 public static class SeveralReport
 {
     /// <summary>
     /// Writes the comparison, refused like one of two sides. Runs of one place in their lists are compared.
     /// </summary>
-    /// <param name="sides">Run folders of each system, those of the first one first.</param>
-    /// <param name="outFolder">Where it goes.</param>
+    /// <param name="sides">Run directories of each system, those of the first one first.</param>
+    /// <param name="outDirectory">Where it goes.</param>
     /// <param name="force">Compares what differs, too.</param>
     /// <param name="painter">Draws the PNG files; null: there are none.</param>
     public static ComparisonResult Write(
-        IReadOnlyList<IReadOnlyList<string>> sides, string outFolder, bool force,
+        IReadOnlyList<IReadOnlyList<string>> sides, string outDirectory, bool force,
         ChartPainter? painter = null)
     {
         RunData[][] runs = [.. sides.Select(side => (RunData[])[.. side.Select(RunData.Load)])];
@@ -27,20 +27,20 @@ public static class SeveralReport
             return ComparisonReport.RefuseFor(refused.Comparison.Comparability);
         }
 
-        return ResultsException.Guard(outFolder, () => Write(model, outFolder, painter)) with
+        return ResultsException.Guard(outDirectory, () => Write(model, outDirectory, painter)) with
         {
             Runs = [.. runs.SelectMany(side => side).Select(run => run.Summary)],
         };
     }
 
     /// <summary>Writes what a model says.</summary>
-    internal static ComparisonResult Write(SeveralModel model, string outFolder, ChartPainter? painter)
+    internal static ComparisonResult Write(SeveralModel model, string outDirectory, ChartPainter? painter)
     {
-        ComparisonResult result = new(SeveralDocument.Of(model), outFolder, "compare", painter);
+        ComparisonResult result = new(SeveralDocument.Of(model), outDirectory, "compare", painter);
         return result with
         {
             Files = [.. result.Files, .. model.Others.SelectMany(other =>
-                ComparisonReport.Write(other.Comparison, Path.Combine(outFolder, other.Folder), painter)
+                ComparisonReport.Write(other.Comparison, Path.Combine(outDirectory, other.DirectoryPath), painter)
                     .Files)],
         };
     }

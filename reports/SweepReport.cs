@@ -3,7 +3,7 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Compares runs over several sizes of values: each size by itself, and all together beside what the design
+/// Compares runs over several sizes of values: each size by itself, and all together against what the design
 /// predicts.
 /// </summary>
 internal static class SweepReport
@@ -24,10 +24,10 @@ internal static class SweepReport
     }
 
     /// <summary>
-    /// Writes the sweep, and the comparison of each size into a folder below. Refused like a comparison.
+    /// Writes the sweep, and the comparison of each size into a directory below. Refused like a comparison.
     /// </summary>
     public static ComparisonResult Write(
-        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outFolder, bool force,
+        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outDirectory, bool force,
         ChartPainter? painter = null)
     {
         Comparability together = Comparability.Of(baseline, candidate);
@@ -38,13 +38,13 @@ internal static class SweepReport
 
         SweepModel model = new(Sizes(baseline, candidate).Select(size => new SweepCell(
             size, new ComparisonModel(Of(baseline, size), Of(candidate, size), new ComparisonRules()))));
-        ComparisonResult result = new(SweepDocument.Of(model), outFolder, "sweep", painter);
-        string csv = Path.Combine(outFolder, "sweep.csv");
+        ComparisonResult result = new(SweepDocument.Of(model), outDirectory, "sweep", painter);
+        string csv = Path.Combine(outDirectory, "sweep.csv");
         CsvRows.Write(csv, SweepDocument.Rows(model));
         return result with
         {
             Files = [.. result.Files, csv, .. model.Cells.SelectMany(cell =>
-                ComparisonReport.Write(cell.Model, Path.Combine(outFolder, cell.Folder), painter).Files)],
+                ComparisonReport.Write(cell.Model, Path.Combine(outDirectory, cell.DirectoryPath), painter).Files)],
         };
 
         static RunData[] Of(IReadOnlyList<RunData> runs, int size) =>

@@ -4,7 +4,7 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// A file that follows the figures of runs over commits, for people and for Apache Otava, and the changes in
+/// A file that follows the metrics of runs over commits, for people and for Apache Otava, and the changes in
 /// it.
 /// </summary>
 public static class TrendReport
@@ -14,13 +14,13 @@ public static class TrendReport
     /// there already, is left out. Throws <see cref="ResultsException"/> for a run of another kind than those
     /// in the file, and where a column of somebody else would be lost.
     /// </summary>
-    public static string Add(string file, string runFolder, string? commit = null)
+    public static string Add(string file, string runDirectory, string? commit = null)
     {
-        RunData run = RunData.Load(runFolder);
+        RunData run = RunData.Load(runDirectory);
         Findings findings = new(run);
         if (findings.Standing.Look != Look.Good)
         {
-            return $"not added: {run.Manifest.RunId} is {findings.Standing.Word}, so its figures count for nothing";
+            return $"not added: {run.Manifest.RunId} is {findings.Standing.Word}, so its metrics are not valid";
         }
 
         TrendRow row = Row(findings, commit);

@@ -9,13 +9,13 @@ namespace Testbed.Workloads;
 /// </summary>
 public sealed class KeyFormat
 {
-    /// <summary>Most zeros YCSB's padding may ask for here: keys end at 1,024 bytes.</summary>
+    /// <summary>Maximum zeros YCSB's padding may ask for here: keys end at 1,024 bytes.</summary>
     public const int MaxZeroPadding = 1000;
 
     /// <summary>Longest prefix: with the most zeros, a key still ends at 1,024 bytes.</summary>
     public const int MaxPrefixBytes = 20;
 
-    private const int MostDigits = 20;
+    private const int MaxDigits = 20;
     private readonly bool _ordered;
     private readonly int _zeroPadding;
     private readonly byte[] _head;
@@ -38,7 +38,7 @@ public sealed class KeyFormat
     }
 
     /// <summary>Length of the longest key.</summary>
-    public int MaxKeyBytes => _head.Length + Math.Max(MostDigits, _zeroPadding);
+    public int MaxKeyBytes => _head.Length + Math.Max(MaxDigits, _zeroPadding);
 
     /// <summary>True when a key of this format can have this name.</summary>
     public bool IsOwn(ReadOnlySpan<byte> name) => name.StartsWith(_head.AsSpan(0, _prefixBytes));

@@ -29,10 +29,10 @@ public static class RecordValue
     /// <summary>Smallest value: the header alone.</summary>
     public const int HeaderBytes = 32;
 
-    /// <summary>Most writers of one history.</summary>
+    /// <summary>Maximum writers of one history.</summary>
     public const uint MaxWriter = (1u << 24) - 1;
 
-    /// <summary>Most writes of one writer.</summary>
+    /// <summary>Maximum writes of one writer.</summary>
     public const long MaxSequence = (1L << 40) - 1;
 
     private const uint Magic = 0x31564254;

@@ -11,7 +11,7 @@ namespace Testbed.Workloads;
 public sealed class StreamPart(IOperationStream stream, int part = 0, int parts = 1)
 {
     /// <summary>So many operations of others in a row: this part has none.</summary>
-    private const int MostPassed = 1_000_000;
+    private const int MaxPassed = 1_000_000;
 
     private WorkloadOperation _next;
     private bool _isDrawn;
@@ -48,7 +48,7 @@ public sealed class StreamPart(IOperationStream stream, int part = 0, int parts 
     /// <summary>The next operation of this part; false when there is none to be expected.</summary>
     public bool TryNextOwn(out WorkloadOperation operation)
     {
-        for (var passed = 0; passed < MostPassed; passed++)
+        for (var passed = 0; passed < MaxPassed; passed++)
         {
             if (!PassOver())
             {

@@ -36,7 +36,7 @@ internal enum ChainFaultKind
 /// </remarks>
 internal sealed class CasChains(ValueClusters clusters)
 {
-    /// <summary>Most compare-and-sets shown to link the operations of a counterexample.</summary>
+    /// <summary>Maximum compare-and-sets shown to link the operations of a counterexample.</summary>
     private const int MaxLinks = 64;
 
     private readonly List<int> _pending = [];

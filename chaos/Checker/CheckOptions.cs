@@ -19,7 +19,7 @@ public sealed record CheckOptions
     /// </summary>
     public HistoryTexts? Texts { get; init; }
 
-    /// <summary>Most violations described per key; the counts still cover all.</summary>
+    /// <summary>Maximum violations described per key; the counts still cover all.</summary>
     public int MaxViolationsPerKey { get; init; } = 4;
 
     /// <summary>

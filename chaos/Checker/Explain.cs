@@ -8,7 +8,7 @@ internal sealed class Explain(HistoryTexts? texts)
 {
     public Violation Phantom(in HistoryOperation read) => Make(
         ViolationKind.Phantom, read, [read], null, null,
-        $"{Sentence(read)} Nobody ever wrote that value.");
+        $"{Sentence(read)} No client ever wrote that value.");
 
     public Violation WrongKey(in HistoryOperation read, in HistoryOperation write) => Make(
         ViolationKind.WrongKey, read, [read], null, null,
@@ -67,7 +67,7 @@ internal sealed class Explain(HistoryTexts? texts)
     public Violation DeadExpectation(
         in HistoryOperation cas, IReadOnlyList<HistoryOperation> witness) => Make(
         ViolationKind.Phantom, cas, witness, null, null,
-        $"{Sentence(cas)} Nobody ever wrote the value it replaced.");
+        $"{Sentence(cas)} No client ever wrote the value it replaced.");
 
     public Violation FailedExpectation(
         in HistoryOperation cas, in HistoryOperation failed, IReadOnlyList<HistoryOperation> witness) => Make(

@@ -55,7 +55,7 @@ internal sealed class ValueClusters
     public const long Forever = long.MaxValue;
 
     /// <summary>Places that clusters are off on average, at most, to be sorted by insertion.</summary>
-    private const int MostStepsEach = 8;
+    private const int MaxStepsEach = 8;
 
     private ValueCluster[] _clusters = new ValueCluster[16];
     private long[] _sortKeys = new long[16];
@@ -228,7 +228,7 @@ internal sealed class ValueClusters
     {
         var ends = _sortKeys.AsSpan(0, Count);
         var order = _order.AsSpan(0, Count);
-        var steps = (long)Count * MostStepsEach;
+        var steps = (long)Count * MaxStepsEach;
         for (var i = 1; i < ends.Length; i++)
         {
             var (end, cluster) = (ends[i], order[i]);

@@ -35,10 +35,10 @@ public sealed record ChaosLevel
     public bool IsOneAtATime { get; private init; }
 
     /// <summary>The shortest and the longest time from one fault to the next.</summary>
-    public (long Least, long Most) Gap { get; private init; }
+    public (long Min, long Max) Gap { get; private init; }
 
     /// <summary>The shortest and the longest time that a fault lasts.</summary>
-    public (long Least, long Most) Length { get; private init; }
+    public (long Min, long Max) Length { get; private init; }
 
     /// <inheritdoc/>
     public override string ToString() => Name;

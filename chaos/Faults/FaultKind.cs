@@ -64,10 +64,10 @@ public sealed class FaultKind
     /// <summary>It takes effect only once something has run out.</summary>
     public bool RunsOut { get; init; }
 
-    /// <summary>The node does it to itself when it is told, which only nodes of ours can.</summary>
+    /// <summary>The node does it to itself when it is told, which only built-in nodes support.</summary>
     public bool AsksNode { get; init; }
 
-    /// <summary>The levels of durability at which there is something to harm; empty: all.</summary>
+    /// <summary>The levels of durability at which the fault applies; empty: all.</summary>
     public IReadOnlyList<string> Levels { get; init; } = [];
 
     /// <summary>The level that promises to survive it, where lower ones do not; null: all do.</summary>
@@ -131,10 +131,10 @@ public sealed record FaultArgument
     public double? Alone { get; init; }
 
     /// <summary>The least it may be.</summary>
-    public required double Least { get; init; }
+    public required double Min { get; init; }
 
     /// <summary>The most it may be.</summary>
-    public required double Most { get; init; }
+    public required double Max { get; init; }
 
     /// <summary>How a value is written so that it is read as the same; decimals have no exponents.</summary>
     public Func<double, string> Writes { get; init; } =

@@ -16,7 +16,7 @@ public sealed record FaultPlan
     /// <summary>Name and version of the JSON form.</summary>
     public const string Schema = "testbed.faults/1";
 
-    /// <summary>Most faults of one plan.</summary>
+    /// <summary>Maximum faults of one plan.</summary>
     public const int MaxFaults = 10_000;
 
     /// <summary>Seed of everything the plan leaves open (which follower).</summary>

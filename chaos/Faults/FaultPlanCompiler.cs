@@ -133,7 +133,7 @@ public static class FaultPlanCompiler
     private static void CheckAlone(Draft draft, FaultLimits limits)
     {
         Refuse(limits.Cluster == ClusterKind.Attach,
-            $"{draft.Source}: a cluster that is only attached to is not ours to harm; leave faults out");
+            $"{draft.Source}: faults cannot be injected into an attached cluster; leave faults out");
         Refuse(!limits.IsSimulated && !draft.Kind.Clusters.Contains(limits.Cluster),
             $"{draft.Source}: {draft.Kind} " + limits.Cluster switch
             {
@@ -143,7 +143,7 @@ public static class FaultPlanCompiler
             });
         Refuse(draft.Kind.Levels is { Count: > 0 } levels
             && limits.Durability is { } level && !levels.Contains(level),
-            $"{draft.Source}: {draft.Kind} harms the disk that a node's log is on; add --durability "
+            $"{draft.Source}: {draft.Kind} needs a log on disk; add --durability "
                 + string.Join(" or ", draft.Kind.Levels));
         Refuse(draft.Kind.IsMembership && !limits.ChangesMembers,
             $"{draft.Source}: the nodes of {limits.Strategy} are fixed, and none leads; use replace");

@@ -11,7 +11,7 @@ public sealed record FaultRequest
     /// <summary>Number of nodes to kill.</summary>
     public int Kill { get; init; }
 
-    /// <summary>Who is killed: <c>any</c> (drawn by the seed), <c>leader</c> or <c>follower</c>.</summary>
+    /// <summary>Who is killed: <c>any</c> (random, by the seed), <c>leader</c> or <c>follower</c>.</summary>
     public string KillRole { get; init; } = "any";
 
     /// <summary>First kill; null: one third of the measured time.</summary>

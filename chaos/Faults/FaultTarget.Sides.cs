@@ -8,7 +8,7 @@ public readonly partial record struct FaultTarget
     /// <summary>Given in the place of a node's number where a fault is for several.</summary>
     public const int NoNode = -1;
 
-    private const int MostNodes = 64;
+    private const int MaxNodes = 64;
 
     /// <summary>Bit by bit, the nodes of the one side.</summary>
     private ulong Side { get; init; }
@@ -58,7 +58,7 @@ public readonly partial record struct FaultTarget
     /// <summary>The same for a cluster of so many nodes: what was left open is drawn.</summary>
     public FaultTarget Drawn(int nodes, FaultRandom random)
     {
-        var all = ulong.MaxValue >> (MostNodes - nodes);
+        var all = ulong.MaxValue >> (MaxNodes - nodes);
         switch (Kind)
         {
             case TargetKind.Sides:
@@ -124,10 +124,10 @@ public readonly partial record struct FaultTarget
         }
 
         // How many nodes a simulated cluster has is drawn later.
-        var least = limits.IsSimulated ? 0
+        var min = limits.IsSimulated ? 0
             : Kind switch { TargetKind.Halves => 2, TargetKind.Bridge => 3, TargetKind.Ring => 4, _ => 0 };
-        return limits.Nodes < least ? FormattableString.Invariant($"{this} takes at least {least} nodes")
-            : BitOperations.PopCount(Side) == limits.Nodes ? "nobody is left on the other side"
+        return limits.Nodes < min ? FormattableString.Invariant($"{this} takes at least {min} nodes")
+            : BitOperations.PopCount(Side) == limits.Nodes ? "no node is left on the other side"
             : null;
     }
 
@@ -140,7 +140,7 @@ public readonly partial record struct FaultTarget
         foreach (var word in text.Split(',', StringSplitOptions.TrimEntries))
         {
             if (!FaultText.TryTarget(word, out var node)
-                || node is not { Kind: TargetKind.Node, Index: < MostNodes })
+                || node is not { Kind: TargetKind.Node, Index: < MaxNodes })
             {
                 return false;
             }
@@ -169,7 +169,7 @@ public readonly partial record struct FaultTarget
     private static bool Has(ulong side, int node) => ((side >> node) & 1) != 0;
 
     private static List<int> Numbers(ulong side) =>
-        [.. Enumerable.Range(0, MostNodes).Where(node => Has(side, node))];
+        [.. Enumerable.Range(0, MaxNodes).Where(node => Has(side, node))];
 
     private static string Names(ulong side) =>
         string.Join(',', Numbers(side).Select(node => FormattableString.Invariant($"n{node}")));

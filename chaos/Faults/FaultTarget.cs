@@ -9,7 +9,7 @@ public enum TargetKind : byte
     /// <summary>Whoever leads when the fault is applied.</summary>
     Leader = 1,
 
-    /// <summary>A node that does not lead when the fault is applied, drawn by the plan's seed.</summary>
+    /// <summary>A node that does not lead when the fault is applied, chosen by the plan's seed.</summary>
     Follower = 2,
 
     /// <summary>
@@ -20,7 +20,7 @@ public enum TargetKind : byte
     /// <summary>No single node: the links between nodes on one side and nodes on the other.</summary>
     Sides = 4,
 
-    /// <summary>The links between two halves of the cluster, drawn by the plan's seed.</summary>
+    /// <summary>The links between two halves of the cluster, chosen by the plan's seed.</summary>
     Halves = 5,
 
     /// <summary>The same, but one node still reaches both halves.</summary>

@@ -124,7 +124,7 @@ public static class FaultText
     }
 
     private static double Amount(string text, FaultArgument argument, string word) =>
-        argument.Reads(word) is { } amount && amount >= argument.Least && amount <= argument.Most
+        argument.Reads(word) is { } amount && amount >= argument.Min && amount <= argument.Max
             ? amount
             : throw Bad(text, $"'{word}' is not {argument.Is}{argument.Doubt(word)}");
 

@@ -21,8 +21,8 @@ public sealed class FaultExecutor(
     FaultPlan plan, INodeControl control, Func<long> nowNanos, IFaultLog log, long originNanos = 0,
     TimeProvider? time = null, ToleranceGuard? guard = null)
 {
-    private const long CatchUpLimitNanos = 30_000_000_000;
-    private const long LeaderLimitNanos = 5_000_000_000;
+    private const long CatchUpTimeoutNanos = 30_000_000_000;
+    private const long LeaderTimeoutNanos = 5_000_000_000;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
 
@@ -148,7 +148,7 @@ public sealed class FaultExecutor(
     /// </summary>
     private async Task<int> ResolveAsync(PlannedFault fault, CancellationToken cancel)
     {
-        var limit = nowNanos() + LeaderLimitNanos;
+        var limit = nowNanos() + LeaderTimeoutNanos;
         while (true)
         {
             var candidates = await CandidatesAsync(fault.Target, cancel).ConfigureAwait(false);
@@ -179,7 +179,7 @@ public sealed class FaultExecutor(
     /// </summary>
     private async Task AdmitAsync(PlannedFault fault, IReadOnlyList<int> nodes, CancellationToken cancel)
     {
-        var limit = nowNanos() + CatchUpLimitNanos;
+        var limit = nowNanos() + CatchUpTimeoutNanos;
         while (guard is not null && !guard.TryAdmit(fault, [.. nodes]))
         {
             if (nowNanos() >= limit)

@@ -12,7 +12,7 @@ internal sealed class LinkOptionsException(string message) : Exception(message);
 internal sealed record LinkOptions
 {
     /// <summary>
-    /// Most links one proxy carries: 32 nodes with each other, and a client and others with each.
+    /// Maximum links one proxy carries: 32 nodes with each other, and a client and others with each.
     /// </summary>
     public const int MaxLinks = 1056;
 
@@ -27,7 +27,7 @@ internal sealed record LinkOptions
                                 give it once per link. Links may share LISTEN: then FROM is found by the process
                                 that dials, whose environment says TESTBED_NODE=FROM; others>TO is for the rest
           --control IP:PORT     where commands are taken
-          --certificates DIR    take them only over TLS, from who shows the folder's cert.pem
+          --certificates DIR    take them only over TLS, from who shows the directory's cert.pem
           --exit-with-parent    end when standard input ends, and not at Ctrl-C
           --help                print this
 
@@ -52,7 +52,7 @@ internal sealed record LinkOptions
     /// <summary>Where commands are taken.</summary>
     public required IPEndPoint Control { get; init; }
 
-    /// <summary>Folder with the certificate of those who may command; null: anybody may.</summary>
+    /// <summary>Directory with the certificate of those who may command; null: anybody may.</summary>
     public string? Certificates { get; init; }
 
     /// <summary>True: the proxy ends with its standard input.</summary>

@@ -191,13 +191,13 @@ internal sealed class EventQueue
                 break;
             }
 
-            var least = child;
+            var min = child;
             var minKey = heap[child].Key;
             var end = Math.Min(child + 4, heap.Length);
             for (child++; child < end; child++)
             {
                 var next = heap[child].Key;
-                least = next < minKey ? child : least;
+                min = next < minKey ? child : min;
                 minKey = Math.Min(next, minKey);
             }
 
@@ -206,8 +206,8 @@ internal sealed class EventQueue
                 break;
             }
 
-            heap[place] = heap[least];
-            place = least;
+            heap[place] = heap[min];
+            place = min;
         }
 
         heap[place] = (key, slot);

@@ -4,10 +4,10 @@ namespace Testbed.Simulator;
 /// Makes a failing simulation smaller. Since every concern draws from streams of its own, what is left in
 /// mostly goes on as before.
 /// </summary>
-internal sealed class Shrinker(SimulationResult failing, int mostRuns)
+internal sealed class Shrinker(SimulationResult failing, int maxRuns)
 {
     private SimulationResult _best = failing;
-    private int _left = mostRuns;
+    private int _left = maxRuns;
 
     /// <summary>The smallest failing simulation found.</summary>
     public SimulationResult Shrink()

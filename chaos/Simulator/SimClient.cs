@@ -63,8 +63,8 @@ internal sealed class SimClient : SimProcess, IClientOutput
     /// </summary>
     public long ServedLate { get; private set; }
 
-    /// <summary>Most operations one logical client began.</summary>
-    public int MostOperations => _slots.Max(slot => slot.Begun);
+    /// <summary>Maximum operations one logical client began.</summary>
+    public int MaxOperations => _slots.Max(slot => slot.Begun);
 
     /// <summary>Counters of the ECC client; null for Raft.</summary>
     public EngineCounters? EccCounters => (_core as EccClientCore)?.Engine.Counters;

@@ -9,7 +9,7 @@ internal sealed partial class SimCluster
     // After everything healed a cluster may need this long to find a leader, streams and suspects again.
     private const long GraceMicros = 5_000_000;
     private const long ServeMicros = 2_000_000;
-    private const long RestLimitMicros = 120_000_000;
+    private const long RestTimeoutMicros = 120_000_000;
     private const long RestStepMicros = 100_000;
 
     public bool Healed { get; private set; }
@@ -127,7 +127,7 @@ internal sealed partial class SimCluster
 
     private void Rest()
     {
-        var end = Now + RestLimitMicros;
+        var end = Now + RestTimeoutMicros;
         while (!Checks.IsAtRest())
         {
             if (Now >= end)

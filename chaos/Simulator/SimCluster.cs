@@ -80,7 +80,7 @@ internal sealed partial class SimCluster
 
     /// <summary>What a node's store takes now.</summary>
     public long StoreLimitBytes =>
-        Healed || Options.StoreBytes is not { } bytes ? KvStore.UsualLimitBytes : bytes;
+        Healed || Options.StoreBytes is not { } bytes ? KvStore.DefaultLimitBytes : bytes;
 
     public EventQueue Queue { get; } = new();
 
@@ -189,7 +189,7 @@ internal sealed partial class SimCluster
             TraceHash = TraceHash,
             Events = Events,
             SimulatedMicros = Now,
-            Operations = new SimulatedOperations(_ok, _unknown, _failed, MostOperations()),
+            Operations = new SimulatedOperations(_ok, _unknown, _failed, MaxOperations()),
             Faults = [.. _faults.Begun.Select(fault => new SimulatedFault(fault.Number, fault.ToString()))],
             Clients = Shape.Clients,
             Coverage = _coverage,
@@ -205,7 +205,7 @@ internal sealed partial class SimCluster
         var all = options.Plan is { } plan
             ? [.. PlannedFaults.Translate(plan, Shape.FaultyMicros)
                 .SelectMany(fault => fault.Each(Shape.Nodes))]
-            : options.Scenario?.Faults.ToList() ?? FaultDraw.Draw(Shape);
+            : options.Scenario?.Faults.ToList() ?? FaultSampler.Draw(Shape);
         return options.KeepFaults is { } kept ? all.FindAll(fault => kept.Contains(fault.Number)) : all;
     }
 
@@ -223,15 +223,15 @@ internal sealed partial class SimCluster
         }
     }
 
-    private int MostOperations()
+    private int MaxOperations()
     {
-        var most = 0;
+        var max = 0;
         foreach (var client in Clients)
         {
-            most = Math.Max(most, client.MostOperations);
+            max = Math.Max(max, client.MaxOperations);
         }
 
-        return most;
+        return max;
     }
 
     private string? CheckHistory()

@@ -63,7 +63,7 @@ internal sealed class SimRandom(ulong seed)
     public long Below(long bound) => bound <= 1 ? 0 : (long)Math.BigMul(Next(), (ulong)bound, out _);
 
     /// <summary>A number from one to another, both included.</summary>
-    public long Between(long least, long most) => least + Below(most - least + 1);
+    public long Between(long min, long max) => min + Below(max - min + 1);
 
     public bool OneIn(long draws) => Below(draws) == 0;
 

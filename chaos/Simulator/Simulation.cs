@@ -30,10 +30,10 @@ public static class Simulation
     /// Leaves out what a failing simulation does not need: faults first, then clients, then operations. Any
     /// violation counts as the failure. Runs at most so many simulations.
     /// </summary>
-    public static SimulationResult Shrink(SimulationResult failing, int mostRuns)
+    public static SimulationResult Shrink(SimulationResult failing, int maxRuns)
     {
         ArgumentNullException.ThrowIfNull(failing);
-        return new Shrinker(failing, mostRuns).Shrink();
+        return new Shrinker(failing, maxRuns).Shrink();
     }
 
     /// <summary>True for a plan that is over before a simulation has to be.</summary>

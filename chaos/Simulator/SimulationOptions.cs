@@ -27,11 +27,11 @@ public sealed record SimulationOptions
     /// <summary>Client processes that are left; null: as many as the seed draws.</summary>
     public int? Clients { get; init; }
 
-    /// <summary>Most operations of each logical client while faults act; null: no bound.</summary>
+    /// <summary>Maximum operations of each logical client while faults act; null: no bound.</summary>
     public int? Operations { get; init; }
 
     /// <summary>
-    /// Faults to act instead of those the seed draws; times count from the start, and the plan must fit
+    /// Faults to act instead of the seed's random ones; times count from the start, and the plan must fit
     /// into <see cref="SimulationLimits.LongestPlanMicros"/>.
     /// </summary>
     public FaultPlan? Plan { get; init; }
@@ -45,11 +45,11 @@ public sealed record SimulationOptions
     public Action<string>? Trace { get; init; }
 
     /// <summary>
-    /// Test only: the name of a planted bug of the strategy, see docs/SIMULATION.md; null: none.
+    /// Test only: the name of a planted bug of the strategy, see docs/guides/simulation.md; null: none.
     /// </summary>
     public string? Plant { get; init; }
 
-    /// <summary>Cluster and faults instead of those the seed draws.</summary>
+    /// <summary>Cluster and faults instead of the seed's random ones.</summary>
     internal SimScenario? Scenario { get; init; }
 }
 

@@ -38,7 +38,7 @@ public sealed record SimulationResult
 /// <param name="Ok">With a definite answer.</param>
 /// <param name="Unknown">Perhaps with an effect.</param>
 /// <param name="Failed">Certainly without an effect.</param>
-/// <param name="MaxPerClient">Most that one logical client began while faults acted.</param>
+/// <param name="MaxPerClient">The most that one logical client began while faults acted.</param>
 public readonly record struct SimulatedOperations(long Ok, long Unknown, long Failed, int MaxPerClient);
 
 /// <summary>One fault of a simulation.</summary>

@@ -140,7 +140,7 @@ internal sealed class ExecProgram : IDisposable
         string[] names = OperatingSystem.IsWindows() ? [program, program + ".exe"] : [program];
         return (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
             .Where(Path.IsPathRooted)
-            .SelectMany(folder => names.Select(name => Path.Combine(folder, name)))
+            .SelectMany(directory => names.Select(name => Path.Combine(directory, name)))
             .FirstOrDefault(File.Exists)
             ?? throw new ExternalClientException(
                 $"the client program {program} is not on the PATH; install it or give its path");

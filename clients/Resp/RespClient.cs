@@ -62,7 +62,7 @@ internal sealed class RespClient : ExternalClient
             _sentinels is null ? ConnectToNodesAsync(first) : FollowAsync(_sentinels, first));
     }
 
-    /// <summary>The names of its settings; docs/CLIENTS.md explains them.</summary>
+    /// <summary>The names of its settings; docs/guides/write-a-client.md explains them.</summary>
     public static IReadOnlyList<string> Settings { get; } =
         [WaitSetting, SentinelsSetting, ServiceSetting, SentinelPasswordSetting, .. ClientSecurity.Settings];
 

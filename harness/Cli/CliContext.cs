@@ -13,7 +13,7 @@ using Testbed.Reports;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// What verbs have besides their options: where to write, where they are. Tests put their own in its place.
+/// What commands have besides their options: where to write, where they are. Tests put their own in its place.
 /// </summary>
 internal sealed record CliContext
 {
@@ -38,12 +38,12 @@ internal sealed record CliContext
     /// </summary>
     public int Width { get; init; } = TableLayout.Unlimited;
 
-    /// <summary>Current folder.</summary>
-    public string Folder { get; init; } = Environment.CurrentDirectory;
+    /// <summary>Current directory.</summary>
+    public string DirectoryPath { get; init; } = Environment.CurrentDirectory;
 
     /// <summary>
     /// The node program for runs that name none, from <c>TESTBED_NODE_PROGRAM</c>; null for the one built
-    /// beside the harness.
+    /// next to the harness.
     /// </summary>
     public string? NodeProgram { get; init; }
 
@@ -58,29 +58,29 @@ internal sealed record CliContext
 
     /// <summary>Carries out a run.</summary>
     public Func<RunOptions, IRunView, CancellationToken, Task<int>> Run { get; init; } =
-        RunCommand.ExecuteAsync;
+        RunExecutor.ExecuteAsync;
 
     /// <summary>Carries out a comparison.</summary>
     public Func<CompareOptions, IRunView, CancellationToken, Task<int>> Compare { get; init; } =
-        CompareCommand.ExecuteAsync;
+        CompareExecutor.ExecuteAsync;
 
     /// <summary>Searches for the highest rate that keeps the limits of a run.</summary>
     public Func<RunOptions, IRunView, CancellationToken, Task<int>> FindRate { get; init; } =
-        FindRateCommand.ExecuteAsync;
+        FindRateExecutor.ExecuteAsync;
 
     /// <summary>Carries out a gate.</summary>
     public Func<GateOptions, IRunView, CancellationToken, Task<int>> Gate { get; init; } =
-        GateCommand.ExecuteAsync;
+        GateExecutor.ExecuteAsync;
 
     /// <summary>Carries out a search for the fewest faults.</summary>
     public Func<ShrinkOptions, IRunView, CancellationToken, Task<int>> Shrink { get; init; } =
-        ShrinkCommand.ExecuteAsync;
+        ShrinkExecutor.ExecuteAsync;
 
     /// <summary>What the runs of a command take from here.</summary>
-    public RunContext ForRuns(ParseResult parse) => new(Folder, ResultsRoot.Resolve(null, this), DrawSeed())
+    public RunContext ForRuns(ParseResult parse) => new(DirectoryPath, ResultsRoot.Resolve(null, this), DrawSeed())
     {
         NodeProgram = NodeProgram,
-        OptionVariables = [.. OptionSources.Variables((Verb)parse.CommandResult.Command).Select(v => v.Name)],
+        OptionVariables = [.. OptionSources.Variables((CliCommand)parse.CommandResult.Command).Select(v => v.Name)],
         Platforms = Platforms.Of,
     };
 

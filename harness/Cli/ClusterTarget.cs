@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Testbed.Client;
-using Testbed.Harness.Cli.Verbs;
+using Testbed.Harness.Cli.Commands;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
@@ -12,14 +12,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// The options that say which cluster a verb talks to: the one that is up, or any by address. One address
+/// The options that say which cluster a command talks to: the one that is up, or any by address. One address
 /// alone is a node that carries out the operation for us.
 /// </summary>
 internal sealed class ClusterTarget
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Option<string?> _state = ClusterVerbs.StateOption();
+    private readonly Option<string?> _state = ClusterCommands.StateOption();
     private readonly Option<string?> _nodes = Values.Text(
         "--nodes", "host:port,...",
         "Instead of a state file: the address of one node, which then carries the operation out "
@@ -37,10 +37,10 @@ internal sealed class ClusterTarget
     private readonly Option<long?> _timeout = Values.Duration("--timeout", "When to give up. [default: 5s]");
 
     /// <summary>Adds the options.</summary>
-    public Verb AddTo(Verb verb)
+    public CliCommand AddTo(CliCommand command)
     {
         _strategy.Aliases.Add(Flags.Strategy.Alias!);
-        return verb.With("Cluster", _state, _nodes, _strategy, _elements, _certificates, _timeout);
+        return command.With("Cluster", _state, _nodes, _strategy, _elements, _certificates, _timeout);
     }
 
     /// <summary>Connects, acts, disconnects.</summary>
@@ -68,7 +68,7 @@ internal sealed class ClusterTarget
         if (parse.GetValue(_nodes) is { } list)
         {
             var addresses = Addresses(list);
-            var certificates = TlsOptions.Folder(parse, _certificates, context);
+            var certificates = TlsOptions.DirectoryPath(parse, _certificates, context);
             if (addresses.Count == 1)
             {
                 return KvClients.ConnectTo(addresses[0], certificates);
@@ -85,10 +85,10 @@ internal sealed class ClusterTarget
                 "--strategy and --data-elements need --nodes; the state file says them otherwise");
         }
 
-        using var cluster = ClusterVerbs.Require(ClusterVerbs.StatePath(parse.GetValue(_state), context));
+        using var cluster = ClusterCommands.Require(ClusterCommands.StatePath(parse.GetValue(_state), context));
         if (!cluster.IsAnyAlive)
         {
-            throw new AttachException(ClusterVerbs.NoNodeRuns(cluster.State));
+            throw new AttachException(ClusterCommands.NoNodeRuns(cluster.State));
         }
 
         return await ConnectAsync(Options(cluster.State), cluster.State.Settings, cancel)

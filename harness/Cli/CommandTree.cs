@@ -1,52 +1,52 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using Testbed.Harness.Cli.Verbs;
-using Testbed.Harness.Cli.Verbs.Generators;
-using Testbed.Harness.Cli.Verbs.Searches;
+using Testbed.Harness.Cli.Commands;
+using Testbed.Harness.Cli.Commands.Generators;
+using Testbed.Harness.Cli.Commands.Searches;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>All verbs.</summary>
+/// <summary>All commands.</summary>
 internal static class CommandTree
 {
     /// <summary>The program's name in help and messages.</summary>
     public const string ProgramName = "harness";
 
     private const string Description =
-        "Compares key-value stores under load and faults, and checks every history: one replicated by Raft, one "
-            + "coded by Reed-Solomon, etcd, and yours.";
+        "Benchmarks key-value stores under fault injection, and checks every history: Raft, erasure "
+            + "coding, etcd, or your own store.";
 
-    /// <summary>The tree; verbs act in the given context.</summary>
+    /// <summary>The tree; commands act in the given context.</summary>
     public static RootCommand Create(CliContext context)
     {
         var root = new RootCommand(Description)
         {
-            RunVerb.Create(context),
-            RerunVerb.Create(context),
-            ShrinkVerb.Create(context),
-            CompareVerb.Create(context),
-            FindRateVerb.Create(context),
-            GateVerb.Create(context),
-            TrendVerb.Create(context),
-            ReportVerb.Create(context),
-            CheckVerb.Create(context),
-            SimulateVerb.Create(context),
-            ListVerb.Create(context),
-            SystemsVerb.Create(context),
-            ClusterVerbs.Create(context),
-            KeyVerbs.Get(context),
-            KeyVerbs.Set(context),
-            KeyVerbs.CompareAndSet(context),
-            KeyVerbs.Delete(context),
-            KeyVerbs.Scan(context),
-            NodeVerbs.Create(context),
-            WorkloadVerb.Create(context),
-            DoctorVerb.Create(context),
-            ImageVerb.Create(context),
-            CompletionVerb.Create(context),
-            DocsVerb.Create(context),
-            GeneratorVerb.Create(context),
+            RunCommand.Create(context),
+            RerunCommand.Create(context),
+            ShrinkCommand.Create(context),
+            CompareCommand.Create(context),
+            FindRateCommand.Create(context),
+            GateCommand.Create(context),
+            TrendCommand.Create(context),
+            ReportCommand.Create(context),
+            CheckCommand.Create(context),
+            SimulateCommand.Create(context),
+            ListCommand.Create(context),
+            SystemsCommand.Create(context),
+            ClusterCommands.Create(context),
+            KeyCommands.Get(context),
+            KeyCommands.Set(context),
+            KeyCommands.CompareAndSet(context),
+            KeyCommands.Delete(context),
+            KeyCommands.Scan(context),
+            NodeCommands.Create(context),
+            WorkloadCommand.Create(context),
+            DoctorCommand.Create(context),
+            ImageCommand.Create(context),
+            CompletionCommand.Create(context),
+            DocsCommand.Create(context),
+            GeneratorCommand.Create(context),
         };
         Prepare(root, context);
         return root;

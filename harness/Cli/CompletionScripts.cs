@@ -5,20 +5,20 @@ using System.Text;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// Completion scripts as tables: for each verb the words that may follow it, for each option its words. Each
+/// Completion scripts as tables: for each command the words that may follow it, for each option its words. Each
 /// shell gets the same table in its own language.
 /// </summary>
 internal static class CompletionScripts
 {
     private const string Runs = "@runs";
     private const string Files = "@files";
-    private const string Folders = "@folders";
+    private const string Directories = "@directories";
 
     private const string BashBody = """
         _harness_runs() {
-          local folder=$PWD
-          while [ -n "$folder" ] && [ ! -f "$folder/Testbed.sln" ]; do folder=${folder%/*}; done
-          command ls -r "${folder:-$PWD}/results/runs" 2>/dev/null | grep -v '^compare-'
+          local directory=$PWD
+          while [ -n "$directory" ] && [ ! -f "$directory/Testbed.sln" ]; do directory=${directory%/*}; done
+          command ls -r "${directory:-$PWD}/results/runs" 2>/dev/null | grep -v '^compare-'
         }
 
         _harness() {
@@ -45,7 +45,7 @@ internal static class CompletionScripts
           done < <(compgen -W "$offers" -- "$current")
           case " $offers " in
             *" @files "*) word=-f ;;
-            *" @folders "*) word=-d ;;
+            *" @directories "*) word=-d ;;
             *) return ;;
           esac
           compopt -o filenames 2>/dev/null
@@ -58,22 +58,22 @@ internal static class CompletionScripts
 
     private const string FishBody = """
         function __harness_runs
-            set -l folder $PWD
-            while test -n "$folder"; and not test -f "$folder/Testbed.sln"
-                set folder (string replace -r '/[^/]*$' '' -- $folder)
+            set -l directory $PWD
+            while test -n "$directory"; and not test -f "$directory/Testbed.sln"
+                set directory (string replace -r '/[^/]*$' '' -- $directory)
             end
-            test -n "$folder"; or set folder $PWD
-            command ls -r "$folder/results/runs" 2>/dev/null | string match -v 'compare-*'
+            test -n "$directory"; or set directory $PWD
+            command ls -r "$directory/results/runs" 2>/dev/null | string match -v 'compare-*'
         end
 
         """;
 
     private const string PwshBody = """
         function Get-HarnessRuns {
-            $folder = Get-Item .
-            while ($folder -and -not (Test-Path (Join-Path $folder.FullName 'Testbed.sln'))) { $folder = $folder.Parent }
-            if (-not $folder) { $folder = Get-Item . }
-            Get-ChildItem (Join-Path $folder.FullName 'results/runs') -Name -ErrorAction SilentlyContinue |
+            $directory = Get-Item .
+            while ($directory -and -not (Test-Path (Join-Path $directory.FullName 'Testbed.sln'))) { $directory = $directory.Parent }
+            if (-not $directory) { $directory = Get-Item . }
+            Get-ChildItem (Join-Path $directory.FullName 'results/runs') -Name -ErrorAction SilentlyContinue |
                 Where-Object { $_ -notlike 'compare-*' } | Sort-Object -Descending
         }
         Register-ArgumentCompleter -Native -CommandName harness, harness.cmd, harness.sh -ScriptBlock {
@@ -132,7 +132,7 @@ internal static class CompletionScripts
 
     /// <summary>
     /// What a value can be: its own words, those of its placeholder (<c>raft|ecc</c>), and runs, files or
-    /// folders where the placeholder says so.
+    /// directories where the placeholder says so.
     /// </summary>
     private static string[] WordsOf(Symbol symbol, string? placeholder)
     {
@@ -147,9 +147,9 @@ internal static class CompletionScripts
         [
             .. sources.SelectMany(s => s(CompletionContext.Empty)).Select(i => i.Label)
                 .Concat(forms.Where(form => form.Length > 1 && form.All(char.IsAsciiLetterLower))).Distinct(),
-            .. forms.Any(form => form is "RUN" or "BASELINE") ? [Runs, Folders] : Array.Empty<string>(),
+            .. forms.Any(form => form is "RUN" or "BASELINE") ? [Runs, Directories] : Array.Empty<string>(),
             .. forms.Any(form => form is "FILE" or "FILE.html" or "PATH") ? [Files] : Array.Empty<string>(),
-            .. forms.Contains("DIR") ? [Folders] : Array.Empty<string>(),
+            .. forms.Contains("DIR") ? [Directories] : Array.Empty<string>(),
         ];
     }
 
@@ -183,12 +183,12 @@ internal static class CompletionScripts
                 ? "__fish_use_subcommand"
                 : string.Join(
                     "; and ", entry.Path.Split(' ').Select(w => "__fish_seen_subcommand_from " + w));
-            foreach (var verb in entry.Verbs)
+            foreach (var subcommand in entry.Commands)
             {
                 var child = entries.Find(
-                    e => e.Path == (entry.Path.Length == 0 ? verb : entry.Path + " " + verb));
+                    e => e.Path == (entry.Path.Length == 0 ? subcommand : entry.Path + " " + subcommand));
                 var description = (child?.Description ?? "").Replace("'", "\\'", StringComparison.Ordinal);
-                text.Append($"complete -c harness -f -n '{seen}' -a {verb} -d '{description}'\n");
+                text.Append($"complete -c harness -f -n '{seen}' -a {subcommand} -d '{description}'\n");
             }
 
             if (entry.Arguments.Length > 0)
@@ -211,7 +211,7 @@ internal static class CompletionScripts
     {
         var offers = words.Where(word => !word.StartsWith('@'))
             .Concat(words.Contains(Runs) ? ["(__harness_runs)"] : [])
-            .Concat(words.Contains(Folders) ? ["(__fish_complete_directories)"] : []).ToList();
+            .Concat(words.Contains(Directories) ? ["(__fish_complete_directories)"] : []).ToList();
         return (words.Contains(Files) ? " -F" : " -f")
             + (offers.Count == 0 ? "" : $" -a '{string.Join(' ', offers)}'");
     }
@@ -240,11 +240,11 @@ internal static class CompletionScripts
         entries.SelectMany(e => e.Values.Select(v => ($"{e.Path} {v.Name}", v.Words.AsEnumerable())));
 
     private sealed record Entry(
-        string Path, string Description, string[] Verbs, string[] Options, string[] Arguments,
+        string Path, string Description, string[] Commands, string[] Options, string[] Arguments,
         (string Name, string[] Words)[] Values)
     {
-        /// <summary>What comes first: verbs and arguments, or options where there are neither.</summary>
+        /// <summary>What comes first: commands and arguments, or options where there are neither.</summary>
         public IEnumerable<string> First =>
-            Verbs.Length + Arguments.Length > 0 ? Verbs.Concat(Arguments) : Options;
+            Commands.Length + Arguments.Length > 0 ? Commands.Concat(Arguments) : Options;
     }
 }

@@ -21,10 +21,10 @@ internal static class HelpText
             .Append("\n\nUsage:\n  ").Append(Usage(command)).Append('\n');
         Section(text, width, "Arguments", command.Arguments.Where(a => !a.Hidden)
             .Select(a => (a.HelpName ?? a.Name, a.Description ?? "")));
-        Section(text, width, "Verbs", command.Subcommands.Where(c => !c.Hidden)
+        Section(text, width, "Commands", command.Subcommands.Where(c => !c.Hidden)
             .Select(c => (c.Name, c.Description ?? "")));
         var other = command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands)
-            .FirstOrDefault(each => each.Name == (command as Verb)?.OptionsAsOf);
+            .FirstOrDefault(each => each.Name == (command as CliCommand)?.OptionsAsOf);
         var theirs = other?.Options.Where(o => !o.Hidden).Select(o => o.Name).ToList() ?? [];
         foreach (var (title, options) in Sections(command))
         {
@@ -41,10 +41,10 @@ internal static class HelpText
                     .Append('\n');
         }
 
-        if (command is Verb { Examples.Count: > 0 } verb)
+        if (command is CliCommand { Examples.Count: > 0 } subcommand)
         {
-            text.Append(verb.Examples.Count == 1 ? "\nExample:\n" : "\nExamples:\n");
-            foreach (var example in verb.Examples)
+            text.Append(subcommand.Examples.Count == 1 ? "\nExample:\n" : "\nExamples:\n");
+            foreach (var example in subcommand.Examples)
             {
                 text.Append("  ").Append(example).Append('\n');
             }
@@ -64,7 +64,7 @@ internal static class HelpText
         var words = new List<string> { Path(command) };
         if (command.Subcommands.Any(c => !c.Hidden))
         {
-            words.Add(command.Action is null ? "<verb>" : "[<verb>]");
+            words.Add(command.Action is null ? "<command>" : "[<command>]");
         }
 
         words.AddRange(command.Arguments.Where(a => !a.Hidden).Select(a => a.Arity.MinimumNumberOfValues == 0
@@ -76,10 +76,10 @@ internal static class HelpText
 
     private static IEnumerable<(string Title, IReadOnlyList<Option> Options)> Sections(Command command)
     {
-        var sections = command is Verb verb ? verb.Sections : [];
+        var sections = command is CliCommand subcommand ? subcommand.Sections : [];
         var seen = sections.SelectMany(s => s.Options).ToHashSet();
         var rest = command.Options.Where(o => !seen.Contains(o)).ToList();
-        // "Options" is one section whether its options came with the verb or with the parser (help).
+        // "Options" is one section whether its options came with the command or with the parser (help).
         var common = sections.Where(s => s.Title == "Options").SelectMany(s => s.Options)
             .Concat(rest).ToList();
         return sections.Where(s => s.Title != "Options").Append(("Options", common));

@@ -8,25 +8,25 @@ internal static class ResultsRoot
     private const int MayWriteAndEnter = 3;
 
     /// <summary>
-    /// The folder given, or results/runs of the repository the current folder lies in, or of the current
-    /// folder.
+    /// The directory given, or results/runs of the repository the current directory lies in, or of the current
+    /// directory.
     /// </summary>
-    public static string Resolve(string? given, string currentFolder) => given is not null
-        ? Path.GetFullPath(given, currentFolder)
-        : Path.Combine(OwnRepository.Above(currentFolder) ?? currentFolder, "results", "runs");
+    public static string Resolve(string? given, string currentDirectory) => given is not null
+        ? Path.GetFullPath(given, currentDirectory)
+        : Path.Combine(OwnRepository.Above(currentDirectory) ?? currentDirectory, "results", "runs");
 
-    /// <summary>The folder given, or else the one that a variable names for all verbs.</summary>
+    /// <summary>The directory given, or else the one that a variable names for all commands.</summary>
     public static string Resolve(string? given, CliContext context) => Resolve(
         given ?? (context.Variables.GetValueOrDefault("TESTBED_RESULTS") is { Length: > 0 } named ? named : null),
-        context.Folder);
+        context.DirectoryPath);
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> when the folder cannot be written, as far as that shows without
+    /// Throws <see cref="UsageException"/> when the directory cannot be written, as far as that shows without
     /// writing.
     /// </summary>
-    /// <param name="root">The folder.</param>
+    /// <param name="root">The directory.</param>
     /// <param name="what">What a message calls it.</param>
-    public static void RequireReachable(string root, string what = "the results folder")
+    public static void RequireReachable(string root, string what = "the results directory")
     {
         var there = root;
         while (!Path.Exists(there) && Path.GetDirectoryName(there) is { Length: > 0 } parent)
@@ -44,7 +44,7 @@ internal static class ResultsRoot
     }
 
     /// <summary>
-    /// Makes the folder and proves that it can be written; throws <see cref="UsageException"/> otherwise.
+    /// Makes the directory and proves that it can be written; throws <see cref="UsageException"/> otherwise.
     /// </summary>
     public static void RequireWritable(string root)
     {
@@ -59,7 +59,7 @@ internal static class ResultsRoot
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UsageException(
-                $"cannot write to the results folder {root}: {e.Message.ReplaceLineEndings(" ")}");
+                $"cannot write to the results directory {root}: {e.Message.ReplaceLineEndings(" ")}");
         }
     }
 

@@ -6,35 +6,35 @@ namespace Testbed.Harness.Cli;
 internal static class RunChoice
 {
     /// <summary>How a description says what is accepted.</summary>
-    public const string Forms = "a run's folder, its name or a --label of it, or latest";
+    public const string Forms = "a run's directory, its name or a --label of it, or latest";
 
     /// <summary>
     /// The path of what was meant; a word that means no run comes back as a path, for the caller to say what
     /// is wrong with it.
     /// </summary>
     public static string Resolve(string text, CliContext context) =>
-        Find(text, context) ?? Path.GetFullPath(text, context.Folder);
+        Find(text, context) ?? Path.GetFullPath(text, context.DirectoryPath);
 
     /// <summary>
-    /// The run of this name or label in the folder of results, or the newest one there (<c>latest</c>). Null:
-    /// there is none, or the text names a file or folder that exists.
+    /// The run of this name or label in the directory of results, or the newest one there (<c>latest</c>). Null:
+    /// there is none, or the text names a file or directory that exists.
     /// </summary>
     public static string? Find(string text, CliContext context)
     {
-        var path = Path.GetFullPath(text.Length == 0 ? "." : text, context.Folder);
+        var path = Path.GetFullPath(text.Length == 0 ? "." : text, context.DirectoryPath);
         if (File.Exists(path) || Directory.Exists(path))
         {
             return null;
         }
 
         var root = ResultsRoot.Resolve(null, context);
-        if (text == RunFolder.LatestName)
+        if (text == RunDirectory.LatestName)
         {
-            return RunFolder.Latest(root)?.FullPath
+            return RunDirectory.Latest(root)?.FullPath
                 ?? throw new UsageException($"there is no run in {root}; make one with: harness run");
         }
 
-        var runs = RunFolder.List(root);
+        var runs = RunDirectory.List(root);
         if (runs.FirstOrDefault(run => run.RunId == text) is { } named)
         {
             return named.FullPath;
@@ -51,7 +51,7 @@ internal static class RunChoice
         return labelled.FirstOrDefault()?.FullPath;
     }
 
-    private static IReadOnlyList<string> LabelsOf(RunFolder run)
+    private static IReadOnlyList<string> LabelsOf(RunDirectory run)
     {
         try
         {

@@ -3,13 +3,13 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary><c>--certificates</c> for verbs that speak with a cluster whose addresses are given.</summary>
+/// <summary><c>--certificates</c> for commands that speak with a cluster whose addresses are given.</summary>
 internal static class TlsOptions
 {
     public static Option<string?> CreateCertificates() =>
         Values.Text(Flags.Certificates.Name, "DIR", Flags.Certificates.Help);
 
     /// <summary>The directory that was typed, whole; null: none.</summary>
-    public static string? Folder(ParseResult parse, Option<string?> option, CliContext context) =>
-        parse.GetValue(option) is { } folder ? Path.GetFullPath(folder, context.Folder) : null;
+    public static string? DirectoryPath(ParseResult parse, Option<string?> option, CliContext context) =>
+        parse.GetValue(option) is { } directory ? Path.GetFullPath(directory, context.DirectoryPath) : null;
 }

@@ -60,8 +60,8 @@ internal static class UsageErrors
         var message = result.Errors[0].Message;
         if (command.Subcommands.Count > 0 && result.Errors[0].SymbolResult == result.CommandResult)
         {
-            var verbs = command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
-            return $"{path} needs a verb: {string.Join(", ", verbs)}";
+            var commands = command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
+            return $"{path} needs a command: {string.Join(", ", commands)}";
         }
 
         if (message.StartsWith("Required argument '", StringComparison.Ordinal))
@@ -86,7 +86,7 @@ internal static class UsageErrors
             return $"{path} does not take '{token}'";
         }
 
-        return $"there is no verb '{token}'"
+        return $"there is no command '{token}'"
             + Suggestions.Hint(token, command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name));
     }
 

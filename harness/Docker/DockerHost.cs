@@ -70,12 +70,12 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     public Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel) =>
         StartingAsync(async () =>
         {
-            Directory.CreateDirectory(options.LogFolder);
+            Directory.CreateDirectory(options.LogDirectory);
             var containers = _containers = new ClusterContainers(
                 await Engine.ConnectAsync(cancel).ConfigureAwait(false), options);
             ContainerFaults.RequireLimits(Engine.Info, options);
             _events = new EngineEvents(
-                Engine, containers.Id, Path.Combine(options.LogFolder, "engine-events.log"));
+                Engine, containers.Id, Path.Combine(options.LogDirectory, "engine-events.log"));
             _image = await FindImageAsync(cancel).ConfigureAwait(false);
             options.Tell($"{Engine.Name} runs image {_image.Name}, "
                 + (_image.LoadedIn is null ? "which it had" : "made now"));
@@ -224,7 +224,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     }
 
     private async Task<bool> RemoveAsync(RunningContainer? life, string name) => life is null
-        || await life.RemoveAsync(Path.Combine(options.LogFolder, name + ".log")).ConfigureAwait(false);
+        || await life.RemoveAsync(Path.Combine(options.LogDirectory, name + ".log")).ConfigureAwait(false);
 
     private async Task<T> StartingAsync<T>(Func<Task<T>> step, string before = "")
     {

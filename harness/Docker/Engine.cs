@@ -20,9 +20,9 @@ internal sealed class Engine : IDisposable
     /// <summary>Newest API whose answers are known here.</summary>
     private static readonly System.Version NewestApi = new(1, 51);
 
-    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan ClientLimit = TimeSpan.FromSeconds(100);
-    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(100);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private Engine(DockerClient client, VersionResponse version, SystemInfoResponse info)
     {
@@ -71,7 +71,7 @@ internal sealed class Engine : IDisposable
             var tls = EngineTls.FromEnvironment();
             first = Build(tls, null);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(FirstAnswerLimit);
+            limit.CancelAfter(FirstAnswerTimeout);
             var version = await first.System.GetVersionAsync(limit.Token).ConfigureAwait(false);
             var api = Agree(version);
             first.Dispose();
@@ -104,7 +104,7 @@ internal sealed class Engine : IDisposable
     /// </summary>
     public static async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call)
     {
-        using var limit = new CancellationTokenSource(CallLimit);
+        using var limit = new CancellationTokenSource(CallTimeout);
         try
         {
             return await call(limit.Token).ConfigureAwait(false);
@@ -160,7 +160,7 @@ internal sealed class Engine : IDisposable
     public void Dispose() => Client.Dispose();
 
     private static DockerClient Build(IAuthProvider? tls, System.Version? api) =>
-        new DockerClientBuilder().WithAuthProvider(tls).WithApiVersion(api).WithTimeout(ClientLimit).Build();
+        new DockerClientBuilder().WithAuthProvider(tls).WithApiVersion(api).WithTimeout(ClientTimeout).Build();
 
     private static System.Version Agree(VersionResponse version)
     {

@@ -8,7 +8,7 @@ namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
 /// TLS as the docker command does it: on when <c>DOCKER_TLS_VERIFY</c> holds anything, with <c>ca.pem</c>,
-/// <c>cert.pem</c> and <c>key.pem</c> from <c>DOCKER_CERT_PATH</c>, else from the folder of its settings.
+/// <c>cert.pem</c> and <c>key.pem</c> from <c>DOCKER_CERT_PATH</c>, else from the directory of its settings.
 /// </summary>
 internal static class EngineTls
 {
@@ -20,15 +20,15 @@ internal static class EngineTls
             return null;
         }
 
-        var folder = new[] { "DOCKER_CERT_PATH", "DOCKER_CONFIG" }.Select(Environment.GetEnvironmentVariable)
+        var directory = new[] { "DOCKER_CERT_PATH", "DOCKER_CONFIG" }.Select(Environment.GetEnvironmentVariable)
             .FirstOrDefault(value => !string.IsNullOrEmpty(value))
             ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".docker");
         try
         {
             var authorities = new X509Certificate2Collection();
-            authorities.ImportFromPemFile(Path.Combine(folder, "ca.pem"));
+            authorities.ImportFromPemFile(Path.Combine(directory, "ca.pem"));
             return new CertificateCredentials(DockerTlsCertificates.LoadCertificateFromPemFiles(
-                Path.Combine(folder, "cert.pem"), Path.Combine(folder, "key.pem")))
+                Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem")))
             {
                 ServerCertificateValidationCallback = (_, certificate, sent, errors) =>
                     !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
@@ -38,8 +38,8 @@ internal static class EngineTls
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new EngineException(
-                $"DOCKER_TLS_VERIFY is set, but ca.pem, cert.pem and key.pem in {folder} cannot be read: "
-                    + $"{e.Message.ReplaceLineEndings(" ")}; set DOCKER_CERT_PATH to their folder");
+                $"DOCKER_TLS_VERIFY is set, but ca.pem, cert.pem and key.pem in {directory} cannot be read: "
+                    + $"{e.Message.ReplaceLineEndings(" ")}; set DOCKER_CERT_PATH to their directory");
         }
     }
 

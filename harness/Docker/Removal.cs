@@ -8,14 +8,14 @@ namespace Testbed.Harness.Clusters.Docker;
 /// <summary>Removes what clusters made in an engine: one's own, and those of harnesses that died.</summary>
 internal static class Removal
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private const int MaxRounds = 5;
 
     /// <summary>
     /// After this long no further round is begun: an engine that is stuck would keep its user for minutes.
     /// </summary>
-    private static readonly TimeSpan RoundsLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RoundsTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>What was removed, and what was left.</summary>
     public sealed record Removed(int Clusters, int Containers, int Networks, int Volumes, int Left);
@@ -50,7 +50,7 @@ internal static class Removal
         }
         while (removed.Containers + removed.Networks + removed.Volumes + removed.Left > 0
         && ++round < MaxRounds
-            && Stopwatch.GetElapsedTime(begun) < RoundsLimit);
+            && Stopwatch.GetElapsedTime(begun) < RoundsTimeout);
         if (removed.Left > 0)
         {
             throw new EngineException(
@@ -80,7 +80,7 @@ internal static class Removal
     /// <summary>Removes images of nodes that were made here and that no container uses.</summary>
     public static async Task<int> ImagesAsync(Engine engine)
     {
-        var images = await ImagesOfOursAsync(engine).ConfigureAwait(false);
+        var images = await TestbedImagesAsync(engine).ConfigureAwait(false);
         var removed = 0;
         foreach (var image in images.Where(i => !IsHarness(i.Labels)))
         {
@@ -101,7 +101,7 @@ internal static class Removal
     /// </summary>
     public static async Task OldImagesAsync(Engine engine, string repository, int kept)
     {
-        var images = await ImagesOfOursAsync(engine).ConfigureAwait(false);
+        var images = await TestbedImagesAsync(engine).ConfigureAwait(false);
         foreach (var image in images.Where(i => i.RepoTags is { Count: 1 } tags && IsOurs(tags[0], i.Labels))
             .OrderByDescending(i => i.Created).Skip(kept))
         {
@@ -114,7 +114,7 @@ internal static class Removal
             labels.TryGetValue(ContainerLabels.Image, out var hash) && tag == $"{repository}:{hash}";
     }
 
-    private static Task<IList<ImagesListResponse>> ImagesOfOursAsync(Engine engine) => Engine.CallAsync(
+    private static Task<IList<ImagesListResponse>> TestbedImagesAsync(Engine engine) => Engine.CallAsync(
         c => engine.Client.Images.ListImagesAsync(
             new ImagesListParameters { Filters = Engine.Filter(ContainerLabels.Image) }, c));
 
@@ -170,7 +170,7 @@ internal static class Removal
     /// <summary>False when the engine refused: mostly because it is gone, or in use, already.</summary>
     private static async Task<bool> TryAsync(Func<CancellationToken, Task> call)
     {
-        using var limit = new CancellationTokenSource(Limit);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         try
         {
             await call(limit.Token).ConfigureAwait(false);

@@ -18,7 +18,7 @@ internal static class ExitCodes
     public const int Undecided = 3;
 
     /// <summary>
-    /// The run proves nothing: load came late, fault not applied, cluster did not start. Of other verbs:
+    /// The run proves nothing: load came late, fault not applied, cluster did not start. Of other commands:
     /// the cluster cannot do what was asked, or not now.
     /// </summary>
     public const int Void = 4;

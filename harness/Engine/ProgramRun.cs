@@ -19,12 +19,12 @@ internal static class ProgramRun
     /// is cancelled.
     /// </summary>
     public static async Task<ProgramResult> RunAsync(
-        IReadOnlyList<string> command, string folder, IReadOnlyDictionary<string, string> environment,
+        IReadOnlyList<string> command, string directory, IReadOnlyDictionary<string, string> environment,
         CancellationToken cancel)
     {
         var info = new ProcessStartInfo(command[0], command.Skip(1))
         {
-            WorkingDirectory = folder,
+            WorkingDirectory = directory,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

@@ -23,7 +23,7 @@ public sealed class RunResult
     public ulong Seed => _run.Run.Manifest.Seed;
 
     /// <summary>The run's directory.</summary>
-    public string Directory => _run.Folder;
+    public string Directory => _run.DirectoryPath;
 
     /// <summary>For each phase and kind of operation.</summary>
     public IReadOnlyList<OperationMetrics> Operations => [.. _run.Summary.Operations.Select(
@@ -73,26 +73,26 @@ public enum TestVerdict
 /// <summary>What became of one kind of operation in one phase.</summary>
 public sealed class OperationMetrics
 {
-    private readonly OperationFigures _figures;
+    private readonly OperationSummary _metrics;
 
-    internal OperationMetrics(OperationFigures figures) => _figures = figures;
+    internal OperationMetrics(OperationSummary metrics) => _metrics = metrics;
 
     /// <summary>
     /// Such as <c>steady</c> or <c>degraded</c>; <c>measured</c> is the whole measured time.
     /// </summary>
-    public string Phase => _figures.Phase;
+    public string Phase => _metrics.Phase;
 
     /// <summary>Such as <c>read</c> or <c>update</c>.</summary>
-    public string Operation => _figures.Operation;
+    public string Operation => _metrics.Operation;
 
     /// <summary>All that were due, whatever became of them.</summary>
-    public long Offered => _figures.Offered;
+    public long Offered => _metrics.Offered;
 
     /// <summary>Those that were answered.</summary>
-    public long Succeeded => _figures.Succeeded;
+    public long Succeeded => _metrics.Succeeded;
 
     /// <summary>Successes per second.</summary>
-    public double Goodput => _figures.GoodputPerSecond;
+    public double Goodput => _metrics.GoodputPerSecond;
 
     /// <summary>
     /// Median latency of all that were offered, from when they were due. One that did not succeed takes for
@@ -104,16 +104,16 @@ public sealed class OperationMetrics
     public TimeSpan? P99 => Time(LatencyPoint.P99);
 
     private TimeSpan? Time(LatencyPoint point) => Offered == 0 ? null
-        : point.Of(_figures) is var micros && double.IsFinite(micros) ? TimeSpan.FromMicroseconds(micros)
+        : point.Of(_metrics) is var micros && double.IsFinite(micros) ? TimeSpan.FromMicroseconds(micros)
         : TimeSpan.MaxValue;
 }
 
 /// <summary>Whether a threshold was kept.</summary>
 public sealed class ThresholdResult
 {
-    private readonly LimitFinding _finding;
+    private readonly ThresholdFinding _finding;
 
-    internal ThresholdResult(LimitFinding finding) => _finding = finding;
+    internal ThresholdResult(ThresholdFinding finding) => _finding = finding;
 
     /// <summary>As it was given.</summary>
     public string Threshold => _finding.Limit;

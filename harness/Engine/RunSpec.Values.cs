@@ -44,15 +44,15 @@ public sealed partial record RunSpec
 
     /// <summary>Reads one source; throws <see cref="UsageException"/> with a line for each mistake.</summary>
     /// <param name="texts">What the source says.</param>
-    /// <param name="folder">Where relative paths begin.</param>
-    internal static RunSpec Read(IEnumerable<FlagText> texts, string folder)
+    /// <param name="directory">Where relative paths begin.</param>
+    internal static RunSpec Read(IEnumerable<FlagText> texts, string directory)
     {
         var (spec, errors) = (Empty, new List<string>());
         foreach (var (flag, text, origin, name) in texts)
         {
             try
             {
-                var value = new FlagValue(flag, flag.Read(text, folder, name), origin);
+                var value = new FlagValue(flag, flag.Read(text, directory, name), origin);
                 spec = spec.With(spec.ValueOf(flag) is not { } before ? value
                     : flag.Form.IsRepeatable ? before.Join(value)
                     : throw new UsageException(

@@ -91,7 +91,7 @@ public sealed partial record RunSpec
     /// The same with any option of <c>harness run</c>, as in <c>WithOption("--chaos", "rough")</c>.
     /// </summary>
     /// <param name="name">Its name.</param>
-    /// <param name="values">None for a switch; several for an option that may come many times.</param>
+    /// <param name="values">None for a switch; several for an option that repeatable.</param>
     public RunSpec WithOption(string name, params string[] values)
     {
         var flag = Flags.Find(name) ?? throw new UsageException(

@@ -42,14 +42,14 @@ public static class Runner
             : Array.Find([Flags.Generators, .. Flags.In(Flags.OfOutput)], spec.Has);
         UsageException.ThrowIf(other is not null,
             $"{spec.Where(value => value.Flag == other)} needs the command line: use harness run");
-        var folder = Environment.CurrentDirectory;
+        var directory = Environment.CurrentDirectory;
         var options = RunResolver.Resolve(
             spec.Over(Defaults),
-            new RunContext(folder, Path.Combine(folder, "results", "runs"), RunContext.RandomSeed()));
+            new RunContext(directory, Path.Combine(directory, "results", "runs"), RunContext.RandomSeed()));
         try
         {
             // Off the caller's synchronization context, which a test runner may limit to few threads.
-            var run = await Task.Run(() => RunCommand.MakeAsync(options, new LogView(log), cancel), cancel)
+            var run = await Task.Run(() => RunExecutor.MakeAsync(options, new LogView(log), cancel), cancel)
                 .ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
             return new RunResult(run);

@@ -38,7 +38,7 @@ internal sealed class GeneratorPods(
         var plan = PlanOf(options, cluster, generator, key);
         var log = string.Create(CultureInfo.InvariantCulture, $"generator-{generator}.log");
         var pod = new NamedPod(
-            api, PodSpecs.NameOf(cluster, plan.Name), plan.Container, Path.Combine(options.LogFolder, log));
+            api, PodSpecs.NameOf(cluster, plan.Name), plan.Container, Path.Combine(options.LogDirectory, log));
         lock (_pods)
         {
             _pods.Add((string.Create(CultureInfo.InvariantCulture, $"generator {generator}"), pod));

@@ -15,8 +15,8 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// </summary>
 internal sealed class KubeApi(IKubernetes client, string space, string version) : IDisposable
 {
-    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(1);
 
@@ -33,7 +33,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
         var (client, ofContext) = Kubeconfig.Open(
             Environment.GetEnvironmentVariable("KUBECONFIG"), place.Context);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(FirstAnswerLimit);
+        limit.CancelAfter(FirstAnswerTimeout);
         try
         {
             var version = await client.Version.GetCodeAsync(limit.Token).ConfigureAwait(false);
@@ -60,7 +60,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
     /// </summary>
     public static async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call)
     {
-        using var limit = new CancellationTokenSource(CallLimit);
+        using var limit = new CancellationTokenSource(CallTimeout);
         for (var pause = FirstPause; ; pause = pause < LongPause ? pause * 2 : pause)
         {
             try

@@ -19,7 +19,7 @@ internal static class KubeLabels
             ["app.kubernetes.io/managed-by"] = "testbed",
         };
 
-    /// <summary>Selects what belongs to a cluster; null: to any of ours.</summary>
+    /// <summary>Selects what belongs to a cluster; null: to any Testbed cluster.</summary>
     public static string Selector(string? cluster) =>
         cluster is null ? ContainerLabels.Cluster : $"{ContainerLabels.Cluster}={cluster}";
 

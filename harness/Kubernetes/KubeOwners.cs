@@ -7,23 +7,23 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// Knows which clusters are this user's own, made from here. Machines of several people may have one name,
 /// and a process id of one says nothing on another, so an empty file here stands for each cluster.
 /// </summary>
-/// <param name="folder">Where these files are.</param>
-internal sealed class KubeOwners(string folder)
+/// <param name="directory">Where these files are.</param>
+internal sealed class KubeOwners(string directory)
 {
     /// <summary>The file of a cluster that nobody can ask any more goes by its age.</summary>
     private static readonly TimeSpan LongestLife = TimeSpan.FromDays(90);
 
-    public static KubeOwners OfUser { get; } = new(Path.Combine(UserFolders.Cache, "kubernetes"));
+    public static KubeOwners OfUser { get; } = new(Path.Combine(UserDirectories.Cache, "kubernetes"));
 
     public static string ClusterOf(V1ObjectMeta part) => part.Labels[ContainerLabels.Cluster];
 
     /// <summary>A cluster is going to be made from here.</summary>
     public void Add(string cluster) => TryTo(() =>
     {
-        Directory.CreateDirectory(folder);
+        Directory.CreateDirectory(directory);
         File.WriteAllText(FileOf(cluster), "");
         var since = DateTime.UtcNow - LongestLife;
-        Directory.EnumerateFiles(folder).Where(file => File.GetLastWriteTimeUtc(file) < since).ToList()
+        Directory.EnumerateFiles(directory).Where(file => File.GetLastWriteTimeUtc(file) < since).ToList()
             .ForEach(File.Delete);
     });
 
@@ -59,11 +59,11 @@ internal sealed class KubeOwners(string folder)
 
     private static string MachineOf(V1ObjectMeta part) => OwnerOf(part).Split('/')[0];
 
-    /// <summary>Several machines may share the folder, which have names of their own then.</summary>
+    /// <summary>Several machines may share the directory, which have names of their own then.</summary>
     private bool IsMine(V1ObjectMeta part) =>
         MachineOf(part) == Environment.MachineName && File.Exists(FileOf(ClusterOf(part)));
 
-    private string FileOf(string cluster) => Path.Combine(folder, cluster);
+    private string FileOf(string cluster) => Path.Combine(directory, cluster);
 
     /// <summary>Without its file a cluster counts as one of others, which are not ended by mistake.</summary>
     private static void TryTo(Action change)

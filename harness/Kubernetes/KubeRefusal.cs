@@ -11,14 +11,14 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 internal static class KubeRefusal
 {
     private const string Rights =
-        "; docs/KUBERNETES.md has the Role that is needed, and harness doctor --cluster kubernetes checks it";
+        "; docs/guides/kubernetes.md has the Role that is needed, and harness doctor --cluster kubernetes checks it";
 
     private const string LimitRange =
         "; choose --node-cpus, --node-memory and --node-disk by the LimitRange of the namespace, or leave them out";
 
     private const string Admission =
         "; take a namespace that admits Pods of the level restricted with a user of their own (--namespace): "
-        + "docs/KUBERNETES.md";
+        + "docs/guides/kubernetes.md";
 
     /// <summary>The same of whatever a call ended with besides its result.</summary>
     public static KubeException Of(Exception e)

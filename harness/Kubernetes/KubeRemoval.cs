@@ -10,7 +10,7 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// </summary>
 internal static class KubeRemoval
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>What was removed.</summary>
@@ -59,7 +59,7 @@ internal static class KubeRemoval
                         [.. all.Select(part => part.Metadata).DistinctBy(KubeOwners.ClusterOf)]);
                 }
 
-                if (Stopwatch.GetElapsedTime(begun) > Limit)
+                if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
                 {
                     throw new KubeException(
                         $"{string.Join(", ", left.Select(part => $"{part.Kind} {part.Metadata.Name}"))} did not go away");
@@ -70,7 +70,7 @@ internal static class KubeRemoval
                     .Where(part => part.Metadata.DeletionTimestamp is null || part.Kind == "Pod")
                     .Select(part => KubeApi.DeleteAsync(part.Delete))).ConfigureAwait(false);
             }
-            catch (KubeException e) when (e.MayPass && Stopwatch.GetElapsedTime(begun) < Limit)
+            catch (KubeException e) when (e.MayPass && Stopwatch.GetElapsedTime(begun) < WaitTimeout)
             {
                 // A server that is busy for a moment must not keep anything alive.
             }

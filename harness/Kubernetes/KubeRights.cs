@@ -3,7 +3,7 @@ using k8s.Models;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>What a user must be allowed in the namespace; docs/KUBERNETES.md has it as a Role.</summary>
+/// <summary>What a user must be allowed in the namespace; docs/guides/kubernetes.md has it as a Role.</summary>
 internal static class KubeRights
 {
     /// <summary>By resource what has to be done with it.</summary>
@@ -72,7 +72,7 @@ internal static class KubeRights
 
     /// <summary>What to say where some are missing.</summary>
     public static string Refusal(KubeApi api, IReadOnlyList<string> missing) =>
-        $"{api.Name} does not allow you to {string.Join(", ", missing)}; docs/KUBERNETES.md has the Role that is needed";
+        $"{api.Name} does not allow you to {string.Join(", ", missing)}; docs/guides/kubernetes.md has the Role that is needed";
 
     private static async Task<bool> IsAllowedAsync(KubeApi api, string resource, string verb)
     {

@@ -86,7 +86,7 @@ internal static partial class Kubeconfig
             {
                 plugin.Command = Path.GetFileName(command) == command ? command : Rooted(command);
 
-                // The library joins them with blanks, and .NET splits them again by the rules of Windows.
+                // The library joins them with spaces, and .NET splits them again by the rules of Windows.
                 plugin.Arguments = plugin.Arguments?.Select(Quoted).ToList();
             }
         }

@@ -61,7 +61,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
     public Task<ClusterSite> OpenAsync(Cluster cluster, Launch launch, CancellationToken cancel) =>
         StartingAsync(async () =>
         {
-            Directory.CreateDirectory(options.LogFolder);
+            Directory.CreateDirectory(options.LogDirectory);
             var api = await ConnectAsync(cancel).ConfigureAwait(false);
             options.Tell($"{api.Name} runs image {NodePods.ImageOf(options)}");
             KubeOwners.OfUser.Add(_id);
@@ -70,12 +70,12 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
             var hosts = await MakePartsAsync(api, names, launch).ConfigureAwait(false);
             _pods = [.. names.Select(name => new NamedPod(
                 api, PodSpecs.NameOf(_id, name), PodSpecs.Node,
-                Path.Combine(options.LogFolder, name + ".log")))];
+                Path.Combine(options.LogDirectory, name + ".log")))];
             var entry = launch.LinkProxy ? PodLinks.DoorPort : ClientPort;
             _generators = new GeneratorPods(
                 api, options, _id, _access, [.. hosts.Select(host => At(host, entry))]);
             _watch = new PodWatch(
-                api, KubeLabels.Selector(_id), Path.Combine(options.LogFolder, "kubernetes-events.log"), See);
+                api, KubeLabels.Selector(_id), Path.Combine(options.LogDirectory, "kubernetes-events.log"), See);
             string[] direct = [.. hosts.Select(host => At(host, ClientPort))];
             var (ways, doors) = (WaysTo(ClientPort), launch.LinkProxy ? WaysTo(entry) : null);
             if (launch.LinkProxy)

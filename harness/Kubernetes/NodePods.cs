@@ -36,7 +36,7 @@ internal static class NodePods
                 : options.NodeImage is null ? PodSpecs.CommandOf("node/testbed-node") : [],
             Arguments = command.Arguments,
             Environment = command.Environment,
-            BesideImage = options.Kube.Image,
+            SidecarImage = options.Kube.Image,
             LinkArguments = links is null
                 ? [] : PodLinks.Arguments(links, ContainerLayout.CertificatesOf(options)),
             HasCertificates = options.Certificates is not null,

@@ -10,7 +10,7 @@ namespace Testbed.Harness.Clusters.Kubernetes;
 /// node, and what its node dials. Together they take commands as one does.
 /// </summary>
 /// <param name="nodes">Number of nodes.</param>
-/// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
 internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
 {
     /// <summary>Where clients dial.</summary>
@@ -21,7 +21,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     /// <summary>Within a Pod: the first port at which its node dials the others.</summary>
     private const int FirstPort = 7100;
 
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Lock _lock = new();
     private readonly LinkControl?[] _proxies = new LinkControl?[nodes];
@@ -57,7 +57,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     /// </summary>
     public async Task<bool> AttachAsync(int node, string control, CancellationToken cancel)
     {
-        if (await LinkControl.ConnectAsync(control, AnswerLimit, cancel, certificates).ConfigureAwait(false)
+        if (await LinkControl.ConnectAsync(control, AnswerTimeout, cancel, certificates).ConfigureAwait(false)
             is not { } proxy)
         {
             return false;

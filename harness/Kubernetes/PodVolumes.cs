@@ -11,7 +11,7 @@ internal sealed class PodVolumes(
 {
     public const long DefaultBytes = 1L << 30;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Makes that of a node; throws <see cref="KubeException"/>.</summary>
@@ -32,7 +32,7 @@ internal sealed class PodVolumes(
                 return;
             }
             catch (KubeException e) when (
-                e.Status == HttpStatusCode.Conflict && Stopwatch.GetElapsedTime(begun) < Limit)
+                e.Status == HttpStatusCode.Conflict && Stopwatch.GetElapsedTime(begun) < WaitTimeout)
             {
                 // The former one is still about to go.
             }

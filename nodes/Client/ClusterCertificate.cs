@@ -84,7 +84,7 @@ public static class ClusterCertificate
         var shown = await ShownAsync(address, cancel).ConfigureAwait(false);
         return shown is null || (ours is null && !shown.Value.IsSecure) ? null
             : !shown.Value.IsSecure ? $"{address} speaks without TLS: leave --certificates out"
-            : ours is null ? $"{address} refuses who has no certificate of its cluster: add --certificates DIR"
+            : ours is null ? $"{address} refuses clients without its cluster's certificate: add --certificates DIR"
             : ours.IsShownBy(shown.Value.Certificate) ? null
             : $"{address} is of another cluster than the certificate in {certificates}";
     }

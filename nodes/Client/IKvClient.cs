@@ -66,9 +66,9 @@ public sealed record KvClientOptions
     /// ECC only: least time before an operation asks further nodes or codes narrower; zero: as response times
     /// say.
     /// </summary>
-    public TimeSpan LeastHedge { get; init; }
+    public TimeSpan MinHedge { get; init; }
 
-    /// <summary>Most operations outstanding.</summary>
+    /// <summary>Maximum operations outstanding.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
     /// <summary>

@@ -63,7 +63,7 @@ public static class KvClients
             TinyValueBytes = KvClientOptions.WholeValueBytes,
             Kernel = Kernel.Named(options.CodecKernel),
             FixedWidth = options.FixedWidth,
-            LeastHedgeMicros = (long)options.LeastHedge.TotalMicroseconds,
+            MinHedgeMicros = (long)options.MinHedge.TotalMicroseconds,
             Seed = options.Seed,
             MaxInFlight = options.MaxInFlight,
         }.WithPlant(options.TestPlant)), options.DataElements),

@@ -50,7 +50,7 @@ public abstract class KvOperation
     /// <summary>The value it must hold then; empty otherwise.</summary>
     public ReadOnlyMemory<byte> Expected { get; set; }
 
-    /// <summary>Most keys a scan returns.</summary>
+    /// <summary>Maximum keys a scan returns.</summary>
     public int ScanLimit { get; set; }
 
     /// <summary>

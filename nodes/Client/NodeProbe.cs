@@ -194,24 +194,24 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Harms the node on purpose and says how it is then; it must have been started with
-    /// <c>--allow-faults</c>. Throws <see cref="HarmRefusedException"/> where it refuses or does not answer.
+    /// Injects a fault into the node and says how it is then; it must have been started with
+    /// <c>--allow-faults</c>. Throws <see cref="FaultRefusedException"/> where it refuses or does not answer.
     /// </summary>
-    public async Task<HarmedNode> HarmAsync(NodeHarm harm, CancellationToken cancel)
+    public async Task<NodeFaultState> InjectAsync(FaultCommand fault, CancellationToken cancel)
     {
-        ArgumentNullException.ThrowIfNull(harm);
+        ArgumentNullException.ThrowIfNull(fault);
         try
         {
-            var options = Options(CommandTimeout + (harm.PowerOff ?? TimeSpan.Zero), cancel);
-            var reply = await _admin.HarmAsync(Request(harm), options).ConfigureAwait(false);
-            return new HarmedNode(
+            var options = Options(CommandTimeout + (fault.PowerOff ?? TimeSpan.Zero), cancel);
+            var reply = await _admin.HarmAsync(Request(fault), options).ConfigureAwait(false);
+            return new NodeFaultState(
                 DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(reply.WallMicros),
                 TimeSpan.FromMicroseconds(reply.MonotonicMicros), reply.HeldSyncs, reply.LostBytes,
                 reply.TornBytes);
         }
         catch (RpcException refused) when (!cancel.IsCancellationRequested)
         {
-            throw new HarmRefusedException(Why(refused));
+            throw new FaultRefusedException(Why(refused));
         }
         catch (RpcException)
         {
@@ -257,40 +257,40 @@ public sealed class NodeProbe : IDisposable
         : refused.StatusCode == StatusCode.DeadlineExceeded ? "no answer in time"
         : $"the call ended as {refused.StatusCode}";
 
-    private static HarmRequest Request(NodeHarm harm)
+    private static HarmRequest Request(FaultCommand fault)
     {
         var request = new HarmRequest();
-        if (harm.SyncTime is { } syncTime)
+        if (fault.SyncTime is { } syncTime)
         {
             request.SyncMicros = (uint)syncTime.TotalMicroseconds;
         }
 
-        if (harm.SyncsPerSecond is { } syncs)
+        if (fault.SyncsPerSecond is { } syncs)
         {
             request.SyncsPerSecond = (uint)syncs;
         }
 
-        if (harm.FailingWrites is { } failingWrites)
+        if (fault.FailingWrites is { } failingWrites)
         {
             request.FailingWrites = (uint)failingWrites;
         }
 
-        if (harm.FailingSyncs is { } failingSyncs)
+        if (fault.FailingSyncs is { } failingSyncs)
         {
             request.FailingSyncs = (uint)failingSyncs;
         }
 
-        if (harm.Ahead is { } ahead)
+        if (fault.Ahead is { } ahead)
         {
             request.WallAheadMicros = (long)ahead.TotalMicroseconds;
         }
 
-        if (harm.FasterPpm is { } faster)
+        if (fault.FasterPpm is { } faster)
         {
             request.ClockFasterPpm = faster;
         }
 
-        if (harm.PowerOff is { } powerOff)
+        if (fault.PowerOff is { } powerOff)
         {
             request.PowerOffMillis = (uint)powerOff.TotalMilliseconds;
         }

@@ -18,7 +18,7 @@ public sealed record EccOptions
     /// <summary>Seed of identities and choices.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Most operations coordinated at once for thin clients; one more is answered busy.</summary>
+    /// <summary>Maximum operations coordinated at once for thin clients; one more is answered busy.</summary>
     public int GatewaySlots { get; init; } = 256;
 
     /// <summary>
@@ -40,9 +40,9 @@ public sealed record EccOptions
     /// <summary>
     /// Least time before an operation asks further nodes, asks again or steps down; 0: as response times say.
     /// </summary>
-    public long LeastHedgeMicros { get; init; }
+    public long MinHedgeMicros { get; init; }
 
-    /// <summary>Most bytes of pre-writes not finalised; beyond, pre-writes are refused.</summary>
+    /// <summary>Maximum bytes of pre-writes not finalised; beyond, pre-writes are refused.</summary>
     public long PendingBytesLimit { get; init; } = 512L * 1024 * 1024;
 
     /// <summary>
@@ -58,13 +58,13 @@ public sealed record EccOptions
     /// <summary>Narrow values that are widened at the same time; 0 switches widening off.</summary>
     public int WidensInFlight { get; init; } = 4;
 
-    /// <summary>Most values widened per second.</summary>
+    /// <summary>Maximum values widened per second.</summary>
     public int WidensPerSecond { get; init; } = 1_000;
 
     /// <summary>Time between two digests with a random peer when nothing is known to be missing.</summary>
     public long DigestIntervalMicros { get; init; } = 1_000_000;
 
-    /// <summary>Most bytes per second that a node which lost its memory reads from others.</summary>
+    /// <summary>Maximum bytes per second that a node which lost its memory reads from others.</summary>
     public long RebuildBytesPerSecond { get; init; } = 128L * 1024 * 1024;
 
     /// <summary>Keys that such a node looks at in one go, about.</summary>
@@ -128,7 +128,7 @@ public sealed record EccOptions
         Slots = GatewaySlots + RepairQueue.SlotsFor(this),
         TinyValueBytes = TinyValueBytes,
         FixedWidth = FixedWidth,
-        LeastHedgeMicros = LeastHedgeMicros,
+        MinHedgeMicros = MinHedgeMicros,
         ScanBytes = Limits.ScanAnswerBytes,
         Mutants = Mutants,
     };
@@ -147,7 +147,7 @@ public sealed record EccOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(Self.Index, Nodes);
     }
 
-    /// <summary>Test only: with the bug of this name planted, see docs/SIMULATION.md; null: none.</summary>
+    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
     public EccOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }
 
@@ -179,7 +179,7 @@ public sealed record EccClientOptions
     /// <summary>
     /// Least time before an operation asks further nodes, asks again or steps down; 0: as response times say.
     /// </summary>
-    public long LeastHedgeMicros { get; init; }
+    public long MinHedgeMicros { get; init; }
 
     /// <summary>The codec's kernel; null: the best this CPU has. All give the same bytes.</summary>
     public Kernel? Kernel { get; init; }
@@ -193,11 +193,11 @@ public sealed record EccClientOptions
         Slots = MaxInFlight,
         TinyValueBytes = TinyValueBytes,
         FixedWidth = FixedWidth,
-        LeastHedgeMicros = LeastHedgeMicros,
+        MinHedgeMicros = MinHedgeMicros,
         ScanBytes = long.MaxValue,
         Mutants = Mutants,
     };
 
-    /// <summary>Test only: with the bug of this name planted, see docs/SIMULATION.md; null: none.</summary>
+    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
     public EccClientOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }

@@ -9,7 +9,7 @@ namespace Testbed.Erasure;
 internal sealed class DecodePlanCache(ReedSolomon code)
 {
     /// <summary>
-    /// Most plans kept. Every pattern of the geometries up to (9,6) fits; larger codes see few at a time.
+    /// Maximum plans kept. Every pattern of the geometries up to (9,6) fits; larger codes see few at a time.
     /// </summary>
     public const int Capacity = 128;
 

@@ -6,18 +6,18 @@ using Testbed.Erasure.Simd;
 namespace Testbed.Erasure;
 
 /// <summary>
-/// The inner loop of the codec for one kind of processor: sums of multiples of byte rows. A kernel holds no
+/// The inner loop of the codec for one kind of CPU: sums of multiples of byte rows. A kernel holds no
 /// state. All kernels give the same bytes; the tests hold them to that.
 /// </summary>
 public abstract class Kernel
 {
     private protected Kernel(int vectorBytes) => VectorBytes = vectorBytes;
 
-    /// <summary>Every name that some processor knows, the best kernel first.</summary>
+    /// <summary>Every name that some CPU knows, the best kernel first.</summary>
     public static IReadOnlyList<string> Names { get; } =
         ["gfni512", "gfni256", "avx2", "avx512", "ssse3", "advsimd", "portable"];
 
-    /// <summary>The kernels this processor can run, the best first.</summary>
+    /// <summary>The kernels this CPU can run, the best first.</summary>
     public static IReadOnlyList<Kernel> Available { get; } = FindAvailable();
 
     /// <summary>The kernel that codecs use unless they are given one: the best.</summary>
@@ -34,7 +34,7 @@ public abstract class Kernel
 
     /// <summary>
     /// The kernel of that name (null or empty: the best). Throws <see cref="ArgumentException"/> with one
-    /// line for a name that nobody knows or this processor cannot run.
+    /// line for a name that nobody knows or this CPU cannot run.
     /// </summary>
     public static Kernel Named(string? name)
     {
@@ -51,7 +51,7 @@ public abstract class Kernel
             }
         }
 
-        throw new ArgumentException($"no kernel '{name}' here: this processor has "
+        throw new ArgumentException($"no kernel '{name}' here: this CPU has "
             + string.Join(", ", Available.Select(kernel => kernel.Name)));
     }
 
@@ -78,7 +78,7 @@ public abstract class Kernel
             found.Add(new VectorKernel<ShuffleLanes256, Vector256<byte>, ShuffleLanes256.Tables>());
         }
 
-        // It codes faster, but all else in a run takes longer with it, probably because processors with
+        // It codes faster, but all else in a run takes longer with it, probably because CPUs with
         // AVX-512 and without GFNI lower their clock. So it is used only by name.
         if (Avx512BW.IsSupported)
         {

@@ -10,14 +10,14 @@ namespace Testbed.Erasure;
 internal sealed class MatrixProduct
 {
     /// <summary>
-    /// Bytes of a row in a strip: long enough that the processor fetches ahead (strips of 2 KiB were slower).
+    /// Bytes of a row in a strip: long enough that the CPU fetches ahead (strips of 2 KiB were slower).
     /// The loops neither prefetch, which made such a loop 8 % to 24 % slower, nor store past the caches: that
     /// is 7 % faster, but whoever sends the block then fetches it from memory.
     /// </summary>
     internal const int StripBytes = 16384;
 
     /// <summary>Bytes of the widest kernel's vectors.</summary>
-    internal const int MostVectorBytes = 64;
+    internal const int MaxVectorBytes = 64;
 
     private readonly Kernel _kernel;
     private readonly CoefficientMatrix _matrix;
@@ -30,7 +30,7 @@ internal sealed class MatrixProduct
 
     // The only tile, and the longest slices that it takes as such; -1 when there are several.
     private readonly Tile? _only;
-    private readonly int _mostSliceBytes;
+    private readonly int _maxSliceBytes;
 
     // The only tile, when it is a small one.
     private readonly SmallTile? _small;
@@ -47,12 +47,12 @@ internal sealed class MatrixProduct
         _matrix = matrix;
         (_rows, _columns, _vectorBytes) = (matrix.Rows, matrix.Columns, kernel.VectorBytes);
         var tiles = new List<Tile>();
-        for (var column = 0; column < _columns; column += Tile.MostColumns)
+        for (var column = 0; column < _columns; column += Tile.MaxColumns)
         {
-            for (var row = 0; row < _rows; row += Tile.MostRows)
+            for (var row = 0; row < _rows; row += Tile.MaxRows)
             {
-                var part = matrix.Part(row, column, Math.Min(Tile.MostRows, _rows - row),
-                    Math.Min(Tile.MostColumns, _columns - column));
+                var part = matrix.Part(row, column, Math.Min(Tile.MaxRows, _rows - row),
+                    Math.Min(Tile.MaxColumns, _columns - column));
                 tiles.Add(kernel.Prepare(KindOf(part, isAdded: column > 0), part));
             }
         }
@@ -60,7 +60,7 @@ internal sealed class MatrixProduct
         _tiles = [.. tiles];
         _only = _tiles.Length == 1 ? _tiles[0] : null;
         _small = _only as SmallTile;
-        _mostSliceBytes = _only?.MostSliceBytes ?? -1;
+        _maxSliceBytes = _only?.MaxSliceBytes ?? -1;
     }
 
     /// <summary>Rows of the matrix.</summary>
@@ -95,7 +95,7 @@ internal sealed class MatrixProduct
             return;
         }
 
-        if (TInputs.AreSlices && TOutputs.AreSlices && end - begin <= _mostSliceBytes)
+        if (TInputs.AreSlices && TOutputs.AreSlices && end - begin <= _maxSliceBytes)
         {
             _only!.RunSlices(ref Unsafe.Add(ref inputs[0], begin), (nuint)inputs.Stride,
                 ref Unsafe.Add(ref outputs[0], begin), (nuint)outputs.Stride, (nuint)(end - begin));
@@ -153,12 +153,12 @@ internal sealed class MatrixProduct
             // If the rest would not fill a vector, it belongs to this strip.
             var stripEnd = end - begin < StripBytes + _vectorBytes ? end : begin + StripBytes;
             var tile = 0;
-            for (var column = 0; column < _columns; column += Tile.MostColumns)
+            for (var column = 0; column < _columns; column += Tile.MaxColumns)
             {
-                SetInputs(ref refs, inputs, column, Math.Min(Tile.MostColumns, _columns - column));
-                for (var row = 0; row < _rows; row += Tile.MostRows)
+                SetInputs(ref refs, inputs, column, Math.Min(Tile.MaxColumns, _columns - column));
+                for (var row = 0; row < _rows; row += Tile.MaxRows)
                 {
-                    SetOutputs(ref refs, outputs, row, Math.Min(Tile.MostRows, _rows - row));
+                    SetOutputs(ref refs, outputs, row, Math.Min(Tile.MaxRows, _rows - row));
                     _tiles[tile++].Run(refs, (nuint)begin, (nuint)stripEnd);
                 }
             }

@@ -12,7 +12,7 @@ namespace Testbed.Erasure;
 public sealed class ReedSolomon
 {
     // A set of elements is a word of bits.
-    private const int MostElements = 64;
+    private const int MaxElements = 64;
 
     private readonly Kernel _kernel;
     private readonly DecodePlanCache _plans;
@@ -31,7 +31,7 @@ public sealed class ReedSolomon
     public ReedSolomon(int elements, int dataElements, Kernel? kernel = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(dataElements, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(elements, MostElements);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(elements, MaxElements);
         ArgumentOutOfRangeException.ThrowIfLessThan(elements, dataElements);
         Elements = elements;
         DataElements = dataElements;
@@ -101,7 +101,7 @@ public sealed class ReedSolomon
         // The copies are whole, which saves a padded value its second pass. But they must reach the cache
         // before they can be read, and with short elements that takes longer.
         var elementBytes = elements[0].Length;
-        if (elementBytes > 2 * MatrixProduct.MostVectorBytes && Padding(elementBytes, value.Length) > 0)
+        if (elementBytes > 2 * MatrixProduct.MaxVectorBytes && Padding(elementBytes, value.Length) > 0)
         {
             var outputs = new BufferRows(elements[DataElements..], elementBytes);
             _parity.Run(new BufferRows(elements, elementBytes), outputs, 0, elementBytes);
@@ -266,7 +266,7 @@ public sealed class ReedSolomon
     // Where to begin with the bytes behind a short element's end: a vector before the end of the whole ones,
     // computing some bytes twice, because a few bytes alone are slow.
     private static int RestFrom(int lastBytes, int elementBytes) =>
-        Math.Min(lastBytes, Math.Max(0, elementBytes - MatrixProduct.MostVectorBytes));
+        Math.Min(lastBytes, Math.Max(0, elementBytes - MatrixProduct.MaxVectorBytes));
 
     // A bit for each index.
     private ulong SetOf(ReadOnlySpan<byte> indices, out bool isAscending)

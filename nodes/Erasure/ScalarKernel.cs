@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Erasure;
 
 /// <summary>
-/// One table look-up per byte, on any processor and for any number of bytes: the twin every other kernel is
+/// One table look-up per byte, on any CPU and for any number of bytes: the twin every other kernel is
 /// compared with, and the one that takes rows too short for vectors.
 /// </summary>
 internal sealed class ScalarKernel : Kernel
@@ -37,7 +37,7 @@ internal sealed class ScalarKernel : Kernel
             }
         }
 
-        public override int MostSliceBytes => int.MaxValue;
+        public override int MaxSliceBytes => int.MaxValue;
 
         public override void RunSlices(ref byte inputs, nuint inputStride, ref byte outputs,
             nuint outputStride, nuint bytes)

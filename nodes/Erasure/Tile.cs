@@ -35,11 +35,11 @@ internal enum TileKind
 /// </summary>
 internal abstract class Tile
 {
-    /// <summary>Most outputs.</summary>
-    public const int MostRows = 4;
+    /// <summary>Maximum outputs.</summary>
+    public const int MaxRows = 4;
 
-    /// <summary>Most inputs.</summary>
-    public const int MostColumns = 16;
+    /// <summary>Maximum inputs.</summary>
+    public const int MaxColumns = 16;
 
     /// <summary>
     /// outputs[r] = (outputs[r] +) sum over c of coefficients[r][c] * inputs[c], for the bytes from
@@ -49,10 +49,10 @@ internal abstract class Tile
     public abstract void Run(in TileRefs refs, nuint begin, nuint end);
 
     /// <summary>
-    /// Most bytes of rows for which <see cref="RunSlices"/> is the faster way: longer ones may gain more from
+    /// Maximum bytes of rows for which <see cref="RunSlices"/> is the faster way: longer ones may gain more from
     /// a loop that does more vectors at once.
     /// </summary>
-    public abstract int MostSliceBytes { get; }
+    public abstract int MaxSliceBytes { get; }
 
     /// <summary>
     /// The same for the first <paramref name="bytes"/> of rows of which one begins every so many bytes: to
@@ -86,7 +86,7 @@ internal abstract class SmallTile : Tile
 // The warning says that the language has no indexer for an array of references. The runtime lays it out as
 // any other and the collector follows all of them.
 #pragma warning disable CS9184
-[InlineArray(Tile.MostRows + Tile.MostColumns)]
+[InlineArray(Tile.MaxRows + Tile.MaxColumns)]
 internal ref struct TileRefs
 #pragma warning restore CS9184
 {
@@ -96,13 +96,13 @@ internal ref struct TileRefs
     public readonly ref byte Output(int row) => ref Get(row);
 
     /// <summary>Input <paramref name="column"/>.</summary>
-    public readonly ref byte Input(int column) => ref Get(Tile.MostRows + column);
+    public readonly ref byte Input(int column) => ref Get(Tile.MaxRows + column);
 
     /// <summary>Sets an output.</summary>
     public void SetOutput(int row, ref byte output) => Set(row, ref output);
 
     /// <summary>Sets an input.</summary>
-    public void SetInput(int column, ref byte input) => Set(Tile.MostRows + column, ref input);
+    public void SetInput(int column, ref byte input) => Set(Tile.MaxRows + column, ref input);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private readonly ref byte Get(int index) => ref Unsafe.Add(ref Unsafe.AsRef(in _first), index).First;

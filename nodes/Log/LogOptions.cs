@@ -23,7 +23,7 @@ public sealed record LogOptions
     public int PrefillBytes { get; init; }
 
     /// <summary>
-    /// Most files of released segments that are kept for coming ones: their blocks are written already, so
+    /// Maximum files of released segments that are kept for coming ones: their blocks are written already, so
     /// that a sync need not make new ones durable. The others are deleted.
     /// </summary>
     public int SpareSegments { get; init; }

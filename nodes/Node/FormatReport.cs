@@ -32,7 +32,7 @@ internal static class FormatReport
         foreach (var core in KnownCores.All)
         {
             json.WriteStartObject(core.Name);
-            foreach (var (name, version) in FolderIdentity.FormatsOf(core))
+            foreach (var (name, version) in DirectoryIdentity.FormatsOf(core))
             {
                 // All that it reads, what it writes last.
                 json.WriteStartArray(name);

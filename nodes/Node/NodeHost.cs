@@ -51,7 +51,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Runs the node until it is asked to stop or cannot go on; returns the exit code.</summary>
     public async Task<int> RunAsync(TextWriter errors)
     {
-        // Options that the core refuses are reported before a port is taken or a folder touched.
+        // Options that the core refuses are reported before a port is taken or a directory touched.
         _ = CreateCore(_options);
         try
         {
@@ -84,23 +84,23 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             return await ServeAsync(errors).ConfigureAwait(false);
         }
-        catch (FolderRefusedException refused)
+        catch (DirectoryRefusedException refused)
         {
-            await errors.WriteLineAsync($"testbed-node: data folder {_options.DataFolder} {refused.Message}")
+            await errors.WriteLineAsync($"testbed-node: data directory {_options.DataDirectory} {refused.Message}")
                 .ConfigureAwait(false);
             return NodeExit.Disk;
         }
         catch (LogFormatException other)
         {
             await errors.WriteLineAsync(
-                $"testbed-node: data folder {_options.DataFolder}: {other.Message}; nothing was changed: "
-                + FolderRefusedException.OtherVersion).ConfigureAwait(false);
+                $"testbed-node: data directory {_options.DataDirectory}: {other.Message}; nothing was changed: "
+                + DirectoryRefusedException.OtherVersion).ConfigureAwait(false);
             return NodeExit.Disk;
         }
         catch (InvariantViolation violated)
         {
             await errors.WriteLineAsync(
-                $"testbed-node: the log in {_options.DataFolder} cannot be taken back: {violated.Message}")
+                $"testbed-node: the log in {_options.DataDirectory} cannot be taken back: {violated.Message}")
                 .ConfigureAwait(false);
             return NodeExit.Disk;
         }
@@ -111,7 +111,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            await errors.WriteLineAsync($"testbed-node: data folder {_options.DataFolder}: {refused.Message}")
+            await errors.WriteLineAsync($"testbed-node: data directory {_options.DataDirectory}: {refused.Message}")
                 .ConfigureAwait(false);
             return NodeExit.Disk;
         }
@@ -146,19 +146,19 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private async Task<int> ServeAsync(TextWriter errors)
     {
-        using var folder = _options.DataFolder.Length > 0 ? NodeFolder.Open(_options) : null;
+        using var dir = _options.DataDirectory.Length > 0 ? NodeDirectory.Open(_options) : null;
         NodeLoop? loop = null;
         var sign = new PartSign(
-            _options.DataFolder, _options.Durability == "fsync" ? folder!.Files.Sync : null);
+            _options.DataDirectory, _options.Durability == "fsync" ? dir!.Files.Sync : null);
         var former = _options with { FormerNote = sign.Note };
         var (core, log, recovered) = _options.IsVolatile
             ? (CreateCore(former with { Amnesia = _options.Joins || sign.IsThere }),
                 new VolatileLog(), 0)
-            : OpenLog(folder!, former, () => loop!.LogAdvanced());
-        if (folder is not null)
+            : OpenLog(dir!, former, () => loop!.LogAdvanced());
+        if (dir is not null)
         {
-            folder.Sign(_log);
-            _node.Cluster = folder.Cluster;
+            dir.Sign(_log);
+            _node.Cluster = dir.Cluster;
         }
 
         loop = new NodeLoop(core, log, _node.Faults?.Clock ?? _node.Time,
@@ -222,30 +222,30 @@ internal sealed class NodeHost : IAsyncDisposable
     private bool CanDoWithoutUs => _options.Nodes.Count - Math.Max(1, _options.DataElements) >= 2;
 
     private (INodeCore Core, INodeLog Log, long Recovered) OpenLog(
-        NodeFolder folder, NodeOptions options, Action advanced)
+        NodeDirectory dir, NodeOptions options, Action advanced)
     {
         try
         {
-            return Recover(folder, options, advanced);
+            return Recover(dir, options, advanced);
         }
         catch (LogCorruptException corrupt) when (!_options.RefusesDamagedLog && CanDoWithoutUs)
         {
             // What this node had promised is lost, so it must not vote as who it was; a majority that
             // remembers takes it in as a new member.
-            var aside = folder.Files.PutAside();
+            var aside = dir.Files.PutAside();
             _log.PutAside(corrupt.Message, aside);
-            return Recover(folder, options, advanced);
+            return Recover(dir, options, advanced);
         }
     }
 
     private (INodeCore Core, INodeLog Log, long Recovered) Recover(
-        NodeFolder folder, NodeOptions options, Action advanced)
+        NodeDirectory dir, NodeOptions options, Action advanced)
     {
-        var directory = folder.Files;
+        var directory = dir.Files;
         var core = CreateCore(options with { Amnesia = directory.HasPutAside || _options.Joins });
         var recovered = 0L;
         var disk = _node.Faults?.Over(directory) ?? directory;
-        var logOptions = _options.Log with { MustExist = folder.MustHaveLog };
+        var logOptions = _options.Log with { MustExist = dir.MustHaveLog };
         var log = WriteAheadLog.Open(disk, logOptions, (type, payload) =>
         {
             recovered++;

@@ -20,8 +20,8 @@ internal static partial class NodeLog
     public static partial void PeerDown(this ILogger log, string peer, string reason);
 
     [LoggerMessage(EventId = 6, Level = LogLevel.Warning,
-        Message = "{Damage}; the log was put aside in {Folder}, the node starts with an empty one")]
-    public static partial void PutAside(this ILogger log, string damage, string folder);
+        Message = "{Damage}; the log was put aside in {Directory}, the node starts with an empty one")]
+    public static partial void PutAside(this ILogger log, string damage, string directory);
 
     [LoggerMessage(EventId = 20, Level = LogLevel.Warning,
         Message = "log file {File} was cut at byte {Offset}: a torn write followed record {Record}")]
@@ -31,7 +31,7 @@ internal static partial class NodeLog
     public static partial void PeerRefuses(this ILogger log, string peer, string reason);
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Information,
-        Message = "the data folder did not say whose it is; from now on it is that of {Identity}")]
+        Message = "the data directory did not say whose it is; from now on it is that of {Identity}")]
     public static partial void Adopted(this ILogger log, string identity);
 
     [LoggerMessage(EventId = 9, Level = LogLevel.Error,

@@ -20,18 +20,18 @@ internal sealed partial record NodeOptions
         {{HelpOf(isOfCalls: true)}}
           --durability LEVEL    os: survives a killed process (default); fsync: survives the machine;
                                 memory: nothing is kept, a restarted node is empty
-          --data DIR            folder of this node's log and of node.json, which says whose it is: another node or
-                                another code does not start on it; at level memory only of that and of a sign
-                                that it had a part in a cluster, so that nodes which all die at once do not found
-                                another one
-          --cluster NAME        the cluster that this node and its folder belong to; nodes and folders of other names
-                                are refused (default: TESTBED_CLUSTER in the environment, else any)
+          --data DIR            directory for this node's log and node.json, which names its owner: another node or
+                                another code does not start on it; at level memory it holds only node.json and a
+                                marker that the node was in a cluster, so that nodes which all die at once do not
+                                found a new one
+          --cluster NAME        the cluster of this node and its directory; those of other clusters are refused
+                                (default: the environment variable TESTBED_CLUSTER, else any)
           --refuse-damaged-log  end with exit code 74 when the log is damaged; without, it is put aside, and the node
                                 comes back empty, as a new member
         {{HelpOf(isOfCalls: false)}}
           --seed N              seed of the node's random choices (default 1)
           --listen HOST         IP address to listen on, * for all (default 127.0.0.1)
-          --certificates DIR    TLS for all but the metrics: the folder's cert.pem, with its key.pem, is what this
+          --certificates DIR    TLS for all but the metrics: the directory's cert.pem, with its key.pem, is what this
                                 node shows, and it takes only nodes and clients that show the same
           --transport NAME      raw: streams need no HTTP (default); grpc: all are gRPC calls
           --metrics HOST:PORT   Prometheus text under http://HOST:PORT/metrics (default off)

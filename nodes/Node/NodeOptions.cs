@@ -18,7 +18,7 @@ internal sealed partial record NodeOptions
     private const int SpareSegments = 4;
     private const string ClusterVariable = "TESTBED_CLUSTER";
 
-    /// <summary>The option that names the folder of the cluster's certificate.</summary>
+    /// <summary>The option that names the directory of the cluster's certificate.</summary>
     public const string CertificatesOption = "--certificates";
 
     private const int MaxNameChars = 100;
@@ -50,11 +50,11 @@ internal sealed partial record NodeOptions
     /// <summary>True at level <c>memory</c>.</summary>
     public bool IsVolatile => Durability == "memory";
 
-    /// <summary>Folder of the log; empty where none was given at level <c>memory</c>.</summary>
-    public required string DataFolder { get; init; }
+    /// <summary>Directory of the log; empty where none was given at level <c>memory</c>.</summary>
+    public required string DataDirectory { get; init; }
 
     /// <summary>
-    /// Folder with the certificate that all parts of the cluster show each other; null: no TLS.
+    /// Directory with the certificate that all parts of the cluster show each other; null: no TLS.
     /// </summary>
     public string? Certificates { get; init; }
 
@@ -105,7 +105,7 @@ internal sealed partial record NodeOptions
     public ulong? Nonce { get; init; }
 
     /// <summary>
-    /// True: whoever reaches the node may harm it, see <see cref="Faults.NodeFaults"/>.
+    /// True: whoever reaches the node may inject faults, see <see cref="Faults.NodeFaults"/>.
     /// </summary>
     public bool AllowsFaults { get; init; }
 
@@ -186,7 +186,7 @@ internal sealed partial record NodeOptions
             Joins = given.ContainsKey("--join"),
             DataElements = core.IsCoded ? (int)dataElements : 0,
             Durability = durability,
-            DataFolder = durability == "memory"
+            DataDirectory = durability == "memory"
                 ? given.GetValueOrDefault("--data", "") : Required(given, "--data"),
 
             Certificates = given.GetValueOrDefault(CertificatesOption),

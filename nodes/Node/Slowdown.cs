@@ -11,7 +11,7 @@ internal sealed class Slowdown(int percent)
     private const int Turns = 1_000;
 
     // A pause of the garbage collector must not become a pause of the node that leaders are lost over.
-    private static readonly TimeSpan s_most = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_max = TimeSpan.FromMilliseconds(5);
 
     private readonly TimeSpan _turn = TimeOfTurn();
     private readonly TimeSpan _begun = Environment.CpuUsage.TotalTime;
@@ -22,7 +22,7 @@ internal sealed class Slowdown(int percent)
     {
         var work = Environment.CpuUsage.TotalTime - _begun - _spent;
         var owed = (work * (percent / 100.0)) - _spent;
-        var turns = (int)((owed < s_most ? owed : s_most) / _turn);
+        var turns = (int)((owed < s_max ? owed : s_max) / _turn);
         if (turns > 0)
         {
             // Counted, not timed: a thread that waits for a CPU spends nothing.

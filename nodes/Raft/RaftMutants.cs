@@ -1,7 +1,7 @@
 namespace Testbed.Raft;
 
 /// <summary>
-/// Bugs that tests plant to prove that they would be found; the table of docs/SIMULATION.md says what finds
+/// Bugs that tests plant to prove that they would be found; the table of docs/guides/simulation.md says what finds
 /// each. None in any product path.
 /// </summary>
 [Flags]

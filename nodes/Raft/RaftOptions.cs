@@ -60,7 +60,7 @@ public sealed record RaftOptions
     /// <summary>Longest wait before a pre-vote after the stream to the leader broke.</summary>
     public long LinkLossDelayMaxMicros { get; init; } = 50_000;
 
-    /// <summary>Most entry bytes in one append message; a single larger entry still travels alone.</summary>
+    /// <summary>Maximum entry bytes in one append message; a single larger entry still travels alone.</summary>
     public int AppendBytes { get; init; } = Limits.FrameTargetBytes - 1024;
 
     /// <summary>Append messages in flight per peer.</summary>
@@ -134,7 +134,7 @@ public sealed record RaftOptions
     public int SnapshotWindowChunks { get; init; } = 4;
 
     /// <summary>
-    /// Most snapshot bytes a leader sends per second, so that clients keep the larger part. A limit of 64 or
+    /// Maximum snapshot bytes a leader sends per second, so that clients keep the larger part. A limit of 64 or
     /// 100 MB did not shorten the waits of puts and made snapshots take up to 1.6 times as long.
     /// </summary>
     public long SnapshotBytesPerSecond { get; init; } = 400L * 1024 * 1024;
@@ -154,7 +154,7 @@ public sealed record RaftOptions
     public int CheckpointBatchBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Most bytes of keys and values in one answer to a scan; clients ask again for what does not fit.
+    /// Maximum bytes of keys and values in one answer to a scan; clients ask again for what does not fit.
     /// </summary>
     public int ScanReplyBytes { get; init; } = 1024 * 1024;
 
@@ -186,7 +186,7 @@ public sealed record RaftOptions
     /// <summary>Test only: planted bugs.</summary>
     internal RaftMutants Mutants { get; init; }
 
-    /// <summary>Test only: with the bug of this name planted, see docs/SIMULATION.md; null: none.</summary>
+    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
     public RaftOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 
     /// <summary>Test only: whether a bug is planted.</summary>

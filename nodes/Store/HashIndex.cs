@@ -199,13 +199,13 @@ internal sealed class HashIndex
     }
 
     /// <summary>
-    /// The first place from here on that is empty or holds more than <paramref name="most"/>. Call it only
+    /// The first place from here on that is empty or holds more than <paramref name="max"/>. Call it only
     /// where no slot between the home and here is such a place. Keys added in the order of their hashes, as
     /// those of a snapshot are, form one long run. To walk it for each key would take quadratic time, so the
     /// run is halved. That works because a slot behind the home with at most this hash was pushed there: no
     /// slot before it is empty.
     /// </summary>
-    private int SkipRun(ulong most, int place)
+    private int SkipRun(ulong max, int place)
     {
         var low = place;
         for (var step = 1L; place < _slots.Length && IsPassed(place); step *= 2)
@@ -222,7 +222,7 @@ internal sealed class HashIndex
 
         return low;
 
-        bool IsPassed(int at) => _slots[at] != 0 && _slots[at] <= most;
+        bool IsPassed(int at) => _slots[at] != 0 && _slots[at] <= max;
     }
 
     private void Resize(int homes)

@@ -55,11 +55,11 @@ public sealed partial class KvStore
             }
         }
 
-        var usualBytes = (int)Math.Min(((_keyBytes + _payloadBytes) / Count) + LineBytes, MaxFetchedBytes);
+        var defaultBytes = (int)Math.Min(((_keyBytes + _payloadBytes) / Count) + LineBytes, MaxFetchedBytes);
         foreach (var reference in expected[..found])
         {
             var memory = _records.From(reference);
-            for (var at = 0; at < Math.Min(usualBytes, memory.Length); at += LineBytes)
+            for (var at = 0; at < Math.Min(defaultBytes, memory.Length); at += LineBytes)
             {
                 sum += memory[at];
             }

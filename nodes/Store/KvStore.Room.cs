@@ -7,10 +7,10 @@ public sealed partial class KvStore
     /// References reach 32 GiB. The last two are left to what is under way when a write is refused, and to
     /// what lies between records.
     /// </summary>
-    public const long UsualLimitBytes = 30L * 1024 * 1024 * 1024;
+    public const long DefaultLimitBytes = 30L * 1024 * 1024 * 1024;
 
     /// <summary>What records may occupy before writes are to be refused.</summary>
-    public long LimitBytes { get; set; } = UsualLimitBytes;
+    public long LimitBytes { get; set; } = DefaultLimitBytes;
 
     /// <summary>
     /// What records occupy. It depends on their sizes alone, so stores that hold the same say the same.

@@ -7,10 +7,10 @@ namespace Testbed.Store;
 /// </summary>
 internal sealed class NodePool
 {
-    /// <summary>Most entries of a leaf.</summary>
+    /// <summary>Maximum entries of a leaf.</summary>
     public const int LeafEntries = Words - 1;
 
-    /// <summary>Most entries of a node above the leaves.</summary>
+    /// <summary>Maximum entries of a node above the leaves.</summary>
     public const int InnerEntries = LeafEntries / 2;
 
     private const int Words = 64;
@@ -73,7 +73,7 @@ internal sealed class NodePool
     /// <summary>Sets the number of entries.</summary>
     public void SetCount(uint node, int count) => All(node)[0] = (All(node)[0] & 0xFFFF0000) | (uint)count;
 
-    /// <summary>Most entries of the node.</summary>
+    /// <summary>Maximum entries of the node.</summary>
     public int Capacity(uint node) => Level(node) == 0 ? LeafEntries : InnerEntries;
 
     /// <summary>Children of a node above the leaves; of a leaf the references.</summary>

@@ -64,16 +64,16 @@ internal sealed class OrderedIndex(RecordMemory records)
         for (var level = 0; entries.Length > 0; level++)
         {
             // One place stays free: else the next key would split a node on every level.
-            var most = (level == 0 ? NodePool.LeafEntries : NodePool.InnerEntries) - 1;
-            var nodes = new uint[(entries.Length + most - 1) / most];
+            var max = (level == 0 ? NodePool.LeafEntries : NodePool.InnerEntries) - 1;
+            var nodes = new uint[(entries.Length + max - 1) / max];
             var lowestOfNodes = new uint[nodes.Length];
             for (var i = 0; i < nodes.Length; i++)
             {
-                var count = Math.Min(most, entries.Length - (i * most));
+                var count = Math.Min(max, entries.Length - (i * max));
                 nodes[i] = _nodes.Allocate(level);
-                lowestOfNodes[i] = lowest[i * most];
-                entries.Slice(i * most, count).CopyTo(_nodes.Entries(nodes[i]));
-                lowest.Slice(i * most, count).CopyTo(_nodes.Lowest(nodes[i]));
+                lowestOfNodes[i] = lowest[i * max];
+                entries.Slice(i * max, count).CopyTo(_nodes.Entries(nodes[i]));
+                lowest.Slice(i * max, count).CopyTo(_nodes.Lowest(nodes[i]));
                 _nodes.SetCount(nodes[i], count);
             }
 

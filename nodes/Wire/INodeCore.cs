@@ -144,7 +144,7 @@ public interface ICoreOutput
 }
 
 /// <summary>
-/// Receives a node's or client's figures under stable <c>snake_case</c> names with the unit last.
+/// Receives a node's or client's metrics under stable <c>snake_case</c> names with the unit last.
 /// </summary>
 public interface IStatusSink
 {

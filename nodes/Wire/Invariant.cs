@@ -8,7 +8,7 @@ namespace Testbed.Wire;
 /// </summary>
 public sealed class InvariantViolation(string message) : Exception(message);
 
-/// <summary>Checks that stay on in every build. Ids are those of docs/INVARIANTS.md.</summary>
+/// <summary>Checks that stay on in every build. Ids are those of docs/design/invariants.md.</summary>
 public static class Invariant
 {
     /// <summary>

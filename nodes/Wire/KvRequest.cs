@@ -10,7 +10,7 @@ namespace Testbed.Wire;
 /// empty; empty for a session to open.</param>
 /// <param name="Value">The value of a put or compare-and-set; a number of the client's own, eight bytes, for
 /// a session to open; empty otherwise.</param>
-/// <param name="ScanLimit">Most keys a scan returns; 0 otherwise.</param>
+/// <param name="ScanLimit">Maximum keys a scan returns; 0 otherwise.</param>
 /// <param name="TimeoutMicros">How long the asker waits; a node may give up then.</param>
 public readonly record struct KvRequest(
     ulong CorrelationId, KvKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int ScanLimit,

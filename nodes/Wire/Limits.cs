@@ -22,11 +22,11 @@ public static class Limits
     /// </summary>
     public const int FrameTargetBytes = 64 * 1024;
 
-    /// <summary>Most keys one scan may ask for.</summary>
+    /// <summary>Maximum keys one scan may ask for.</summary>
     public const int ScanKeys = 10_000;
 
     /// <summary>
-    /// Most bytes of keys and values in one answer to a scan, unless a single entry has more: what gRPC
+    /// Maximum bytes of keys and values in one answer to a scan, unless a single entry has more: what gRPC
     /// clients take unless told otherwise (4 MiB), less what protobuf adds.
     /// </summary>
     public const int ScanAnswerBytes = 4 * 1024 * 1024 - 128 * 1024;
@@ -36,7 +36,7 @@ public static class Limits
     /// </summary>
     public const int SessionWindow = 16_384;
 
-    /// <summary>Most nodes in a cluster.</summary>
+    /// <summary>Maximum nodes in a cluster.</summary>
     public const int Nodes = 32;
 }
 

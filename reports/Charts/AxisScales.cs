@@ -9,23 +9,23 @@ internal static class AxisScales
     /// A linear axis from zero to a little above the largest value, about five round ticks, none closer than
     /// the least step.
     /// </summary>
-    public static Axis FromZero(string label, double largest, double leastStep = 0)
+    public static Axis FromZero(string label, double largest, double minStep = 0)
     {
         double top = double.IsFinite(largest) && largest > 0 ? largest * 1.08 : 1;
-        return Linear(label, 0, top, leastStep: leastStep);
+        return Linear(label, 0, top, minStep: minStep);
     }
 
     /// <summary>
     /// A linear axis with round ticks inside the limits given, none closer than the least step.
     /// </summary>
-    public static Axis Linear(string label, double min, double max, int wanted = 5, double leastStep = 0)
+    public static Axis Linear(string label, double min, double max, int wanted = 5, double minStep = 0)
     {
         if (!(max > min))
         {
             max = min + 1;
         }
 
-        double step = Math.Max(leastStep, RoundStep((max - min) / wanted));
+        double step = Math.Max(minStep, RoundStep((max - min) / wanted));
         List<Tick> ticks = [];
         for (long i = (long)Math.Ceiling(min / step); (i * step) <= max + (step * 1e-9); i++)
         {
@@ -111,16 +111,16 @@ internal static class AxisScales
     /// </summary>
     public static Axis Percentile(double max)
     {
-        double limit = Math.Clamp(max, 1.1, 6.2);
+        double threshold = Math.Clamp(max, 1.1, 6.2);
         (double Share, string Label)[] nines =
         [
-            (0, limit > 4 ? "" : "0 %"), (0.5, "50 %"), (0.9, "90 %"), (0.99, "99 %"), (0.999, "99.9 %"),
+            (0, threshold > 4 ? "" : "0 %"), (0.5, "50 %"), (0.9, "90 %"), (0.99, "99 %"), (0.999, "99.9 %"),
             (0.9999, "99.99 %"), (0.99999, "99.999 %"), (0.999999, "99.9999 %"),
         ];
         return new Axis(
-            "percentile of operations", 0, limit,
+            "percentile of operations", 0, threshold,
             [.. nines.Select(n => new Tick(PercentilePosition(n.Share * 100), n.Label))
-                .Where(t => t.Position <= limit)]) { Reading = Reading.Percentile };
+                .Where(t => t.Position <= threshold)]) { Reading = Reading.Percentile };
     }
 
     /// <summary>Coordinate of a percentile (0 to 100); infinite at 100.</summary>

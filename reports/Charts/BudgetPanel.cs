@@ -25,13 +25,13 @@ internal static class BudgetPanel
 
         double[] outage = [.. rows.Select(r => (double)r.Row.NodesUntilOutage)];
         double[] loss = [.. rows.Select(r => (double)r.Row.NodesUntilLoss)];
-        double least = Math.Min(outage.Min(), loss.Min());
-        double most = Math.Max(1, Math.Max(outage.Max(), loss.Max()));
+        double min = Math.Min(outage.Min(), loss.Min());
+        double max = Math.Max(1, Math.Max(outage.Max(), loss.Max()));
         return new Panel
         {
             Title = "Nodes that may still fail",
             X = frame.X,
-            Y = AxisScales.Linear("nodes", Math.Min(0, least) - 0.2, most + 0.3, leastStep: 1),
+            Y = AxisScales.Linear("nodes", Math.Min(0, min) - 0.2, max + 0.3, minStep: 1),
             Height = 70,
             Marks =
             [

@@ -8,15 +8,15 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class BytesChart
 {
-    public static IEnumerable<Figure> Build(Findings findings) => Build(
+    public static IEnumerable<Chart> Build(Findings findings) => Build(
         "bytes", [(findings.Run.Manifest.SystemFacts.Title, findings.Run)],
         RunWords.Line(findings.Run.Manifest));
 
     /// <summary>The chart of several runs side by side; none where no store reports its bytes.</summary>
-    public static IEnumerable<Figure> Build(
+    public static IEnumerable<Chart> Build(
         string name, IReadOnlyList<(string Label, RunData Run)> runs, string subtitle) =>
         runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? []
-            : [new Figure(name, Finding(runs), subtitle, [Stored(runs), Sent(runs)], 2)];
+            : [new Chart(name, Finding(runs), subtitle, [Stored(runs), Sent(runs)], 2)];
 
     private static string Finding(IReadOnlyList<(string Label, RunData Run)> runs)
     {
@@ -39,7 +39,7 @@ internal static class BytesChart
         double largest = 0;
         foreach ((string label, RunData run) in runs)
         {
-            ByteFigures bytes = run.Summary.Bytes;
+            ByteMetrics bytes = run.Summary.Bytes;
             int first = bars.Count;
             string whose = runs.Count > 1 ? label + ": " : "";
             bars.Add(($"{whose}payload", bytes.PayloadPerLogical, Tone.Blue));
@@ -66,7 +66,7 @@ internal static class BytesChart
         List<(string, double?, Tone)> bars = [];
         foreach ((string label, RunData run) in runs)
         {
-            ByteFigures bytes = run.Summary.Bytes;
+            ByteMetrics bytes = run.Summary.Bytes;
             string whose = runs.Count > 1 ? label + ": " : "";
             bars.Add(($"{whose}clients", PerOperation(bytes.ClientSentBytes, run), Tone.Green));
             bars.Add(($"{whose}nodes", PerOperation(bytes.NodeSentBytes, run), Tone.Purple));

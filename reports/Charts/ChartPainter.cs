@@ -6,16 +6,16 @@ namespace Testbed.Reports;
 /// </summary>
 public abstract class ChartPainter
 {
-    internal abstract byte[] Png(Figure figure);
+    internal abstract byte[] Png(Chart chart);
 
     /// <summary>Writes each chart as <c>name.png</c> where there is a painter; returns the paths.</summary>
-    internal static List<string> Write(ChartPainter? painter, IEnumerable<Figure> figures, string folder)
+    internal static List<string> Write(ChartPainter? painter, IEnumerable<Chart> charts, string directory)
     {
-        Directory.CreateDirectory(folder);
-        return painter is null ? [] : [.. figures.Select(figure =>
+        Directory.CreateDirectory(directory);
+        return painter is null ? [] : [.. charts.Select(chart =>
         {
-            string path = Path.Combine(folder, figure.Name + ".png");
-            File.WriteAllBytes(path, painter.Png(figure));
+            string path = Path.Combine(directory, chart.Name + ".png");
+            File.WriteAllBytes(path, painter.Png(chart));
             return path;
         })];
     }

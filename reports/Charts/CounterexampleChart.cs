@@ -15,16 +15,16 @@ internal static class CounterexampleChart
     private const double Half = 0.34;
 
     /// <summary>Least width of an interval, as a share of the axis: it must be seen.</summary>
-    private const double LeastShare = 0.0025;
+    private const double MinShare = 0.0025;
 
     /// <summary>Width of a character of a label, as a share of the axis; generous.</summary>
     private const double LabelShare = 0.0068;
 
-    public static Figure Build(string name, Counterexample counterexample)
+    public static Chart Build(string name, Counterexample counterexample)
     {
         ViolationEntry violation = counterexample.Violation;
         Layout layout = new(counterexample.Operations);
-        return new Figure(
+        return new Chart(
             name, $"Key {violation.KeyName ?? Number(violation.Key)}: {violation.Kind}", Subtitle(counterexample),
             [
                 new Panel
@@ -160,7 +160,7 @@ internal static class CounterexampleChart
             double max = operations.Max(o => o.Operation.CompleteNs) / 1e6;
             double margin = Math.Max(0.001, (max - min) * 0.03);
             Axis = AxisScales.Linear("time in ms", min - margin, max + margin, 8);
-            least = (Axis.Max - Axis.Min) * LeastShare;
+            least = (Axis.Max - Axis.Min) * MinShare;
             AssignRows(operations);
         }
 

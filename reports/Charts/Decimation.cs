@@ -6,27 +6,27 @@ namespace Testbed.Reports;
 internal static class Decimation
 {
     private const int MaxPointsOfLine = 900;
-    private const int MaxPointsOfFigure = 4_400;
+    private const int MaxPointsOfChart = 4_400;
 
-    /// <summary>Points of one line in the page, so that a figure of many lines stays small, too.</summary>
-    public static int PointsPerLine(Figure figure)
+    /// <summary>Points of one line in the page, so that a chart of many lines stays small, too.</summary>
+    public static int PointsPerLine(Chart chart)
     {
-        int lines = figure.Panels.Sum(p => p.Marks.OfType<LineMark>().Count());
-        return Math.Clamp(MaxPointsOfFigure / Math.Max(1, lines), 32, MaxPointsOfLine);
+        int lines = chart.Panels.Sum(p => p.Marks.OfType<LineMark>().Count());
+        return Math.Clamp(MaxPointsOfChart / Math.Max(1, lines), 32, MaxPointsOfLine);
     }
 
     /// <summary>
-    /// At most about <paramref name="limit"/> points: per bucket the smallest and the largest, in order.
+    /// At most about <paramref name="threshold"/> points: per bucket the smallest and the largest, in order.
     /// </summary>
     public static (IReadOnlyList<double> Xs, IReadOnlyList<double> Ys) MinMax(
-        IReadOnlyList<double> xs, IReadOnlyList<double> ys, int limit)
+        IReadOnlyList<double> xs, IReadOnlyList<double> ys, int threshold)
     {
-        if (xs.Count <= limit)
+        if (xs.Count <= threshold)
         {
             return (xs, ys);
         }
 
-        int bucket = (int)Math.Ceiling(xs.Count / (limit / 2.0));
+        int bucket = (int)Math.Ceiling(xs.Count / (threshold / 2.0));
         List<double> keptXs = [];
         List<double> keptYs = [];
         for (int start = 0; start < xs.Count; start += bucket)

@@ -6,7 +6,7 @@ namespace Testbed.Reports;
 /// <summary>Percentile spectra per phase: one panel for reads, one for writes.</summary>
 internal static class LatencySpectrumChart
 {
-    public static Figure Build(Findings findings)
+    public static Chart Build(Findings findings)
     {
         IReadOnlyList<string> phases = PhasesToDraw(findings);
         LatencyRow[] rows = [.. findings.Run.Latencies.Where(r =>
@@ -23,12 +23,12 @@ internal static class LatencySpectrumChart
         List<Panel> panels = [];
         AddPanels(panels, phases, rows, reads, "reads", y);
         AddPanels(panels, phases, rows, writes, "writes", y);
-        return new Figure("latency-spectrum", Finding(findings), RunWords.Line(findings.Run.Manifest),
+        return new Chart("latency-spectrum", Finding(findings), RunWords.Line(findings.Run.Manifest),
             panels, 2);
     }
 
     /// <summary>
-    /// Phases to draw: those of the measured time; all of it when the run has no phases with figures.
+    /// Phases to draw: those of the measured time; all of it when the run has no phases with metrics.
     /// </summary>
     private static IReadOnlyList<string> PhasesToDraw(Findings findings)
     {
@@ -95,12 +95,12 @@ internal static class LatencySpectrumChart
     /// </summary>
     internal static (double[] Xs, double[] Ys) Curve(IReadOnlyList<LatencyRow> points)
     {
-        double limit = Math.Max(0.31, Math.Log10(Math.Max(2, points[^1].Count)));
+        double threshold = Math.Max(0.31, Math.Log10(Math.Max(2, points[^1].Count)));
         List<double> xs = [];
         List<double> ys = [];
         foreach (LatencyRow point in points)
         {
-            double x = Math.Min(limit, AxisScales.PercentilePosition(point.Percentile));
+            double x = Math.Min(threshold, AxisScales.PercentilePosition(point.Percentile));
             if (xs.Count > 0 && x <= xs[^1])
             {
                 ys[^1] = Math.Max(ys[^1], Math.Log10(point.ValueUs));
@@ -119,11 +119,11 @@ internal static class LatencySpectrumChart
         string[] parts =
             [.. findings.Total.Take(2).Select(total => OperationWords.Plural(total.Operation) + " "
             + string.Join(", ", new[] { PhaseNames.Steady, PhaseNames.Fault, PhaseNames.Degraded }
-                .Select(phase => findings.Of(phase, total.Operation)).OfType<OperationFigures>()
+                .Select(phase => findings.Of(phase, total.Operation)).OfType<OperationSummary>()
                 .Where(_ => findings.Faults.Count > 0).Select(o => $"{P99(o)} in {o.Phase}")
                 .DefaultIfEmpty(P99(total))))];
         return parts.Length == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts);
 
-        static string P99(OperationFigures figures) => Units.Micros(LatencyPoint.P99.Of(figures));
+        static string P99(OperationSummary charts) => Units.Micros(LatencyPoint.P99.Of(charts));
     }
 }

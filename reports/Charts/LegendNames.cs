@@ -1,14 +1,14 @@
 namespace Testbed.Reports;
 
-/// <summary>What the legends of a figure call its marks: so the page tells and switches them.</summary>
+/// <summary>What the legends of a chart call its marks: so the page tells and switches them.</summary>
 internal sealed class LegendNames
 {
     private readonly List<string> labels;
 
-    /// <summary>The names of a figure; a legend speaks for all of its panels.</summary>
-    public LegendNames(Figure figure)
+    /// <summary>The names of a chart; a legend speaks for all of its panels.</summary>
+    public LegendNames(Chart chart)
     {
-        labels = [.. figure.Panels.SelectMany(p => p.Legend).Select(e => e.Label)
+        labels = [.. chart.Panels.SelectMany(p => p.Legend).Select(e => e.Label)
             .Distinct(StringComparer.Ordinal)];
     }
 

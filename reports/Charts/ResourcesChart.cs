@@ -11,7 +11,7 @@ internal static class ResourcesChart
     /// <summary>The legend's word for all nodes together.</summary>
     private const string All = "all";
 
-    public static Figure Build(Findings findings)
+    public static Chart Build(Findings findings)
     {
         TimeFrame frame = new(findings);
         IReadOnlyList<NodeSamples> nodes = Group(findings, frame);
@@ -19,20 +19,20 @@ internal static class ResourcesChart
             [.. nodes.Select((n, i) => new LegendEntry(n.Node, Palette.Of(i))),
                 new LegendEntry(All, Tone.Muted)] };
         bool isRebuilt = findings.Run.Summary.Rebuilds.Count > 0;
-        Panel[] panels = [.. NodeFigure.All.Where(f => f.Panel is not null && (isRebuilt || !f.IsOfRebuilds))
+        Panel[] panels = [.. NodeMetric.All.Where(f => f.Panel is not null && (isRebuilt || !f.IsOfRebuilds))
             .Where(f => f.Source == MetricSource.Host || !findings.Run.Manifest.SystemFacts.HidesStored)
             .Select(f => Over(f, frame, nodes))];
 
-        // What no node told, such as a figure that came with a later release, is left out beside others.
+        // What no node told, such as a metric that came with a later release, is left out beside others.
         Panel[] known = [.. panels.Where(p => p.Empty is null)];
         panels = [lane, .. known.Length > 0 ? known : panels];
-        return new Figure(
+        return new Chart(
             "resources", Finding(findings, nodes), RunWords.Line(findings.Run.Manifest), panels);
     }
 
     private static string Finding(Findings findings, IReadOnlyList<NodeSamples> nodes)
     {
-        ByteFigures bytes = findings.Run.Summary.Bytes;
+        ByteMetrics bytes = findings.Run.Summary.Bytes;
         long? memory = nodes.SelectMany(n => n.Rows).Max(r => r.Row.WorkingSetBytes ?? r.Row.RssBytes);
         List<string> parts = [];
         if (bytes.CpuMicrosPerOperation is double cpu)
@@ -59,20 +59,20 @@ internal static class ResourcesChart
                 ])),
     ];
 
-    private static Panel Over(NodeFigure figure, TimeFrame frame, IReadOnlyList<NodeSamples> nodes)
+    private static Panel Over(NodeMetric metric, TimeFrame frame, IReadOnlyList<NodeSamples> nodes)
     {
-        (double scale, string unit, double atLeast) = figure.Unit switch
+        (double scale, string unit, double atLeast) = metric.Unit switch
         {
-            FigureUnit.CpuSeconds => (1.0, "cores", 0.1),
-            FigureUnit.Bytes => (1e6, figure.IsCounter ? "MB/s" : "MB", 0.01),
-            _ => (1.0, figure.IsCounter ? figure.Things + "/s" : figure.Things, 1.0),
+            MetricUnit.CpuSeconds => (1.0, "cores", 0.1),
+            MetricUnit.Bytes => (1e6, metric.IsCounter ? "MB/s" : "MB", 0.01),
+            _ => (1.0, metric.IsCounter ? metric.Things + "/s" : metric.Things, 1.0),
         };
         List<Mark> marks = [.. frame.Background()];
         double largest = 0;
         bool any = false;
-        double? Scaled(NodeRow row) => figure.Of(row) / scale;
+        double? Scaled(NodeRow row) => metric.Of(row) / scale;
         (double[] Xs, double[] Ys)[] lines =
-            [.. nodes.Select(n => figure.IsCounter ? n.Rate(Scaled) : n.Level(Scaled))];
+            [.. nodes.Select(n => metric.IsCounter ? n.Rate(Scaled) : n.Level(Scaled))];
         (double[] Xs, double[] Ys) sum = Sum(lines);
         if (sum.Ys.Any(double.IsFinite))
         {
@@ -94,7 +94,7 @@ internal static class ResourcesChart
 
         return new Panel
         {
-            Title = figure.Panel!, X = frame.X, Y = AxisScales.FromZero(unit, Math.Max(largest, atLeast)),
+            Title = metric.Panel!, X = frame.X, Y = AxisScales.FromZero(unit, Math.Max(largest, atLeast)),
             Height = any ? 105 : 50, Marks = marks, Empty = any ? null : "not sampled in this run",
         };
     }
@@ -143,7 +143,7 @@ internal static class ResourcesChart
         }
 
         /// <summary>
-        /// A node that was busy may leave a question unanswered; what it would have said lies between the
+        /// A node that was busy may leave a probe unanswered; what it would have said lies between the
         /// answers before and after. Without that the sum of all nodes would show a dip that never was.
         /// </summary>
         private double[] Bridged(Func<NodeRow, double?> value)

@@ -7,13 +7,13 @@ namespace Testbed.Reports;
 /// </summary>
 internal sealed class TimeFrame
 {
-    /// <summary>Most fault rows drawn; more would be taller than the data.</summary>
+    /// <summary>Maximum fault rows drawn; more would be taller than the data.</summary>
     public const int MaxFaultRows = 8;
 
-    /// <summary>Most faults shaded; beyond that the shading would say nothing.</summary>
+    /// <summary>Maximum faults shaded; beyond that the shading would say nothing.</summary>
     private const int MaxShaded = 100;
 
-    /// <summary>Most faults whose shadings lie on each other; more make one shape, which keeps pages small.
+    /// <summary>Maximum faults whose shadings lie on each other; more make one shape, which keeps pages small.
     /// </summary>
     private const int MaxApart = 20;
 
@@ -143,7 +143,7 @@ internal sealed class TimeFrame
 
     /// <summary>Seconds that a small text is wide.</summary>
     private double Seconds(string text) =>
-        ((text.Length * 6.2) + 6) * (X.Max - X.Min) / (Figure.Width - 100);
+        ((text.Length * 6.2) + 6) * (X.Max - X.Min) / (Chart.Width - 100);
 
     private static double First(Findings findings) =>
         findings.Reads.Seconds.Concat(findings.Writes.Seconds).DefaultIfEmpty(0).Min();

@@ -8,7 +8,7 @@ internal static class TimelineChart
     /// <summary>Windows in the moving mean that is drawn over the single windows: one second.</summary>
     private const int MeanWindows = 10;
 
-    /// <summary>Most bars of the failure panel; a longer run sums neighbouring windows.</summary>
+    /// <summary>Maximum bars of the failure panel; a longer run sums neighbouring windows.</summary>
     private const int MaxBars = 400;
 
     private const string Windows = "100 ms windows";
@@ -20,7 +20,7 @@ internal static class TimelineChart
     private static readonly LegendEntry Unknown = new("unknown", Tone.Purple, LegendShape.Box);
     private static readonly LegendEntry Shed = new("shed", Tone.Sky, LegendShape.Box);
 
-    public static Figure Build(Findings findings)
+    public static Chart Build(Findings findings)
     {
         TimeFrame frame = new(findings);
         List<Panel> panels = [frame.Lane()];
@@ -33,7 +33,7 @@ internal static class TimelineChart
         panels.Add(Goodput(frame, findings, findings.Writes, "writes", Tone.Orange));
         panels.Add(Latency(frame, findings));
         panels.Add(Failures(frame, findings));
-        return new Figure("timeline", Finding(findings), RunWords.Line(findings.Run.Manifest), panels);
+        return new Chart("timeline", Finding(findings), RunWords.Line(findings.Run.Manifest), panels);
     }
 
     public static string Finding(Findings findings)
@@ -194,7 +194,7 @@ internal static class TimelineChart
         {
             Title = "Not ok",
             X = frame.X,
-            Y = AxisScales.FromZero($"per {bundle * 100} ms", Math.Max(1, largest), leastStep: 1),
+            Y = AxisScales.FromZero($"per {bundle * 100} ms", Math.Max(1, largest), minStep: 1),
             Height = largest == 0 ? 60 : 100, Marks = marks,
             Legend = largest == 0 ? [] : [Failed, Unknown, Shed],
             Empty = largest > 0 ? null

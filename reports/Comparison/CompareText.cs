@@ -18,7 +18,7 @@ internal static class CompareText
             + (spoiled == 0 ? "" : $"; {spoiled} of {model.Runs.Count()} runs not good, see the cautions");
     }
 
-    /// <summary>A figure's name where others follow after commas.</summary>
+    /// <summary>A metric's name where others follow after commas.</summary>
     public static string NameOf(MetricOutcome outcome) =>
         outcome.Metric.Label.Replace(",", "", StringComparison.Ordinal);
 
@@ -39,7 +39,7 @@ internal static class CompareText
     {
         string pairs = model.Pairs == 1 ? "one pair" : $"{model.Pairs} pairs";
         string who = $"{model.CandidateLabel} against {model.BaselineLabel}, {pairs}";
-        if (model.Pairs < PairedComparison.LeastPairs)
+        if (model.Pairs < PairedComparison.MinPairs)
         {
             string facts = Facts(model);
             MetricVerdict stored = model.Outcomes
@@ -63,7 +63,7 @@ internal static class CompareText
         return $"{who}: " + (changes.Length > 0 ? string.Join("; ", changes) : Unchanged(model));
     }
 
-    /// <summary>Some figures of first sight with their ratios; null for none.</summary>
+    /// <summary>Some metrics of first sight with their ratios; null for none.</summary>
     private static string? FirstSight(ComparisonModel model, string how, Func<MetricOutcome, bool> wanted)
     {
         string[] names =
@@ -72,16 +72,16 @@ internal static class CompareText
         return names.Length == 0 ? null : $"{how} {string.Join(", ", names)}";
     }
 
-    /// <summary>Nothing of first sight changed, and what the steadiest figure would have shown.</summary>
+    /// <summary>Nothing of first sight changed, and what the steadiest metric would have shown.</summary>
     private static string Unchanged(ComparisonModel model)
     {
         bool others = model.Outcomes.Any(o =>
             o.PairsNeeded is not null || o.Verdict is MetricVerdict.Better or MetricVerdict.Worse);
-        string text = "no change shown" + (others ? " in the figures that decide" : "");
-        return model.Outcomes.FirstOrDefault(o => o.Metric.IsPrimary) is { Detectable: double least } first
-            ? text + (least < 1
-                ? $"; {Units.WholePercent(least)} more or less {first.Metric.Label} would have been seen"
-                : $"; {first.Metric.Label} would have shown one from {Units.Times(1 + least)} on")
+        string text = "no change shown" + (others ? " in the deciding metrics" : "");
+        return model.Outcomes.FirstOrDefault(o => o.Metric.IsPrimary) is { Detectable: double min } first
+            ? text + (min < 1
+                ? $"; {Units.WholePercent(min)} more or less {first.Metric.Label} would have been seen"
+                : $"; {first.Metric.Label} would have shown one from {Units.Times(1 + min)} on")
             : text;
     }
 

@@ -11,11 +11,11 @@ internal static class ComparisonCharts
     private const Tone BaselineTone = Tone.Orange;
     private const Tone CandidateTone = Tone.Blue;
 
-    public static IReadOnlyList<Figure> All(ComparisonModel model) =>
+    public static IReadOnlyList<Chart> All(ComparisonModel model) =>
         [Ratios(model), Latency(model), Timeline(model), .. Bytes(model)];
 
     /// <summary>Ratio with interval per metric on a log axis, with a line at 1.</summary>
-    public static Figure Ratios(ComparisonModel model)
+    public static Chart Ratios(ComparisonModel model)
     {
         MetricOutcome[] drawn = [.. model.Outcomes.Where(o => o.Ratio is not null)];
         double reach = 0.35;
@@ -33,7 +33,7 @@ internal static class ComparisonCharts
             new RuleMark(false, 0, Tone.Ink) { Dashed = false, Width = 1.2 },
         ];
         List<Tick> names = [];
-        bool judged = model.Pairs >= PairedComparison.LeastPairs;
+        bool judged = model.Pairs >= PairedComparison.MinPairs;
         for (int row = 0; row < drawn.Length; row++)
         {
             MetricOutcome o = drawn[row];
@@ -66,14 +66,14 @@ internal static class ComparisonCharts
             Empty = drawn.Length == 0 ? "no metric has a ratio: nothing above zero in both runs of a pair"
                 : null,
         };
-        return new Figure("compare-ratios", ChartNames.Sentence(CompareText.Headline(model)),
+        return new Chart("compare-ratios", ChartNames.Sentence(CompareText.Headline(model)),
             Subtitle(model), [panel]);
     }
 
     /// <summary>
     /// Percentile spectra of the whole measured time: every run thin, the median of the runs thick.
     /// </summary>
-    public static Figure Latency(ComparisonModel model)
+    public static Chart Latency(ComparisonModel model)
     {
         Findings[] all = [.. model.Baseline, .. model.Candidate];
         LatencyRow[] rows = [.. all.SelectMany(Measured)];
@@ -111,14 +111,14 @@ internal static class ComparisonCharts
                         $"{o.Metric.Label} {Units.Micros(o.CandidateMedian)} against {Units.Micros(o.BaselineMedian)}"),
         ];
         string title = parts.Length == 0 ? "No latency to compare" : string.Join("; ", parts);
-        return new Figure(
+        return new Chart(
             "compare-latency", ChartNames.Sentence(title)
                 + $" ({model.CandidateLabel} against {model.BaselineLabel})",
             Subtitle(model), panels, 2);
     }
 
     /// <summary>First pair over time on one clock: goodput, p99, not ok.</summary>
-    public static Figure Timeline(ComparisonModel model)
+    public static Chart Timeline(ComparisonModel model)
     {
         Findings baseline = model.Baseline[0];
         Findings candidate = model.Candidate[0];
@@ -132,11 +132,11 @@ internal static class ComparisonCharts
             Goodput(model, frame, "reads", f => f.Reads), Goodput(model, frame, "writes", f => f.Writes),
             P99(model, frame, "reads", f => f.Reads), P99(model, frame, "writes", f => f.Writes),
         ];
-        return new Figure("compare-timeline", GapFinding(model), "First pair · " + Subtitle(model), panels);
+        return new Chart("compare-timeline", GapFinding(model), "First pair · " + Subtitle(model), panels);
     }
 
     /// <summary>Stored and sent bytes side by side; first pair.</summary>
-    public static IEnumerable<Figure> Bytes(ComparisonModel model) => BytesChart.Build(
+    public static IEnumerable<Chart> Bytes(ComparisonModel model) => BytesChart.Build(
         "compare-bytes", [(model.BaselineLabel, model.Baseline[0].Run),
             (model.CandidateLabel, model.Candidate[0].Run)],
         "First pair · " + Subtitle(model));
@@ -294,7 +294,7 @@ internal static class ComparisonCharts
         MetricVerdict.Better => Tone.Green,
         MetricVerdict.Worse => Tone.Vermilion,
         MetricVerdict.Equivalent => Tone.Blue,
-        _ when outcome.Pairs < PairedComparison.LeastPairs => Tone.Ink,
+        _ when outcome.Pairs < PairedComparison.MinPairs => Tone.Ink,
         _ => Tone.Muted,
     };
 }

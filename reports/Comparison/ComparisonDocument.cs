@@ -25,7 +25,7 @@ internal static class ComparisonDocument
                 Section.Appendix(
                     $"{isFirst[false].Count()} more metrics, none of them decided",
                     Metrics(model, isFirst[false])),
-                .. ComparisonCharts.All(model).Select((figure, i) => new Chart(figure) { HasTitle = i > 0 }),
+                .. ComparisonCharts.All(model).Select((chart, i) => new ChartBlock(chart) { HasTitle = i > 0 }),
                 Provenance.Runs(model.Sides),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
@@ -70,7 +70,7 @@ internal static class ComparisonDocument
             .Number(model.BaselineLabel, o => model.MetricOf(o).Format(o.BaselineMedian))
             .Number(model.CandidateLabel, o => model.MetricOf(o).Format(o.CandidateMedian))
             .Number("ratio", o => Units.Times(o.Ratio))
-            .Number(model.Pairs >= PairedComparison.LeastPairs ? "95 % interval" : "range",
+            .Number(model.Pairs >= PairedComparison.MinPairs ? "95 % interval" : "range",
                 o => o.RatioInterval is Interval i ? $"{Units.Times(i.Low)} .. {Units.Times(i.High)}" : "");
 
     private static Table Metrics(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>

@@ -42,7 +42,7 @@ internal sealed class ComparisonModel
     public IReadOnlyList<MetricOutcome> Outcomes { get; }
 
     /// <summary>
-    /// Pairs that would decide every figure that looks changed and is inconclusive; null where none is.
+    /// Pairs that would decide every metric that looks changed and is inconclusive; null where none is.
     /// </summary>
     public int? PairsNeeded => Outcomes.Max(o => o.PairsNeeded);
 
@@ -85,14 +85,14 @@ internal sealed class ComparisonModel
     {
         <= 1 => "one pair: no interval. Run more pairs (compare --repeat 4) for a verdict on what is timed; "
             + "stored bytes are counted, and pairs that agree decide.",
-        < PairedComparison.LeastPairs =>
+        < PairedComparison.MinPairs =>
             $"{Pairs} pairs: the range of their ratios stands in place of an interval. A verdict on what "
-            + $"is timed takes {PairedComparison.LeastPairs} pairs, better 4 (compare --repeat 4); stored "
+            + $"is timed takes {PairedComparison.MinPairs} pairs, better 4 (compare --repeat 4); stored "
             + "bytes are counted, and pairs that agree decide.",
         _ => $"{Pairs} pairs: mean ratio with its 95 % interval. Changes below "
             + $"{Units.Percent(Rules.MinimumEffect)} do not matter. You may add pairs and look again as "
             + "often as you like; verdicts allow for it."
-            + (Pairs < Outliers.LeastPairs ? "" : " A run whose CPU is far from that of all others of its "
+            + (Pairs < Outliers.MinPairs ? "" : " A run whose CPU is far from that of all others of its "
                 + "side counts only as far as they reach."),
     };
 
@@ -116,8 +116,8 @@ internal sealed class ComparisonModel
 
     private MetricOutcome? OutcomeOf(FailRule rule)
     {
-        Metric? metric = Metrics.FirstOrDefault(m => m.Name == rule.Figure)
-            ?? Metrics.FirstOrDefault(m => FailRule.NameOf(m.Key) == rule.Figure);
+        Metric? metric = Metrics.FirstOrDefault(m => m.Name == rule.Metric)
+            ?? Metrics.FirstOrDefault(m => FailRule.NameOf(m.Key) == rule.Metric);
         return Outcomes.FirstOrDefault(o => o.Metric.Key == metric?.Key);
     }
 

@@ -1,16 +1,16 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Why figures are inconclusive although the interval beside them excludes 1: their rows do not show it.
+/// Why metrics are inconclusive although the interval beside them excludes 1: their rows do not show it.
 /// </summary>
 internal static class Doubts
 {
-    /// <summary>So many figures are named; the others can be seen in the table.</summary>
-    private const int MostNames = 3;
+    /// <summary>So many metrics are named; the others can be seen in the table.</summary>
+    private const int MaxNames = 3;
 
     /// <summary>A sentence for each reason; none where rows explain themselves.</summary>
     public static IEnumerable<string> Of(ComparisonModel model) =>
-        model.Pairs < PairedComparison.LeastPairs ? []
+        model.Pairs < PairedComparison.MinPairs ? []
             : model.Outcomes.Where(o => o.Verdict == MetricVerdict.Inconclusive && o.ExcludesOne)
                 .GroupBy(o => Reason(model, o))
                 .Select(same =>
@@ -23,7 +23,7 @@ internal static class Doubts
             return "What is counted is decided when all pairs say the same, and these do not.";
         }
 
-        if (outcome.Pairs < PairedComparison.LeastPairs)
+        if (outcome.Pairs < PairedComparison.MinPairs)
         {
             return $"Only {outcome.Pairs} pairs have a value, and it is the range of their ratios.";
         }
@@ -36,14 +36,14 @@ internal static class Doubts
 
         string few = $"{outcome.Pairs} pairs are too few to "
             + (outcome.IsCertain ? "tell the change from what runs of one side differ by (noise)"
-                : "rule out chance, for among many figures some intervals exclude 1 by chance alone");
+                : "rule out chance, for among many metrics some intervals exclude 1 by chance alone");
         return few + (outcome.PairsNeeded is null ? "."
             : $"; {model.PairsNeeded} would be enough (compare --repeat {model.PairsNeeded}).");
     }
 
     private static string Names(MetricOutcome[] outcomes)
     {
-        string names = string.Join(", ", outcomes.Take(MostNames).Select(CompareText.NameOf));
-        return outcomes.Length <= MostNames ? names : $"{names} and {outcomes.Length - MostNames} more";
+        string names = string.Join(", ", outcomes.Take(MaxNames).Select(CompareText.NameOf));
+        return outcomes.Length <= MaxNames ? names : $"{names} and {outcomes.Length - MaxNames} more";
     }
 }

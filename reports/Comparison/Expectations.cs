@@ -3,7 +3,7 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// What the design lets one expect where it gives no figure: said in words beside a comparison of the two
+/// What the design lets one expect where it gives no metric: said in words beside a comparison of the two
 /// strategies, so that a reader sees what agrees with it and what does not.
 /// </summary>
 internal static class Expectations

@@ -1,14 +1,14 @@
 namespace Testbed.Reports;
 
-/// <summary>What became of a rule; without an outcome the runs do not have its figure.</summary>
+/// <summary>What became of a rule; without an outcome the runs do not have its metric.</summary>
 /// <param name="Rule">The rule.</param>
-/// <param name="Outcome">What became of its figure.</param>
-/// <param name="PairsNeeded">Pairs that would decide all figures that look changed.</param>
+/// <param name="Outcome">What became of its metric.</param>
+/// <param name="PairsNeeded">Pairs that would decide all metrics that look changed.</param>
 internal sealed record FailFinding(FailRule Rule, MetricOutcome? Outcome, int? PairsNeeded)
 {
     public FailState State => Outcome is null ? FailState.Open : Rule.Judge(Outcome);
 
-    public string Sentence => Outcome is null ? $"{Rule}: these runs have no such figure"
+    public string Sentence => Outcome is null ? $"{Rule}: these runs have no such metric"
         : State switch
         {
             FailState.Failed => $"{Rule} FAILED: {CompareText.Change(Outcome)}",

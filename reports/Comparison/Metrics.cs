@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A figure two runs are compared by.</summary>
+/// <summary>A metric two runs are compared by.</summary>
 internal sealed record Metric(
     string Key, string Label, Direction Direction, Func<Findings, double?> Value,
     Func<double?, string> Format)
@@ -25,15 +25,15 @@ internal sealed record Metric(
 }
 
 /// <summary>
-/// The figures compared. First the few that decide, the steadiest first; then what is counted; then cost,
+/// The metrics compared. First the few that decide, the steadiest first; then what is counted; then cost,
 /// latency and outages in full.
 /// </summary>
 internal static class Metrics
 {
-    /// <summary>Processor time is the steadiest: half of the allowed false alarms are its.</summary>
+    /// <summary>CPU time is the steadiest: half of the allowed false alarms are its.</summary>
     private const double StakeOfCpu = 5;
 
-    /// <summary>What rules call the figures that decide.</summary>
+    /// <summary>What rules call the metrics that decide.</summary>
     public static IReadOnlyList<string> Deciding { get; } =
         ["node-cpu", "goodput", "read-p50", "read-p99", "write-p50", "write-p99"];
 
@@ -54,7 +54,7 @@ internal static class Metrics
             f.Run.Summary.Memory is { } m ? m.GcHeapBytes - m.EmptyGcHeapBytes : null, Units.Bytes),
         Lower("rss_over_empty_bytes", "RSS over empty nodes", f =>
             f.Run.Summary.Memory is { } m ? m.RssBytes - m.EmptyRssBytes : null, Units.Bytes),
-        .. NodeFigure.All.Where(n => n.Compared is not null).Select(OfNodes),
+        .. NodeMetric.All.Where(n => n.Compared is not null).Select(OfNodes),
         new("goodput_per_s", "goodput", Direction.HigherIsBetter, f =>
             f.Total.Count == 0 ? null : f.Goodput, Units.Rate),
         .. OperationWords.Sorted(Enum.GetValues<OperationType>().Select(OperationNames.Of))
@@ -64,7 +64,7 @@ internal static class Metrics
         Lower("not_ok_share", "operations not ok", NotOkShare, Units.Percent),
     ];
 
-    /// <summary>What rules may call figures.</summary>
+    /// <summary>What rules may call metrics.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Deciding, .. All.Select(m => m.Name)];
 
     /// <summary>The metrics for which at least one run has a value.</summary>
@@ -100,7 +100,7 @@ internal static class Metrics
         string plural = OperationWords.Plural(operation);
         Metric Of(string suffix, LatencyPoint point) => Lower(
             $"{key}_latency_{suffix}_us", $"{plural} {point.Name}",
-            f => f.Of(PhaseNames.Measured, operation) is OperationFigures o ? point.Of(o) : null,
+            f => f.Of(PhaseNames.Measured, operation) is OperationSummary o ? point.Of(o) : null,
             Units.Micros);
         yield return Of("p50", LatencyPoint.P50);
         yield return Of("p99", LatencyPoint.P99);
@@ -115,9 +115,9 @@ internal static class Metrics
         string key, string label, Func<Findings, double?> value, Func<double?, string> format) =>
         new(key, label, Direction.LowerIsBetter, value, format);
 
-    private static Metric OfNodes(NodeFigure figure) => Lower(
-        figure.SummaryName, figure.Compared!,
-        f => figure.Over(f.Run.Summary.Nodes), value => Units.Of(figure, value));
+    private static Metric OfNodes(NodeMetric metric) => Lower(
+        metric.SummaryName, metric.Compared!,
+        f => metric.Over(f.Run.Summary.Nodes), value => Units.Of(metric, value));
 
     private static double? NotOkShare(Findings findings) =>
         findings.Attempted > 0 ? 1 - ((double)findings.Good / findings.Attempted) : null;

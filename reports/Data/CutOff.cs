@@ -27,8 +27,8 @@ internal static class CutOff
                 .Sum(p => p.EndNs - p.StartNs),
             Phases = phases,
             Operations = [],
-            Check = new CheckFigures("unchecked", 0, 0, 0, 0, 0, 0, 0, 0, 0, null),
-            Bytes = new ByteFigures(0, 0, 0, null, 0, null, null, null, null, null),
+            Check = new CheckMetrics("unchecked", 0, 0, 0, 0, 0, 0, 0, 0, 0, null),
+            Bytes = new ByteMetrics(0, 0, 0, null, 0, null, null, null, null, null),
             Faults = Availability.Compute(
                 windows, faults, f => FaultKinds.AwayFrom(f.Kind, f.AppliedNs, f.ObservedNs)),
             Nodes = [],

@@ -40,7 +40,7 @@ public static class Downtime
         Spans(run.Faults, run.Manifest.Nodes, clock);
 
     /// <summary>What clients got in the deepest stretch, as far as it lies in the measured time.</summary>
-    public static WhileDownFigures? WhileDown(
+    public static WhileDownMetrics? WhileDown(
         Summary summary, IReadOnlyList<FaultRow> faults, int nodes, Func<OperationTimes> times)
     {
         ReportClock clock = ReportClock.Of(summary);
@@ -51,7 +51,7 @@ public static class Downtime
 
         long from = clock.Nanos(Math.Max(0, down.Start));
         long until = Math.Min(clock.Nanos(down.End), clock.Nanos(0) + summary.MeasuredNs);
-        return until > from ? new WhileDownFigures(down.Nodes, from, until, times().Within(from, until))
+        return until > from ? new WhileDownMetrics(down.Nodes, from, until, times().Within(from, until))
             : null;
     }
 
@@ -91,7 +91,7 @@ public static class Downtime
     /// </summary>
     internal static DownSpan? Deepest(IReadOnlyList<FaultSpan> all)
     {
-        // Figures are of the measured time, which begins at 0.
+        // Metrics are of the measured time, which begins at 0.
         FaultSpan[] spans = [.. all.Where(s => s.Back > 0 && FaultKinds.Find(s.Kind)?.TakesAway != false)];
         double[] edges = [.. spans.SelectMany(s => new[] { s.Gone, s.Back }).Distinct().Order()];
         DownSpan? best = null;

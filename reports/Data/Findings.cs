@@ -19,7 +19,7 @@ internal sealed class Findings
         WhileDown = run.Summary.WhileDown ?? Downtime.WhileDown(
             run.Summary, run.Faults, run.Manifest.Nodes, () => OperationTimes.Of(run.Windows));
         Total = [.. Ordered(PhaseNames.Measured)];
-        Phases = [.. Clock.Phases.Select(p => p.Name).Distinct().Where(HasFigures)];
+        Phases = [.. Clock.Phases.Select(p => p.Name).Distinct().Where(HasMetrics)];
         Reads = WindowSeries.Of(run, Clock, OperationNames.IsRead);
         Writes = WindowSeries.Of(run, Clock, OperationNames.IsWrite);
     }
@@ -28,12 +28,12 @@ internal sealed class Findings
 
     public Standing Standing { get; }
 
-    /// <summary>What figures of a run that did not get to its end cover; null for one that did.</summary>
+    /// <summary>What metrics of a run that did not get to its end cover; null for one that did.</summary>
     public string? Shortened => Run.Summary switch
     {
         { Complete: true } => null,
-        { ExitCode: 130 } => "The run was interrupted: figures cover what was measured until then.",
-        _ => "The run did not get to its end: figures cover what was measured until then.",
+        { ExitCode: 130 } => "The run was interrupted: metrics cover what was measured until then.",
+        _ => "The run did not get to its end: metrics cover what was measured until then.",
     };
 
     /// <summary>
@@ -51,12 +51,12 @@ internal sealed class Findings
     public DownSpan? Deepest { get; }
 
     /// <summary>What clients got in it; where the summary does not say, only the counts hold.</summary>
-    public WhileDownFigures? WhileDown { get; }
+    public WhileDownMetrics? WhileDown { get; }
 
-    /// <summary>Figures of the whole measured time, in the order of tables.</summary>
-    public IReadOnlyList<OperationFigures> Total { get; }
+    /// <summary>Metrics of the whole measured time, in the order of tables.</summary>
+    public IReadOnlyList<OperationSummary> Total { get; }
 
-    /// <summary>Phases that have figures, in order of time.</summary>
+    /// <summary>Phases that have metrics, in order of time.</summary>
     public IReadOnlyList<string> Phases { get; }
 
     public WindowSeries Reads { get; }
@@ -89,20 +89,20 @@ internal sealed class Findings
     }
 
     /// <summary>
-    /// Figures of one phase in the order of tables; operations that never happened are left out.
+    /// Metrics of one phase in the order of tables; operations that never happened are left out.
     /// </summary>
-    public IEnumerable<OperationFigures> Ordered(string phase)
+    public IEnumerable<OperationSummary> Ordered(string phase)
     {
-        OperationFigures[] figures =
+        OperationSummary[] metrics =
         [
             .. Run.Summary.Operations.Where(o =>
                 o.Phase == phase && o.Offered > 0 && OperationNames.Find(o.Operation) is not null),
         ];
-        IReadOnlyList<string> order = OperationWords.Sorted(figures.Select(f => f.Operation));
-        return order.SelectMany(name => figures.Where(f => f.Operation == name));
+        IReadOnlyList<string> order = OperationWords.Sorted(metrics.Select(f => f.Operation));
+        return order.SelectMany(name => metrics.Where(f => f.Operation == name));
     }
 
-    public OperationFigures? Of(string phase, string operation) =>
+    public OperationSummary? Of(string phase, string operation) =>
         Run.Summary.Operations.FirstOrDefault(o =>
             o.Phase == phase && o.Operation == operation && o.Offered > 0);
 
@@ -110,5 +110,5 @@ internal sealed class Findings
         && series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds) is long ofAll
             ? Math.Max(ofAll, ofOneKey ?? 0) : null;
 
-    private bool HasFigures(string phase) => Ordered(phase).Any();
+    private bool HasMetrics(string phase) => Ordered(phase).Any();
 }

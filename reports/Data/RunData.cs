@@ -2,11 +2,11 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A run as its folder tells it: the only input of a report.</summary>
+/// <summary>A run as its directory tells it: the only input of a report.</summary>
 public sealed record RunData
 {
-    /// <summary>The folder; empty for data that has none.</summary>
-    public string Folder { get; init; } = "";
+    /// <summary>The directory; empty for data that has none.</summary>
+    public string DirectoryPath { get; init; } = "";
 
     /// <summary>How it was run.</summary>
     public required Manifest Manifest { get; init; }
@@ -30,18 +30,18 @@ public sealed record RunData
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
     /// <summary>
-    /// Reads a run folder, or a link to one; also of a run that was cut off before it could sum up. Throws
-    /// <see cref="ResultsException"/> when it is no run folder.
+    /// Reads a run directory, or a link to one; also of a run that was cut off before it could sum up. Throws
+    /// <see cref="ResultsException"/> when it is no run directory.
     /// </summary>
-    public static RunData Load(string folder)
+    public static RunData Load(string directory)
     {
-        RunFolder run = RunFolder.Open(folder);
+        RunDirectory run = RunDirectory.Open(directory);
         Manifest manifest = run.ReadManifest();
         IReadOnlyList<WindowRow> windows = run.ReadWindows();
         IReadOnlyList<FaultRow> faults = run.ReadFaults();
         return new RunData
         {
-            Folder = ShortestPath(run.FullPath),
+            DirectoryPath = ShortestPath(run.FullPath),
             Manifest = manifest,
             Summary = run.ReadSummary() ?? CutOff.Summary(manifest, windows, faults),
             Windows = windows,
@@ -52,7 +52,7 @@ public sealed record RunData
         };
     }
 
-    /// <summary>Relative when the folder lies below the current one: that is what a person types.</summary>
+    /// <summary>Relative when the directory lies below the current one: that is what a person types.</summary>
     private static string ShortestPath(string path)
     {
         string relative = Path.GetRelativePath(Directory.GetCurrentDirectory(), path);

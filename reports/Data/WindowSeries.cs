@@ -10,7 +10,7 @@ internal sealed class WindowSeries
 {
     public const long WindowNs = 100_000_000;
 
-    /// <summary>Most windows kept: 27 hours. A folder that claims more is cut there.</summary>
+    /// <summary>Maximum windows kept: 27 hours. A directory that claims more is cut there.</summary>
     private const int MaxWindows = 1_000_000;
 
     private const double PerSecond = 1e9 / WindowNs;

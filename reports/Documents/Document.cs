@@ -26,15 +26,15 @@ internal sealed record Document(string Title, string Answer)
     public IReadOnlyList<Block> Blocks { get; init; } = [];
 
     /// <summary>Writes <c>index.html</c>, and its charts as PNG; returns the paths.</summary>
-    public List<string> WritePage(string folder, ChartPainter? painter) =>
+    public List<string> WritePage(string directory, ChartPainter? painter) =>
     [
-        .. ChartPainter.Write(painter, Blocks.OfType<Chart>().Select(chart => chart.Figure), folder),
-        WriteFile(folder, "index.html", HtmlWriter.Write(this)),
+        .. ChartPainter.Write(painter, Blocks.OfType<ChartBlock>().Select(chart => chart.Chart), directory),
+        WriteFile(directory, "index.html", HtmlWriter.Write(this)),
     ];
 
-    public static string WriteFile(string folder, string name, string text)
+    public static string WriteFile(string directory, string name, string text)
     {
-        string path = Path.Combine(folder, name);
+        string path = Path.Combine(directory, name);
         File.WriteAllText(path, text);
         return path;
     }
@@ -107,7 +107,7 @@ internal sealed record Listing(string Label, string Text) : Block
 }
 
 /// <summary>Only pages have it.</summary>
-internal sealed record Chart(Figure Figure, string Note = "") : Block
+internal sealed record ChartBlock(Chart Chart, string Note = "") : Block
 {
     /// <summary>False where the answer says the same.</summary>
     public bool HasTitle { get; init; } = true;

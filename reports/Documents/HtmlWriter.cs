@@ -62,7 +62,7 @@ internal static class HtmlWriter
         LabelledList facts => $"<dl>{Each(facts.Items.Where(fact => fact.Lines.Count > 0), Write)}</dl>",
         Listing listing => Element("pre", listing.Text),
         Table table => Write(table.Columns(Media.Page), table.RowCount),
-        Chart chart => Write(chart),
+        ChartBlock chart => Write(chart),
         Tiles tiles => "<div class=\"cards\">" + Each(tiles.Items, tile => "<div class=\"card\">"
             + Element("span", tile.Name) + Element("b", tile.Value) + Element("i", tile.Context) + "</div>")
                 + "</div>",
@@ -75,10 +75,10 @@ internal static class HtmlWriter
         + Each(fact.Lines,
             line => fact.IsCommand ? $"<dd>{Element("code", line)}</dd>" : Element("dd", line));
 
-    private static string Write(Chart chart) => $"<figure id=\"{chart.Figure.Name}\"><figcaption>"
-        + Element("b", chart.HasTitle ? chart.Figure.Title : "") + Element("p", chart.Note, "muted")
-        + $"</figcaption>{SvgRenderer.Render(chart.Figure)}"
-        + (FigureData.Json(chart.Figure) is { } data ? $"{DataTag}{data}</script>" : "") + "</figure>";
+    private static string Write(ChartBlock chart) => $"<figure id=\"{chart.Chart.Name}\"><figcaption>"
+        + Element("b", chart.HasTitle ? chart.Chart.Title : "") + Element("p", chart.Note, "muted")
+        + $"</figcaption>{SvgRenderer.Render(chart.Chart)}"
+        + (ChartData.Json(chart.Chart) is { } data ? $"{DataTag}{data}</script>" : "") + "</figure>";
 
     private static string Write(List<Column> all, int rows)
     {

@@ -32,7 +32,7 @@ internal sealed class PlainWriter
         {
             case Section section:
                 foreach (Block part in Block.Shown(section.Blocks, Media.Text)
-                    .Where(part => part is not (Chart or Tiles or LinkList)))
+                    .Where(part => part is not (ChartBlock or Tiles or LinkList)))
                 {
                     text.Append(part is Section ? "" : "\n");
                     Write(part);

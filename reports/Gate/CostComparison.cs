@@ -61,10 +61,10 @@ public static class CostComparison
                 from counter in Counters
                 let old = (double)counter.Of(before) / before.Operations
                 let value = (double)counter.Of(now) / now.Operations
-                let most = old * (1 + allowed.GetValueOrDefault(counter.Name, counter.Allowed))
+                let max = old * (1 + allowed.GetValueOrDefault(counter.Name, counter.Allowed))
                 where old != value
                 select new CostChange(now.Strategy, now.Operation, now.ValueBytes, counter.Name, old, value,
-                    value > most + counter.Few)).OrderByDescending(c => c.IsWorse),
+                    value > max + counter.Few)).OrderByDescending(c => c.IsWorse),
         ];
     }
 

@@ -37,7 +37,7 @@ public sealed record OperationCost(
     string Strategy, string Operation, int ValueBytes, long Operations, long Messages, long MessageBytes,
     long Rounds, long LogRecords, long LogBytes, long AllocatedBytes);
 
-/// <summary>JSON of gates, written by generated code like that of run folders.</summary>
+/// <summary>JSON of gates, written by generated code like that of run directories.</summary>
 [JsonSourceGenerationOptions(
     WriteIndented = true, NewLine = "\n", PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]

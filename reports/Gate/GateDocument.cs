@@ -4,9 +4,9 @@ namespace Testbed.Reports;
 internal static class GateDocument
 {
     /// <summary>GitHub takes a summary of 1 MiB, but comments only of 65,536 characters.</summary>
-    private const int MostMarkdown = 60_000;
+    private const int MaxMarkdown = 60_000;
 
-    private const int MostCosts = 40;
+    private const int MaxCosts = 40;
 
     public static string Sentence(GateFindings gate) => gate.Verdict switch
     {
@@ -26,14 +26,14 @@ internal static class GateDocument
         Blocks =
         [
             new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets),
-            Table.Of(gate.Costs.Take(MostCosts)).Text("operation", c => c.Title)
+            Table.Of(gate.Costs.Take(MaxCosts)).Text("operation", c => c.Title)
                 .Text("counter", c => c.Counter)
                 .Number("baseline", c => Units.Three(c.Baseline))
                     .Number("candidate", c => Units.Three(c.Candidate))
                 .Text("verdict", c => c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed"),
             gate.Series.Model is not { } model ? new Paragraphs([])
                 : ComparisonDocument.Ratios(model, gate.Deciding)
-                .Number("would be seen", o => o.Detectable is double least ? Units.WholePercent(least) : "")
+                .Number("would be seen", o => o.Detectable is double min ? Units.WholePercent(min) : "")
                 .Text("verdict", o => CompareText.Word(o.Verdict)),
         ],
     };
@@ -43,10 +43,10 @@ internal static class GateDocument
     {
         Document document = Of(gate);
         string text = MarkdownWriter.Write(document with { Answer = $"{document.Title}: {document.Answer}" });
-        return text.Length <= MostMarkdown ? text : text[..MostMarkdown] + "...\n";
+        return text.Length <= MaxMarkdown ? text : text[..MaxMarkdown] + "...\n";
     }
 
-    /// <summary>A case for each operation that was counted and for each figure that decides.</summary>
+    /// <summary>A case for each operation that was counted and for each metric that decides.</summary>
     public static IReadOnlyList<JUnitCase> Cases(GateFindings gate)
     {
         List<JUnitCase> cases = [];
@@ -69,8 +69,8 @@ internal static class GateDocument
     }
 
     private static string Reach(GateFindings gate) =>
-        gate.Deciding.FirstOrDefault() is { Detectable: double least } steady
-            ? $"; {Units.WholePercent(least)} more {steady.Metric.Label} would have been seen"
+        gate.Deciding.FirstOrDefault() is { Detectable: double min } steady
+            ? $"; {Units.WholePercent(min)} more {steady.Metric.Label} would have been seen"
             : "";
 
     private static string Doubts(GateFindings gate)
@@ -87,7 +87,7 @@ internal static class GateDocument
                 .Select(Changed),
         ];
         return (doubts.Length == 0 ? "the runs differ too much from each other to say that nothing changed"
-            : string.Join(", ", doubts) + $" may be chance where {gate.Deciding.Count} figures are looked at")
+            : string.Join(", ", doubts) + $" may be chance where {gate.Deciding.Count} metrics are looked at")
             + "; a longer --budget would tell";
     }
 
@@ -123,12 +123,12 @@ internal static class GateDocument
         if (gate.Verdict == GateVerdict.Passed
             && gate.Deciding.Any(o => o.Verdict == MetricVerdict.Inconclusive))
         {
-            yield return "inconclusive: not clearly worse, but the figure varies too much to be called equal";
+            yield return "inconclusive: not clearly worse, but the metric varies too much to be called equal";
         }
 
-        foreach (GateLimit limit in gate.Series.Limits)
+        foreach (GateThreshold threshold in gate.Series.Limits)
         {
-            yield return $"limit: {Kept(limit)}";
+            yield return $"limit: {Kept(threshold)}";
         }
 
         yield return $"time: {Units.Seconds(gate.Seconds)} of {Units.Seconds(gate.BudgetSeconds)}; changes "
@@ -142,8 +142,8 @@ internal static class GateDocument
         _ => $"; {runs} more did not count and were made again",
     };
 
-    private static string Kept(GateLimit limit) =>
-        $"{limit.Limit}, kept by {limit.Runs - limit.Missed} of {limit.Runs} runs of the candidate";
+    private static string Kept(GateThreshold threshold) =>
+        $"{threshold.Limit}, kept by {threshold.Runs - threshold.Missed} of {threshold.Runs} runs of the candidate";
 
     private static string Build(GateBuild build) =>
         build.Kind.Length == 0 ? build.Name : $"{build.Name}, {BuildWords.Of(build.Kind)}";

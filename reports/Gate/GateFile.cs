@@ -26,11 +26,11 @@ internal sealed record GateFile
     /// <summary>Runs that proved nothing and were made again.</summary>
     public required int VoidRuns { get; init; }
 
-    /// <summary>The figures that decide.</summary>
-    public required IReadOnlyList<GateFigure> Figures { get; init; }
+    /// <summary>The metrics that decide.</summary>
+    public required IReadOnlyList<GateMetric> Figures { get; init; }
 
-    /// <summary>The limits that runs were to keep.</summary>
-    public required IReadOnlyList<GateLimit> Limits { get; init; }
+    /// <summary>The thresholds that runs were to keep.</summary>
+    public required IReadOnlyList<GateThreshold> Limits { get; init; }
 
     /// <summary>Change that matters, as a share.</summary>
     public required double Allowed { get; init; }
@@ -44,21 +44,21 @@ internal sealed record GateFile
         Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateDocument.Sentence(gate),
         Baseline = gate.Baseline, Candidate = gate.Candidate, Counters = gate.Costs,
         NotCounted = gate.NotCounted, Pairs = gate.Series.Pairs, VoidRuns = gate.VoidRuns,
-        Figures = [.. gate.Deciding.Select(o => GateFigure.Of(gate.Series.Model!.MetricOf(o), o))],
+        Figures = [.. gate.Deciding.Select(o => GateMetric.Of(gate.Series.Model!.MetricOf(o), o))],
         Limits = gate.Series.Limits, Allowed = gate.Allowed, Seconds = Math.Round(gate.Seconds, 1),
         BudgetSeconds = gate.BudgetSeconds,
     };
 }
 
 /// <summary>
-/// A figure of <c>gate.json</c>: its medians in base units, the mean ratio with its 95 % interval, the least
+/// A metric of <c>gate.json</c>: its medians in base units, the mean ratio with its 95 % interval, the least
 /// relative change that would have been seen, and better, worse, equivalent or inconclusive.
 /// </summary>
-internal sealed record GateFigure(
+internal sealed record GateMetric(
     string Name, string Key, double? Baseline, double? Candidate, double? Ratio, double? RatioLow,
     double? RatioHigh, double? Detectable, string Verdict)
 {
-    public static GateFigure Of(Metric metric, MetricOutcome outcome) => new(
+    public static GateMetric Of(Metric metric, MetricOutcome outcome) => new(
         metric.Name, metric.Key, Units.Finite(outcome.BaselineMedian), Units.Finite(outcome.CandidateMedian),
         outcome.Ratio, outcome.RatioInterval?.Low, outcome.RatioInterval?.High, outcome.Detectable,
         CompareText.Word(outcome.Verdict));

@@ -12,13 +12,13 @@ public enum GateVerdict
     /// <summary>The candidate looks worse, or the runs were too noisy, and the time is over.</summary>
     Undecided = 2,
 
-    /// <summary>Wrong answers: no figure counts.</summary>
+    /// <summary>Wrong answers: no metric counts.</summary>
     Invalid = 3,
 
     /// <summary>The runs prove nothing.</summary>
     Void = 4,
 
-    /// <summary>The candidate misses a limit, whether or not it is worse than the baseline.</summary>
+    /// <summary>The candidate misses a threshold, whether or not it is worse than the baseline.</summary>
     Missed = 5,
 }
 
@@ -28,8 +28,8 @@ public enum GateVerdict
 /// <param name="Kind">How it was compiled, in the word that manifests have for it; empty: none was.</param>
 public sealed record GateBuild(string Name, string Program, string Kind);
 
-/// <summary>A limit, and how many of the candidate's runs miss it.</summary>
-public sealed record GateLimit(string Limit, int Missed, int Runs)
+/// <summary>A threshold, and how many of the candidate's runs miss it.</summary>
+public sealed record GateThreshold(string Limit, int Missed, int Runs)
 {
     /// <summary>Most do: a single run may have met a busy moment.</summary>
     public bool IsMissed => 2 * Missed > Runs;

@@ -12,18 +12,18 @@ public sealed class GateSeries(ComparisonRules rules)
     /// <summary>The comparison as it stands; null before the first pair.</summary>
     internal ComparisonModel? Model { get; private set; }
 
-    /// <summary>Limits that runs were to keep, and how many of the candidate's did.</summary>
-    public IReadOnlyList<GateLimit> Limits =>
+    /// <summary>Thresholds that runs were to keep, and how many of the candidate's did.</summary>
+    public IReadOnlyList<GateThreshold> Limits =>
     [
-        .. candidate.SelectMany(run => run.Summary.Limits).GroupBy(limit => limit.Limit)
-            .Select(one => new GateLimit(one.Key, one.Count(limit => limit.IsMet == false), one.Count())),
+        .. candidate.SelectMany(run => run.Summary.Limits).GroupBy(threshold => threshold.Limit)
+            .Select(one => new GateThreshold(one.Key, one.Count(threshold => threshold.IsMet == false), one.Count())),
     ];
 
     /// <summary>Adds runs of both sides, as many of each.</summary>
-    public void Add(IEnumerable<string> baselineFolders, IEnumerable<string> candidateFolders)
+    public void Add(IEnumerable<string> baselineDirectories, IEnumerable<string> candidateDirectories)
     {
-        baseline.AddRange(baselineFolders.Select(RunData.Load));
-        candidate.AddRange(candidateFolders.Select(RunData.Load));
+        baseline.AddRange(baselineDirectories.Select(RunData.Load));
+        candidate.AddRange(candidateDirectories.Select(RunData.Load));
         Model = new ComparisonModel(baseline, candidate, rules);
     }
 
@@ -31,7 +31,7 @@ public sealed class GateSeries(ComparisonRules rules)
     public SeriesVerdict Judge(bool isLast) => Model is null ? SeriesVerdict.Open
         : SeriesRule.Judge([.. Model.Outcomes.Where(o => o.Metric.IsPrimary)], rules, isLast);
 
-    /// <summary>Where the deciding figures stand, in one line.</summary>
+    /// <summary>Where the deciding metrics stand, in one line.</summary>
     public string Standing => Model is null ? "" : string.Join(", ", Model.Outcomes
         .Where(o => o.Metric.IsPrimary).Select(o => $"{o.Metric.Label} {Units.Times(o.Ratio)}"));
 }

@@ -5,7 +5,7 @@ using SkiaSharp;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws figures as PNG, headless: axes and data by ScottPlot, titles and legends around them by Skia.
+/// Draws charts as PNG, headless: axes and data by ScottPlot, titles and legends around them by Skia.
 /// </summary>
 public sealed class PngRenderer : ChartPainter
 {
@@ -15,21 +15,21 @@ public sealed class PngRenderer : ChartPainter
     private const float RightOfData = 20;
     private const float AboveData = 8;
 
-    internal override byte[] Png(Figure figure) => Render(figure);
+    internal override byte[] Png(Chart chart) => Render(chart);
 
-    internal static byte[] Render(Figure figure)
+    internal static byte[] Render(Chart chart)
     {
-        FigureLayout layout = FigureLayout.Of(figure);
-        SKImageInfo info = new(Figure.Width * Scale, (int)Math.Ceiling(layout.Height) * Scale);
+        ChartLayout layout = ChartLayout.Of(chart);
+        SKImageInfo info = new(Chart.Width * Scale, (int)Math.Ceiling(layout.Height) * Scale);
         using SKSurface surface = SKSurface.Create(info);
         SKCanvas canvas = surface.Canvas;
         canvas.Clear(SKColors.White);
         canvas.Scale(Scale);
-        double room = Figure.Width - (2 * FigureLayout.Margin);
-        Text(canvas, figure.Title, FigureLayout.Margin, FigureLayout.TitleBaseline,
-            FitSize(figure.Title, 19, room, true), Tone.Ink, true);
-        Text(canvas, figure.Subtitle, FigureLayout.Margin, FigureLayout.SubtitleBaseline,
-            FitSize(figure.Subtitle, 12.5, room, false), Tone.Muted, false);
+        double room = Chart.Width - (2 * ChartLayout.Margin);
+        Text(canvas, chart.Title, ChartLayout.Margin, ChartLayout.TitleBaseline,
+            FitSize(chart.Title, 19, room, true), Tone.Ink, true);
+        Text(canvas, chart.Subtitle, ChartLayout.Margin, ChartLayout.SubtitleBaseline,
+            FitSize(chart.Subtitle, 12.5, room, false), Tone.Muted, false);
         foreach (PlacedPanel placed in layout.Panels)
         {
             Body(canvas, placed);
@@ -43,8 +43,8 @@ public sealed class PngRenderer : ChartPainter
 
     private static void Header(SKCanvas canvas, PlacedPanel placed)
     {
-        double baseline = placed.Header.Bottom - FigureLayout.LegendLift;
-        double first = placed.Header.Top + FigureLayout.HeaderHeight - FigureLayout.LegendLift;
+        double baseline = placed.Header.Bottom - ChartLayout.LegendLift;
+        double first = placed.Header.Top + ChartLayout.HeaderHeight - ChartLayout.LegendLift;
         Text(canvas, placed.Panel.Title, placed.Header.Left, first, 13, Tone.Ink, true);
         foreach (TextMark name in placed.Panel.NamesAbove)
         {

@@ -2,15 +2,15 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Latency over the offered rate, with the limits and the rate that was found.</summary>
+/// <summary>Latency over the offered rate, with the thresholds and the rate that was found.</summary>
 internal static class RateChart
 {
     private const double DotRadius = 2.6;
 
-    private static readonly LegendEntry Bound = new("limit", Tone.Vermilion, LegendShape.Dashed);
+    private static readonly LegendEntry Bound = new("threshold", Tone.Vermilion, LegendShape.Dashed);
     private static readonly LegendEntry Found = new("rate that was found", Tone.Green, LegendShape.Dashed);
 
-    private static readonly (string Figure, LegendEntry Entry)[] Curves =
+    private static readonly (string Metric, LegendEntry Entry)[] Curves =
     [
         ("reads.p50", new LegendEntry("reads p50", Tone.Blue, LegendShape.Pale)),
         ("writes.p50", new LegendEntry("writes p50", Tone.Orange, LegendShape.Pale)),
@@ -18,8 +18,8 @@ internal static class RateChart
         ("writes.p99", new LegendEntry("writes p99", Tone.Orange)),
     ];
 
-    /// <summary>A panel for each phase that the limits are about.</summary>
-    public static Figure Build(RateFindings search) => new(
+    /// <summary>A panel for each phase that the thresholds are about.</summary>
+    public static Chart Build(RateFindings search) => new(
         "find-rate", ChartNames.Sentence(RateDocument.Headline(search)), RunWords.Setting(search.Manifest),
         [.. search.Phases.Select(phase => Over(search, phase))]);
 
@@ -28,11 +28,11 @@ internal static class RateChart
         double[] bounds =
         [
             .. search.Limits
-                .Where(limit => limit.Phase == phase && !limit.IsRelative)
-                .Where(limit => limit.Figure.Unit == LimitUnit.Latency)
-                .Select(limit => limit.Bound).Distinct(),
+                .Where(threshold => threshold.Phase == phase && !threshold.IsRelative)
+                .Where(threshold => threshold.Metric.Unit == ThresholdUnit.Latency)
+                .Select(threshold => threshold.Bound).Distinct(),
         ];
-        var curves = Curves.Select(curve => (curve.Entry, Points: PointsOf(search, phase, curve.Figure)))
+        var curves = Curves.Select(curve => (curve.Entry, Points: PointsOf(search, phase, curve.Metric)))
             .Where(curve => curve.Points.Length > 0).ToList();
         List<Mark> marks = [.. bounds.Select(us =>
             new RuleMark(true, Math.Log10(us), Bound.Tone) { Width = 1.6, Name = Bound.Label })];
@@ -69,11 +69,11 @@ internal static class RateChart
     /// What each run had, by rate. A latency that is for ever has no place, nor has that of a part of the
     /// load.
     /// </summary>
-    private static (double Rate, double Micros)[] PointsOf(RateFindings search, string phase, string figure)
+    private static (double Rate, double Micros)[] PointsOf(RateFindings search, string phase, string chart)
     {
         IEnumerable<(double Rate, double Micros)> points = search.Runs
             .Where(run => run.Result != RateResult.Overloaded)
-            .Select(run => (run.Rate, RateDocument.LatencyOf(run.Summary, phase, figure) ?? double.NaN));
+            .Select(run => (run.Rate, RateDocument.LatencyOf(run.Summary, phase, chart) ?? double.NaN));
         return [.. points.Where(point => double.IsFinite(point.Micros)).OrderBy(point => point.Rate)];
     }
 

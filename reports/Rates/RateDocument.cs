@@ -7,15 +7,15 @@ internal static class RateDocument
 {
     public static string Headline(RateFindings search)
     {
-        string limits = string.Join(" and ", search.Asked)
+        string thresholds = string.Join(" and ", search.Asked)
             + (search.Phases.Contains(PhaseNames.Degraded) ? ", healthy and with nodes down" : "");
         string answer = (search.Met, search.Missed) switch
         {
             (double met, double missed) =>
-                $"{Units.Rate(met)} is the highest rate that keeps {limits}; {TooHigh(search, missed)}",
-            (double met, null) => $"{Units.Rate(met)} keeps {limits}, and none was too high",
-            (null, double missed) => $"no rate was found that keeps {limits}; {TooHigh(search, missed)}",
-            _ => $"nothing is known of {limits}",
+                $"{Units.Rate(met)} is the highest rate that meets {thresholds}; {TooHigh(search, missed)}",
+            (double met, null) => $"{Units.Rate(met)} meets {thresholds}, and none was too high",
+            (null, double missed) => $"no rate was found that meets {thresholds}; {TooHigh(search, missed)}",
+            _ => $"nothing is known of {thresholds}",
         };
         return search.Ended is string why ? $"not done, for {why}; so far: {answer}" : answer;
     }
@@ -31,7 +31,7 @@ internal static class RateDocument
             Blocks =
             [
                 new Paragraphs([RunWords.Setting(m)]) { In = Media.Brief },
-                new Chart(RateChart.Build(search)) { HasTitle = false },
+                new ChartBlock(RateChart.Build(search)) { HasTitle = false },
                 new Section("Runs", Runs(search), new LabelledList(Provenance.Again(search.Again))),
                 Provenance.HowToRead(
                 [
@@ -40,7 +40,7 @@ internal static class RateDocument
                         + "through the middle one.",
                     "Latency counts from the intended start of an operation and covers all that were offered: one "
                         + "without an answer takes for ever.",
-                    "Two runs kept the limits at the rate that was found, or above it. Other work on the machine "
+                    "Two runs met the thresholds at the rate that was found, or above it. Other work on the machine "
                         + "makes runs worse, never better; so a search is done when a rate 9 % higher is unlikely. "
                         + "Misses below the rate that was found show how often that happened here: leave room for it.",
                 ]),
@@ -60,8 +60,8 @@ internal static class RateDocument
             run.Summary.RunId);
 
     /// <summary>Latency of all reads or writes of a phase in us; null: there were none.</summary>
-    public static double? LatencyOf(Summary run, string phase, string figure) =>
-        LimitFigures.Find(figure)?.Of(run, phase).Value;
+    public static double? LatencyOf(Summary run, string phase, string metric) =>
+        ThresholdMetrics.Find(metric)?.Of(run, phase).Value;
 
     private static Table Runs(RateFindings search) => Table.Of(search.Runs.OrderBy(run => run.Rate))
         .Number("rate", run => Units.Rate(run.Rate))
@@ -81,8 +81,8 @@ internal static class RateDocument
     private static string Why(RateRun run) => run.Result switch
     {
         RateResult.Met => "",
-        RateResult.Missed => string.Join("; ", run.Summary.Limits.Where(limit => limit.IsMet == false)
-            .Select(limit => $"{limit.Limit}: {limit.Found}")),
+        RateResult.Missed => string.Join("; ", run.Summary.Limits.Where(threshold => threshold.IsMet == false)
+            .Select(threshold => $"{threshold.Limit}: {threshold.Found}")),
         _ => run.Summary.VerdictReason,
     };
 }

@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a run at some rate says of the limits.</summary>
+/// <summary>What a run at some rate says of the thresholds.</summary>
 public enum RateResult
 {
     /// <summary>It kept them.</summary>
@@ -17,26 +17,26 @@ public enum RateResult
 
 /// <summary>A run of a search.</summary>
 /// <param name="Rate">Operations offered per second.</param>
-/// <param name="Result">What became of the limits.</param>
+/// <param name="Result">What became of the thresholds.</param>
 /// <param name="Summary">What it found.</param>
 public sealed record RateRun(double Rate, RateResult Result, Summary Summary);
 
-/// <summary>What a search for the highest rate that keeps some limits has found.</summary>
+/// <summary>What a search for the highest rate that keeps some thresholds has found.</summary>
 public sealed record RateFindings
 {
     /// <summary>How its first run was made; the others differ in rate and seed.</summary>
     public required Manifest Manifest { get; init; }
 
-    /// <summary>The limits as people wrote them.</summary>
+    /// <summary>The thresholds as people wrote them.</summary>
     public required IReadOnlyList<string> Asked { get; init; }
 
-    /// <summary>The limits as every run was held against them.</summary>
-    public required IReadOnlyList<Limit> Limits { get; init; }
+    /// <summary>The thresholds as every run was held against them.</summary>
+    public required IReadOnlyList<Threshold> Limits { get; init; }
 
     /// <summary>All runs that count, in the order in which they were made.</summary>
     public required IReadOnlyList<RateRun> Runs { get; init; }
 
-    /// <summary>The highest rate that keeps the limits; null: none was found.</summary>
+    /// <summary>The highest rate that keeps the thresholds; null: none was found.</summary>
     public double? Met { get; init; }
 
     /// <summary>The lowest rate that misses one; null: none was found.</summary>
@@ -48,6 +48,6 @@ public sealed record RateFindings
     /// <summary>The command that searches again.</summary>
     public required string Again { get; init; }
 
-    /// <summary>The phases that the limits are about.</summary>
-    internal IReadOnlyList<string> Phases => [.. Limits.Select(limit => limit.Phase).Distinct()];
+    /// <summary>The phases that the thresholds are about.</summary>
+    internal IReadOnlyList<string> Phases => [.. Limits.Select(threshold => threshold.Phase).Distinct()];
 }

@@ -8,7 +8,7 @@ namespace Testbed.Reports;
 /// </summary>
 internal sealed class SvgPath
 {
-    // What nobody sees needs no digits; an edited folder may hold any number.
+    // What nobody sees needs no digits; an edited directory may hold any number.
     private const double Farthest = 1e6;
 
     private readonly StringBuilder text = new();

@@ -5,7 +5,7 @@ using System.Text;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws figures for the page: a block for each panel, with title and legend as text of the page and an SVG
+/// Draws charts for the page: a block for each panel, with title and legend as text of the page and an SVG
 /// as wide as the screen allows. Colours are the page's variables, so that dark mode works.
 /// </summary>
 internal sealed class SvgRenderer
@@ -14,29 +14,29 @@ internal sealed class SvgRenderer
     private readonly LegendNames names;
     private readonly int pointsPerLine;
 
-    private SvgRenderer(Figure figure)
+    private SvgRenderer(Chart chart)
     {
-        names = new LegendNames(figure);
-        pointsPerLine = Decimation.PointsPerLine(figure);
+        names = new LegendNames(chart);
+        pointsPerLine = Decimation.PointsPerLine(chart);
     }
 
-    /// <summary>The figure as markup, without its title: the page carries that.</summary>
-    public static string Render(Figure figure)
+    /// <summary>The chart as markup, without its title: the page carries that.</summary>
+    public static string Render(Chart chart)
     {
-        SvgRenderer renderer = new(figure);
-        renderer.html.Append(figure.Columns > 1 ? "<div class=\"panels two\">" : "<div class=\"panels\">");
-        for (int i = 0; i < figure.Panels.Count; i++)
+        SvgRenderer renderer = new(chart);
+        renderer.html.Append(chart.Columns > 1 ? "<div class=\"panels two\">" : "<div class=\"panels\">");
+        for (int i = 0; i < chart.Panels.Count; i++)
         {
-            renderer.Panel(figure.Panels[i], HasXLabels(figure, i));
+            renderer.Panel(chart.Panels[i], HasXLabels(chart, i));
         }
 
         return renderer.html.Append("</div>").ToString();
     }
 
     /// <summary>The lowest panel that is drawn carries the labels of the axis it shares.</summary>
-    private static bool HasXLabels(Figure figure, int index) => figure.Columns > 1
-        || !figure.Panels.Skip(index + 1).Any(
-            p => p.Empty is null && ReferenceEquals(p.X, figure.Panels[index].X));
+    private static bool HasXLabels(Chart chart, int index) => chart.Columns > 1
+        || !chart.Panels.Skip(index + 1).Any(
+            p => p.Empty is null && ReferenceEquals(p.X, chart.Panels[index].X));
 
     private void Panel(Panel panel, bool hasXLabels)
     {

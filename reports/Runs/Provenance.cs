@@ -67,7 +67,7 @@ internal static class Provenance
             + "timeouts included, the longest stretch of windows without a success, or the longest time in which "
             + "one key only failed. Noticed, first success and full service (five calm seconds) count from the "
             + "fault, to a window of 100 ms.",
-        "Lost writes are a lower bound: nobody can miss a write that was overwritten before it was read.",
+        "Lost writes are a lower bound: the loss of a write that was overwritten before it was read cannot be seen.",
         .. runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? Array.Empty<string>() :
         [
             "Stored payload is values (or their elements) alone, which theory speaks of; the total adds keys and "

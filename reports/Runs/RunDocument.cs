@@ -31,9 +31,9 @@ internal static class RunDocument
                 {
                     In = Media.Brief,
                 },
-                new Section("Limits", Limits(summary)),
+                new Section("Thresholds", Limits(summary)),
                 new Tiles([.. Tiles(findings)]),
-                .. (withCharts ? Charts(findings) : []).Select(figure => new Chart(figure)),
+                .. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart)),
                 Operations(findings),
                 Faults(findings),
                 new Section("Correctness and cost", Correctness(findings)),
@@ -43,7 +43,7 @@ internal static class RunDocument
                     new Labelled(
                         "report", Has(run, "report/index.html") ? [In(run, "report/index.html")] : []),
                     new Labelled(
-                        "data", run.Folder.Length > 0 ? [run.Folder + Path.DirectorySeparatorChar] : []),
+                        "data", run.DirectoryPath.Length > 0 ? [run.DirectoryPath + Path.DirectorySeparatorChar] : []),
                     Provenance.Again(AgainCommand.Of(m))) { In = Media.Text },
                 new Section($"Run {m.RunId}", new LabelledList(Provenance.Again(AgainCommand.Of(m))))
                 {
@@ -56,15 +56,15 @@ internal static class RunDocument
         };
     }
 
-    public static IReadOnlyList<Figure> Charts(Findings findings) =>
+    public static IReadOnlyList<Chart> Charts(Findings findings) =>
     [
         TimelineChart.Build(findings), LatencySpectrumChart.Build(findings), .. BytesChart.Build(findings),
-        .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Figure>() : [ResourcesChart.Build(findings)],
+        .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(findings)],
     ];
 
-    private static string In(RunData run, string file) => Path.Combine([run.Folder, .. file.Split('/')]);
+    private static string In(RunData run, string file) => Path.Combine([run.DirectoryPath, .. file.Split('/')]);
 
-    private static bool Has(RunData run, string file) => run.Folder.Length > 0 && File.Exists(In(run, file));
+    private static bool Has(RunData run, string file) => run.DirectoryPath.Length > 0 && File.Exists(In(run, file));
 
     private static string Rate(Findings findings)
     {
@@ -79,7 +79,7 @@ internal static class RunDocument
                 + (summary.ScheduleLagP99Ns is long lag ? $"; schedule lag p99 {Units.Nanos(lag)}" : "");
     }
 
-    private static Table Limits(Summary summary) => Table.Of(summary.Limits).Text("limit", l => l.Limit)
+    private static Table Limits(Summary summary) => Table.Of(summary.Limits).Text("threshold", l => l.Limit)
         .Verdict("result", l => l.IsMet switch { true => "met", false => "MISSED", null => "not judged" },
             l => l.IsMet switch { true => Tone.Green, false => Tone.Vermilion, null => Tone.Muted })
         .Text("found", l => l.Found);
@@ -89,7 +89,7 @@ internal static class RunDocument
         (Manifest m, Summary summary) = (findings.Run.Manifest, findings.Run.Summary);
         yield return ("goodput", Units.Rate(findings.Goodput),
             m.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
-        foreach (OperationFigures o in findings.Total)
+        foreach (OperationSummary o in findings.Total)
         {
             double p99 = LatencyPoint.P99.Of(o);
             yield return ($"p99 of {OperationWords.Plural(o.Operation)}", Units.Micros(p99),
@@ -135,7 +135,7 @@ internal static class RunDocument
                     Table.Of(findings.Phases.SelectMany(findings.Ordered)).Text("phase", o => o.Phase))));
     }
 
-    private static Table Outcomes(Table<OperationFigures> rows) => rows.Text("operation", o => o.Operation)
+    private static Table Outcomes(Table<OperationSummary> rows) => rows.Text("operation", o => o.Operation)
         .Number("ok", o => Units.Count(o.Ok)).Number("not found", o => Rare(o.NotFound))
         .Number("failed", o => Units.Count(o.Failed)).Number("unknown", o => Units.Count(o.Unknown))
         .Number("corrupt", o => Rare(o.Corrupt)).Number("shed", o => Rare(o.Shed))
@@ -151,7 +151,7 @@ internal static class RunDocument
     private static Section Faults(Findings findings)
     {
         (IReadOnlyList<FaultRow> faults, Summary summary) = (findings.Run.Faults, findings.Run.Summary);
-        FaultFigures? Of(FaultRow fault) => summary.Faults.FirstOrDefault(f => f.Id == fault.Id);
+        FaultMetrics? Of(FaultRow fault) => summary.Faults.FirstOrDefault(f => f.Id == fault.Id);
         string At(long? nanos) => nanos is long ns ? Units.Seconds(findings.Clock.Seconds(ns)) : Units.None;
         Table<FaultRow> Rows() => Table.Of(faults.Take(MaxFaultRows)).Text("fault", f => $"{f.Kind} {f.Node}")
             with { In = Media.Page };
@@ -184,7 +184,7 @@ internal static class RunDocument
     private static LabelledList Correctness(Findings findings)
     {
         Summary summary = findings.Run.Summary;
-        (CheckFigures check, ByteFigures bytes) = (summary.Check, summary.Bytes);
+        (CheckMetrics check, ByteMetrics bytes) = (summary.Check, summary.Bytes);
         string?[] writes =
         [
             LossText.Sentence(findings),
@@ -218,8 +218,8 @@ internal static class RunDocument
         Table.Of(summary.Nodes).Text("node", n => n.Node).Text("state", n => n.State)
             .Number("restarts", n => Units.Count(n.Restarts))
             .Number("caught up", n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
-            .Each(NodeFigure.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),
-                (table, figure) => table.Number(figure.Header!, n => Units.Of(figure, n.Of(figure)))),
+            .Each(NodeMetric.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),
+                (table, chart) => table.Number(chart.Header!, n => Units.Of(chart, n.Of(chart)))),
         Section.Appendix("The client's own counters",
             Provenance.Pairs(
                 summary.ClientCounters.Select(c => KeyValuePair.Create(c.Key, Units.Count(c.Value))))))

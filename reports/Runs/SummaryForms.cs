@@ -21,13 +21,13 @@ public static class SummaryForms
     /// <summary>The summary.</summary>
     /// <param name="run">The run.</param>
     /// <param name="form">How.</param>
-    /// <param name="width">Most columns of plain text.</param>
+    /// <param name="width">Maximum columns of plain text.</param>
     public static string Render(RunData run, SummaryForm form = SummaryForm.Text, int width = 100)
     {
         ArgumentNullException.ThrowIfNull(run);
         return form switch
         {
-            SummaryForm.Json => RunFolder.TextOf(run.Summary),
+            SummaryForm.Json => RunDirectory.TextOf(run.Summary),
             SummaryForm.Markdown => MarkdownWriter.Write(RunDocument.Of(run, withCharts: false)),
             _ => PlainWriter.Write(RunDocument.Of(run, withCharts: false), Math.Max(60, width)),
         };
@@ -66,12 +66,12 @@ public static class SummaryForms
             {
                 Output = isValid ? standing : summary.Check.Counterexample,
             },
-            .. summary.Limits.Select(limit => new JUnitCase(
-                suite, limit.Limit, 0, limit.IsMet == false ? $"missed: {limit.Found}" : null,
-                limit.IsMet is null ? $"not judged, for the run is {summary.Verdict.Word()}: {limit.Found}"
+            .. summary.Limits.Select(threshold => new JUnitCase(
+                suite, threshold.Limit, 0, threshold.IsMet == false ? $"missed: {threshold.Found}" : null,
+                threshold.IsMet is null ? $"not judged, for the run is {summary.Verdict.Word()}: {threshold.Found}"
                     : null)
             {
-                Output = limit.Found,
+                Output = threshold.Found,
             }),
         ];
     }

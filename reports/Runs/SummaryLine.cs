@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A run in one line: the verdict, why where it is not good, and the main figures.</summary>
+/// <summary>A run in one line: the verdict, why where it is not good, and the main metrics.</summary>
 public static class SummaryLine
 {
     /// <summary>
@@ -16,10 +16,10 @@ public static class SummaryLine
         Manifest m = run.Manifest;
         string reason = findings.Standing.Look == Look.Good ? "" : $"{run.Summary.VerdictReason}; ";
         return TableLayout.Printable($"{findings.Standing.Word}  {reason}{RunWords.Store(m)}, "
-            + $"{RunWords.Workload(m)}: {string.Join(", ", Figures(findings))}");
+            + $"{RunWords.Workload(m)}: {string.Join(", ", Metrics(findings))}");
     }
 
-    private static IEnumerable<string> Figures(Findings findings)
+    private static IEnumerable<string> Metrics(Findings findings)
     {
         if (findings.Total.Count == 0)
         {
@@ -32,9 +32,9 @@ public static class SummaryLine
         {
             // Percentiles of several kinds cannot be joined: the kind of which there is most stands for them.
             if (findings.Total.Where(o => OperationNames.IsRead(o.Operation) == isRead)
-                .MaxBy(o => o.Offered) is { } most)
+                .MaxBy(o => o.Offered) is { } max)
             {
-                yield return $"{most.Operation} p99 {Units.Micros(LatencyPoint.P99.Of(most))}";
+                yield return $"{max.Operation} p99 {Units.Micros(LatencyPoint.P99.Of(max))}";
             }
         }
 

@@ -37,7 +37,7 @@ internal static class SeveralDocument
                 new Paragraphs([.. notes.OfType<string>()], ParagraphStyle.Notes),
                 new Section("Two by two, with charts", new LinkList(
                     [.. model.Others.Select(
-                        o => ($"{o.Label} against {model.First}", o.Folder + "/index.html"))])),
+                        o => ($"{o.Label} against {model.First}", o.DirectoryPath + "/index.html"))])),
                 Provenance.Runs(model.Runs.Select(run => (run.Run.Manifest.SystemFacts.Title, run))),
             ],
         };

@@ -2,9 +2,9 @@ namespace Testbed.Reports;
 
 /// <summary>A system beside the first one.</summary>
 /// <param name="Label">What it is called.</param>
-/// <param name="Folder">Where the two are compared by themselves.</param>
+/// <param name="DirectoryPath">Where the two are compared by themselves.</param>
 /// <param name="Comparison">The first one as baseline, and this one.</param>
-internal sealed record ComparedSystem(string Label, string Folder, ComparisonModel Comparison)
+internal sealed record ComparedSystem(string Label, string DirectoryPath, ComparisonModel Comparison)
 {
     /// <summary>What became of a metric; null where either has no value.</summary>
     public MetricOutcome? Of(string metric) =>

@@ -14,18 +14,18 @@ public readonly record struct ChangePoint(int Index, double Before, double After
 public static class ChangePoints
 {
     /// <summary>Values that are looked at; older ones are left out.</summary>
-    public const int Most = 500;
+    public const int Max = 500;
 
     /// <summary>
     /// Of fewer values too many orders have as clear a cut by chance, so that a clear change can be missed.
     /// </summary>
     public const int Enough = 12;
 
-    private const int LeastSide = 3;
+    private const int MinSide = 3;
     private const int Orders = 199;
 
     /// <summary>Orders that may have such a cut, the series' own included: 1 %.</summary>
-    private const int MostAlike = 2;
+    private const int MaxAlike = 2;
 
     // The same series has the same changes whenever it is asked.
     private const ulong Seed = 20_140_401;
@@ -34,7 +34,7 @@ public static class ChangePoints
     public static IReadOnlyList<ChangePoint> Find(IReadOnlyList<double> series)
     {
         ArgumentNullException.ThrowIfNull(series);
-        int left = Math.Max(0, series.Count - Most);
+        int left = Math.Max(0, series.Count - Max);
         double[] values = [.. series.Skip(left)];
         List<int> cuts = [];
         SplitMix random = new(Seed);
@@ -58,13 +58,13 @@ public static class ChangePoints
 
         double[] shuffled = values[from..to];
         int alike = 1;
-        for (int i = 0; i < Orders && alike <= MostAlike; i++)
+        for (int i = 0; i < Orders && alike <= MaxAlike; i++)
         {
             Shuffle(shuffled, ref random);
             alike += Farthest(shuffled).Distance >= distance ? 1 : 0;
         }
 
-        if (alike > MostAlike)
+        if (alike > MaxAlike)
         {
             return;
         }
@@ -80,7 +80,7 @@ public static class ChangePoints
     }
 
     /// <summary>
-    /// The test needs <see cref="LeastSide"/> values on each side, so near an end it cuts too far in. This
+    /// The test needs <see cref="MinSide"/> values on each side, so near an end it cuts too far in. This
     /// moves such a cut past the values that are closer to the level of the long side.
     /// </summary>
     private static int Place(double[] values, int cut)
@@ -88,8 +88,8 @@ public static class ChangePoints
         double before = Quantiles.Median(values[..cut]);
         double after = Quantiles.Median(values[cut..]);
         double Misfit(int at) => To(before, values.AsSpan(..at)) + To(after, values.AsSpan(at..));
-        int first = cut == LeastSide ? 1 : cut;
-        int last = cut == values.Length - LeastSide ? values.Length - 1 : cut;
+        int first = cut == MinSide ? 1 : cut;
+        int last = cut == values.Length - MinSide ? values.Length - 1 : cut;
         return Enumerable.Range(first, last - first + 1).MinBy(at => (Misfit(at), Math.Abs(at - cut)));
     }
 
@@ -108,13 +108,13 @@ public static class ChangePoints
 
         double all = right;
         (int Cut, double Distance) best = (0, 0);
-        for (int n = 1; n <= values.Length - LeastSide; n++)
+        for (int n = 1; n <= values.Length - MinSide; n++)
         {
             // The value before the cut leaves the right side for the left one.
             within += To(values[n - 1], values[..(n - 1)]);
             right -= To(values[n - 1], values[n..]);
             double m = values.Length - n;
-            if (n >= LeastSide)
+            if (n >= MinSide)
             {
                 double across = 2 * (all - within - right) / (n * m);
                 double distance = n * m / (n + m)

@@ -6,7 +6,7 @@ namespace Testbed.Reports;
 /// <summary>What became of a rule.</summary>
 public enum FailState
 {
-    /// <summary>The figure has not changed so far.</summary>
+    /// <summary>The metric has not changed so far.</summary>
     Kept = 0,
 
     /// <summary>It seems to have, but it is not certain that it changed at all.</summary>
@@ -17,10 +17,10 @@ public enum FailState
 }
 
 /// <summary>A change that makes a comparison fail, such as <c>read-p99&gt;+20%</c>.</summary>
-/// <param name="Figure">Name of the figure, in small letters with hyphens.</param>
+/// <param name="Metric">Name of the metric, in small letters with hyphens.</param>
 /// <param name="IsRise">True: a change above the limit fails; false: one below it.</param>
 /// <param name="Change">The limit, as a share of the baseline.</param>
-public sealed partial record FailRule(string Figure, bool IsRise, double Change)
+public sealed partial record FailRule(string Metric, bool IsRise, double Change)
 {
     /// <summary>Reads a rule; null for what is none.</summary>
     public static FailRule? Parse(string text)
@@ -38,7 +38,7 @@ public sealed partial record FailRule(string Figure, bool IsRise, double Change)
             ? new FailRule(NameOf(rule.Groups["figure"].Value), isRise, change) : null;
     }
 
-    /// <summary>A figure's name as rules have it, however it was written: <c>read.p99</c>, <c>Read P99</c>.
+    /// <summary>A metric's name as rules have it, however it was written: <c>read.p99</c>, <c>Read P99</c>.
     /// </summary>
     public static string NameOf(string text) =>
         text.Trim().ToLowerInvariant().Replace('_', '-').Replace('.', '-').Replace(' ', '-');
@@ -63,7 +63,7 @@ public sealed partial record FailRule(string Figure, bool IsRise, double Change)
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(
-        CultureInfo.InvariantCulture, $"{Figure}{(IsRise ? ">+" : "<")}{Change * 100:0.##}%");
+        CultureInfo.InvariantCulture, $"{Metric}{(IsRise ? ">+" : "<")}{Change * 100:0.##}%");
 
     [GeneratedRegex(@"^\s*(?<figure>[a-z][\w. -]*?)\s*(?<sign>[<>])\s*(?<change>[+-]?\d+([.,]\d+)?)\s*%\s*$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

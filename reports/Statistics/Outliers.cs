@@ -7,18 +7,18 @@ namespace Testbed.Reports;
 internal static class Outliers
 {
     /// <summary>Fewer pairs do not tell what is far.</summary>
-    public const int LeastPairs = 4;
+    public const int MinPairs = 4;
 
     /// <summary>
-    /// Three of four runs lie within some distance; what is so many times farther off is drawn in to there.
+    /// Three of four runs lie within some distance; what is so many times farther off is winsorised.
     /// Of runs with normal noise that is one in 1,800.
     /// </summary>
     private const double Far = 3;
 
     /// <summary>The same pairs, without values that are far off.</summary>
-    public static IReadOnlyList<PairedValue> DrawnIn(IReadOnlyList<PairedValue> pairs)
+    public static IReadOnlyList<PairedValue> Winsorised(IReadOnlyList<PairedValue> pairs)
     {
-        if (pairs.Count < LeastPairs)
+        if (pairs.Count < MinPairs)
         {
             return pairs;
         }

@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>One figure of both runs of a pair, and the seed that they share.</summary>
+/// <summary>One metric of both runs of a pair, and the seed that they share.</summary>
 public readonly record struct PairedValue(double Baseline, double Candidate, ulong Seed);
 
 /// <summary>

@@ -29,7 +29,7 @@ public enum Direction
 }
 
 /// <summary>How strict a comparison is.</summary>
-/// <param name="Level">Chance that any figure that decides is called changed where nothing is.</param>
+/// <param name="Level">Chance that any metric that decides is called changed where nothing is.</param>
 /// <param name="MinimumEffect">Smallest relative change that matters: 0.05 is 5 %.</param>
 public sealed record ComparisonRules(double Level = 0.05, double MinimumEffect = 0.05)
 {
@@ -57,7 +57,7 @@ public sealed record PairedMetric(
 
     /// <summary>
     /// True for what a busy machine distorts in single runs, which says nothing of the candidate: they are
-    /// drawn in to the others of their side.
+    /// winsorised within their side.
     /// </summary>
     public bool HasOutliers { get; init; }
 
@@ -111,16 +111,16 @@ public sealed record MetricOutcome(
     public double? Detectable { get; init; }
 
     /// <summary>
-    /// Fewest pairs that would decide a figure that looks changed and is inconclusive, if further ones vary
+    /// Fewest pairs that would decide a metric that looks changed and is inconclusive, if further ones vary
     /// alike; null for all others.
     /// </summary>
     public int? PairsNeeded { get; init; }
 
-    /// <summary>True where the interval by itself leaves no room for an unchanged figure.</summary>
+    /// <summary>True where the interval by itself leaves no room for an unchanged metric.</summary>
     public bool ExcludesOne => RatioInterval is { Low: > 1 } or { High: < 1 };
 
     /// <summary>True where it is certain that something changed, however little.</summary>
-    public bool IsCertain => Pairs >= PairedComparison.LeastPairs && Change.Evidence >= Needed;
+    public bool IsCertain => Pairs >= PairedComparison.MinPairs && Change.Evidence >= Needed;
 
     /// <summary>True where the candidate looks worse, certain or not.</summary>
     public bool LooksWorse => Metric.Direction == Direction.LowerIsBetter ? Change.Mean > 0 : Change.Mean < 0;
@@ -132,10 +132,10 @@ public sealed record MetricOutcome(
 public static class PairedComparison
 {
     /// <summary>Fewer pairs cannot tell chance from effect: they are shown, never judged.</summary>
-    public const int LeastPairs = 3;
+    public const int MinPairs = 3;
 
     /// <summary>As many as <c>compare</c> makes at most: nobody is advised to take more.</summary>
-    private const int MostPairs = 100;
+    private const int MaxPairs = 100;
 
     /// <summary>So much evidence is against what an interval excludes: 95 % hold the truth.</summary>
     private const double IntervalEvidence = 20;
@@ -177,7 +177,7 @@ public static class PairedComparison
     private static MetricVerdict JudgeUnanswered(MetricOutcome outcome)
     {
         PairedValue[] pairs = [.. Paired(outcome.Metric)];
-        return pairs.Length < LeastPairs ? MetricVerdict.Inconclusive
+        return pairs.Length < MinPairs ? MetricVerdict.Inconclusive
             : outcome.Higher == pairs.Length && pairs.All(p => double.IsInfinity(p.Candidate))
                 ? MetricVerdict.Worse
             : outcome.Lower == pairs.Length && pairs.All(p => double.IsInfinity(p.Baseline))
@@ -199,7 +199,7 @@ public static class PairedComparison
             ? [.. pairs.Select(p => new PairedValue(Math.Log(p.Baseline), Math.Log(p.Candidate), p.Seed))]
             : pairs;
         PairedChange change = !areFinite ? default
-            : PairedChange.Of(metric.HasOutliers ? Outliers.DrawnIn(values) : values);
+            : PairedChange.Of(metric.HasOutliers ? Outliers.Winsorised(values) : values);
         return new MetricOutcome(
             metric, pairs.Length, Quantiles.Median([.. pairs.Select(p => p.Baseline)]),
             Quantiles.Median([.. pairs.Select(p => p.Candidate)]), ratios ? Math.Exp(change.Mean) : null,
@@ -226,7 +226,7 @@ public static class PairedComparison
     {
         double reach = change.Reach(IntervalEvidence);
         return pairs.Length < 2 ? null
-            : pairs.Length < LeastPairs || double.IsInfinity(reach)
+            : pairs.Length < MinPairs || double.IsInfinity(reach)
                 ? new Interval(
                     pairs.Min(p => p.Candidate / p.Baseline), pairs.Max(p => p.Candidate / p.Baseline))
             : new Interval(Math.Exp(change.Mean - reach), Math.Exp(change.Mean + reach));
@@ -236,11 +236,11 @@ public static class PairedComparison
     {
         PairedChange change = outcome.Change;
         double needed = 1 / (rules.Level * share);
-        double reach = Math.Max(change.Reach(needed), LeastChange(outcome.Metric, outcome.Pairs, rules));
+        double reach = Math.Max(change.Reach(needed), MinChange(outcome.Metric, outcome.Pairs, rules));
         MetricOutcome judged = outcome with
         {
             Needed = needed, AdjustedPValue = Math.Min(1, 1 / (change.Evidence * share)),
-            Detectable = outcome.Ratio is null || outcome.Pairs < LeastPairs || double.IsInfinity(reach)
+            Detectable = outcome.Ratio is null || outcome.Pairs < MinPairs || double.IsInfinity(reach)
                 ? null : Math.Exp(reach + (NineOfTen * change.Error)) - 1,
         };
         judged = judged with { Verdict = VerdictOf(judged, rules) };
@@ -248,7 +248,7 @@ public static class PairedComparison
     }
 
     /// <summary>The least change, as a logarithm, that so many pairs may call one.</summary>
-    private static double LeastChange(PairedMetric metric, int pairs, ComparisonRules rules)
+    private static double MinChange(PairedMetric metric, int pairs, ComparisonRules rules)
     {
         // The floor is made of single runs, outliers and all, and would let them in again.
         double floor = metric.HasOutliers ? 0 : Math.Log(metric.NoiseRatio ?? 1) / Math.Sqrt(pairs);
@@ -261,16 +261,16 @@ public static class PairedComparison
     private static int? PairsFor(MetricOutcome outcome, ComparisonRules rules)
     {
         if (outcome.Verdict != MetricVerdict.Inconclusive || !outcome.ExcludesOne
-            || outcome.Pairs < LeastPairs)
+            || outcome.Pairs < MinPairs)
         {
             return null;
         }
 
         double size = Math.Abs(outcome.Change.Mean);
-        for (int pairs = outcome.Pairs + 1; pairs <= MostPairs; pairs++)
+        for (int pairs = outcome.Pairs + 1; pairs <= MaxPairs; pairs++)
         {
             PairedChange change = outcome.Change.Over(pairs);
-            if (size >= LeastChange(outcome.Metric, pairs, rules)
+            if (size >= MinChange(outcome.Metric, pairs, rules)
                 && size >= change.Reach(outcome.Needed) + (NineOfTen * change.Error))
             {
                 return pairs;
@@ -282,13 +282,13 @@ public static class PairedComparison
 
     private static MetricVerdict VerdictOf(MetricOutcome outcome, ComparisonRules rules)
     {
-        if (outcome.Pairs < LeastPairs)
+        if (outcome.Pairs < MinPairs)
         {
             return MetricVerdict.Inconclusive;
         }
 
         bool isLarge = outcome.Ratio is null
-            || Math.Abs(outcome.Change.Mean) >= LeastChange(outcome.Metric, outcome.Pairs, rules);
+            || Math.Abs(outcome.Change.Mean) >= MinChange(outcome.Metric, outcome.Pairs, rules);
         if (outcome.IsCertain && isLarge)
         {
             return outcome.LooksWorse ? MetricVerdict.Worse : MetricVerdict.Better;

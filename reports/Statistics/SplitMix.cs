@@ -1,7 +1,7 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// A seeded generator, so that a report made twice from the same folders is the same report.
+/// A seeded generator, so that a report made twice from the same directories is the same report.
 /// </summary>
 internal struct SplitMix(ulong seed)
 {

@@ -19,7 +19,7 @@ internal readonly record struct SentBounds(Bounds ByClients, Bounds ByNodes)
 internal sealed record BytePrediction
 {
     /// <summary>A YCSB key: "user" and a hash of mostly 19 digits.</summary>
-    public const int UsualKeyBytes = 23;
+    public const int DefaultKeyBytes = 23;
 
     /// <summary>Values up to this size ECC keeps whole: coding them saves nothing.</summary>
     public const int TinyValueBytes = 64;
@@ -33,7 +33,7 @@ internal sealed record BytePrediction
     /// <summary>Data elements k; Raft ignores it.</summary>
     public required int DataElements { get; init; }
 
-    public int KeyBytes { get; init; } = UsualKeyBytes;
+    public int KeyBytes { get; init; } = DefaultKeyBytes;
 
     /// <summary>Raft's leaders answer reads by lease: without rounds.</summary>
     public bool LeaseReads { get; init; }
@@ -52,7 +52,7 @@ internal sealed record BytePrediction
         Redundancy = manifest.SystemFacts.Redundancy,
         Nodes = manifest.Nodes,
         DataElements = manifest.DataElements,
-        KeyBytes = UsualKeyBytes + (manifest.Options.GetValueOrDefault("key_prefix")?.Length ?? 0),
+        KeyBytes = DefaultKeyBytes + (manifest.Options.GetValueOrDefault("key_prefix")?.Length ?? 0),
         LeaseReads = manifest.Options.GetValueOrDefault("reads") == "lease",
         IsFixedWidth = manifest.Options.GetValueOrDefault("width") == "fixed",
     };

@@ -16,10 +16,10 @@ internal static class SweepCharts
     private const int PredictedPoints = 48;
 
     /// <summary>
-    /// Between these sizes the design expects the strategies to need the same processor time.
+    /// Between these sizes the design expects the strategies to need the same CPU time.
     /// </summary>
     private const double CpuCrossoverLeast = 6 * 1024;
-    private const double CpuCrossoverMost = 40 * 1024;
+    private const double CpuCrossoverMax = 40 * 1024;
 
     private static readonly (SweepMetric Metric, string Label, Tone Tone)[] Memories =
     [
@@ -27,10 +27,10 @@ internal static class SweepCharts
         (SweepMetrics.Heap, "heap", Tone.Purple), (SweepMetrics.Rss, "RSS", Tone.Vermilion),
     ];
 
-    public static IReadOnlyList<Figure> All(SweepModel model) => [Bytes(model), Cost(model)];
+    public static IReadOnlyList<Chart> All(SweepModel model) => [Bytes(model), Cost(model)];
 
     /// <summary>Stored and sent bytes, and memory.</summary>
-    public static Figure Bytes(SweepModel model) => new(
+    public static Chart Bytes(SweepModel model) => new(
         "sweep-bytes", BytesFinding(model), Subtitle(model),
         [
             Against(model, SweepMetrics.StoredTotal, "Stored bytes per byte of the values",
@@ -42,8 +42,8 @@ internal static class SweepCharts
                 "sent / value", true),
         ], 2);
 
-    /// <summary>Processor time, goodput and latency: measured only.</summary>
-    public static Figure Cost(SweepModel model) => new(
+    /// <summary>CPU time, goodput and latency: measured only.</summary>
+    public static Chart Cost(SweepModel model) => new(
         "sweep-cost", CostFinding(model), Subtitle(model),
         [Cpu(model), Goodput(model), Latency(model, OperationNames.IsRead, "reads"),
             Latency(model, OperationNames.IsWrite, "writes")], 2);
@@ -82,7 +82,7 @@ internal static class SweepCharts
         Findings right = model.Cells[0].Model.Candidate[0];
         SweepMetric stores = SweepMetrics.StoredTotal;
         Curve predicted = new([.. Grid(model).Select(v =>
-            ((double)v, (stores.Predicted(right, v) / stores.Predicted(left, v))?.Least ?? double.NaN))]);
+            ((double)v, (stores.Predicted(right, v) / stores.Predicted(left, v))?.Min ?? double.NaN))]);
         (string Label, Tone Tone, Curve Curve)[] measured =
             [.. Memories.Select(m => (m.Label, m.Tone, Measured(model, m.Metric, r => r.Ratio)))];
         double[] all = [.. predicted.Ys, .. measured.SelectMany(m => m.Curve.Ys)];
@@ -106,10 +106,10 @@ internal static class SweepCharts
 
     private static Panel Cpu(SweepModel model)
     {
-        Panel panel = Only(model, "Processor time of all nodes per operation", "time",
+        Panel panel = Only(model, "CPU time of all nodes per operation", "time",
             [(SweepMetrics.Cpu, "")], Units.LatencyTick);
         double from = Math.Log10(CpuCrossoverLeast);
-        double to = Math.Log10(CpuCrossoverMost);
+        double to = Math.Log10(CpuCrossoverMax);
         if (!model.ComparesStrategies || panel.Empty is not null || to < panel.X.Min || from > panel.X.Max)
         {
             return panel;
@@ -196,10 +196,10 @@ internal static class SweepCharts
     {
         Findings run = side(model.Cells[0]);
         (int Size, Bounds? Bounds)[] points = [.. Grid(model).Select(v => (v, metric.Predicted(run, v)))];
-        yield return new Curve([.. points.Select(p => ((double)p.Size, p.Bounds?.Least ?? double.NaN))]);
-        if (points.Any(p => p.Bounds is Bounds b && b.Most > b.Least))
+        yield return new Curve([.. points.Select(p => ((double)p.Size, p.Bounds?.Min ?? double.NaN))]);
+        if (points.Any(p => p.Bounds is Bounds b && b.Max > b.Min))
         {
-            yield return new Curve([.. points.Select(p => ((double)p.Size, p.Bounds?.Most ?? double.NaN))]);
+            yield return new Curve([.. points.Select(p => ((double)p.Size, p.Bounds?.Max ?? double.NaN))]);
         }
     }
 
@@ -249,7 +249,7 @@ internal static class SweepCharts
 
     internal static string Conditions(SweepModel model)
     {
-        Manifest m = model.Usual.Model.Baseline[0].Run.Manifest;
+        Manifest m = model.Typical.Model.Baseline[0].Run.Manifest;
         int pairs = model.Cells.Max(c => c.Model.Pairs);
         return $"{RunWords.Workload(m)} · durability {m.Durability} · {m.Cluster} cluster · "
             + (m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)} · " : "")

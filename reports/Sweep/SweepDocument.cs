@@ -17,13 +17,13 @@ internal static class SweepDocument
     {
         (string word, Look? look) = ComparisonModel.Spoiled([.. model.Cells.Select(c => c.Model)])
             ?? ("MEASURED", null);
-        string values = $"values of {Units.Size(model.Usual.ValueBytes)}";
+        string values = $"values of {Units.Size(model.Typical.ValueBytes)}";
         return new Document(SweepText.Sides(model), SweepText.Headline(model))
         {
             Subtitle = SweepCharts.Conditions(model), Word = word, Look = look,
             Blocks =
             [
-                .. SweepCharts.All(model).Select(figure => new Chart(figure) { HasTitle = false }),
+                .. SweepCharts.All(model).Select(chart => new ChartBlock(chart) { HasTitle = false }),
                 new Section("Measured and predicted",
                     Metrics(model, model.Rows.Where(row => !row.Metric.IsPart)) with { In = Media.Brief },
                     Metrics(model, model.Rows) with { In = Media.Page },
@@ -40,7 +40,7 @@ internal static class SweepDocument
                         c => c.Model.Sides.Select(s => ($"{s.Side}, {Units.Size(c.ValueBytes)}", s.Run))),
                     new LinkList([.. model.Cells.Select(
                         c => ($"Values of {Units.Size(c.ValueBytes)} by themselves",
-                        c.Folder + "/index.html"))])),
+                        c.DirectoryPath + "/index.html"))])),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
                 [
@@ -53,9 +53,9 @@ internal static class SweepDocument
                         + "slow ECC asks and stores more.",
                 ]),
                 Provenance.Of(
-                    model.Usual.Model.Baseline[0].Run.Manifest, $"Provenance of the baseline, {values}"),
+                    model.Typical.Model.Baseline[0].Run.Manifest, $"Provenance of the baseline, {values}"),
                 Provenance.Of(
-                    model.Usual.Model.Candidate[0].Run.Manifest, $"Provenance of the candidate, {values}"),
+                    model.Typical.Model.Candidate[0].Run.Manifest, $"Provenance of the candidate, {values}"),
             ],
         };
     }
@@ -70,7 +70,7 @@ internal static class SweepDocument
         let value = new SweepSide(metric.Measured(run), metric.Predicted(run, cell.ValueBytes))
         select new PredictionRow(
             metric.Key, cell.ValueBytes, side.Name, run.Run.Manifest.Strategy, run.Run.Manifest.RunId,
-            value.Measured, value.Predicted?.Least, value.Predicted?.Most, value.Deviation);
+            value.Measured, value.Predicted?.Min, value.Predicted?.Max, value.Deviation);
 
     private static Table Metrics(SweepModel model, IEnumerable<SweepRow> rows)
     {

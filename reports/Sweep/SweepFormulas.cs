@@ -29,7 +29,7 @@ internal static class SweepFormulas
         yield return "Not counted: hellos, heartbeats while nothing is read, digests, flow control, and the "
             + "nodes' answers to the sampler (some 10 kB per node and second), which weigh most where rates "
             + "are low and values small.";
-        yield return "No prediction for goodput and latency. Of processor time the design only expects that "
+        yield return "No prediction for goodput and latency. Of CPU time the design only expects that "
             + "Raft needs less up to values of 6 to 40 KiB (grey in the chart): that is experience with a "
             + "prototype, not a formula.";
     }

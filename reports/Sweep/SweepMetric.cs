@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A figure that a sweep follows over value sizes.</summary>
+/// <summary>A metric that a sweep follows over value sizes.</summary>
 /// <param name="Key">Name in the CSV file.</param>
 /// <param name="Label">Name in tables; short.</param>
 /// <param name="Meaning">What it is, in a sentence.</param>
@@ -63,7 +63,7 @@ internal static class SweepMetrics
         "get", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
     public static readonly SweepMetric Cpu = Plain(
-        "cpu_us_per_op", "node CPU per op", "Processor time of all nodes per operation of the measured time.",
+        "cpu_us_per_op", "node CPU per op", "CPU time of all nodes per operation of the measured time.",
         f => f.Run.Summary.Bytes.CpuMicrosPerOperation, Units.Micros);
 
     public static readonly SweepMetric Goodput = Plain(
@@ -116,11 +116,11 @@ internal static class SweepMetrics
         $"{OperationWords.Key(operation)}_latency_{point.Name}_us",
         $"{OperationWords.Plural(operation)} {point.Name}",
         $"Latency of {OperationWords.Plural(operation)} from the intended start.",
-        f => f.Of(PhaseNames.Measured, operation) is OperationFigures o ? Units.Finite(point.Of(o)) : null,
+        f => f.Of(PhaseNames.Measured, operation) is OperationSummary o ? Units.Finite(point.Of(o)) : null,
         Units.Micros);
 
     private static SweepMetric Sent(
-        string key, string label, string meaning, string operation, Func<TrafficFigures, long> measured,
+        string key, string label, string meaning, string operation, Func<TrafficMetrics, long> measured,
         Func<SentBounds, Bounds> part) => new(
         key, label, meaning,
         f => f.Run.Summary.Traffic?.FirstOrDefault(t => t.Operation == operation) is { Operations: > 0 } t
@@ -134,7 +134,7 @@ internal static class SweepMetrics
         double gets = 0;
         double puts = 0;
         double operations = 0;
-        foreach (OperationFigures o in f.Total)
+        foreach (OperationSummary o in f.Total)
         {
             OperationType? type = OperationNames.Find(o.Operation);
             if (type is OperationType.Scan or OperationType.Delete)
@@ -158,6 +158,6 @@ internal static class SweepMetrics
         f.Run.Summary.Bytes.LogicalBytes is > 0 and long logical ? (double?)bytes / logical : null;
 
     private static double? Over(
-        Findings f, Func<MemoryFigures, long?> full, Func<MemoryFigures, long?> empty) =>
+        Findings f, Func<MemoryMetrics, long?> full, Func<MemoryMetrics, long?> empty) =>
         f.Run.Summary.Memory is { } m && full(m) - empty(m) is long more ? PerLogical(f, more) : null;
 }

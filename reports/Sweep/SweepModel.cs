@@ -4,7 +4,7 @@ namespace Testbed.Reports;
 internal sealed record SweepCell(int ValueBytes, ComparisonModel Model)
 {
     /// <summary>Where they are compared by themselves.</summary>
-    public string Folder => Units.Size(ValueBytes).Replace(" ", "", StringComparison.Ordinal);
+    public string DirectoryPath => Units.Size(ValueBytes).Replace(" ", "", StringComparison.Ordinal);
 }
 
 /// <summary>One strategy's side of a row: the median of its runs, and what was predicted for them.</summary>
@@ -34,7 +34,7 @@ internal sealed record SweepRow(SweepMetric Metric, int ValueBytes, SweepSide Ba
 internal sealed class SweepModel
 {
     // The size people ask for first.
-    private const int UsualValueBytes = 1024;
+    private const int DefaultValueBytes = 1024;
 
     /// <summary>Follows metrics over cells; at least one, each of another size.</summary>
     public SweepModel(IEnumerable<SweepCell> cells)
@@ -65,7 +65,7 @@ internal sealed class SweepModel
         Cells[0].Model.Baseline[0].Run.Manifest.Strategy != Cells[0].Model.Candidate[0].Run.Manifest.Strategy;
 
     /// <summary>The cell nearest to values of 1 KiB, for headlines.</summary>
-    public SweepCell Usual => Cells.MinBy(c => Math.Abs(Math.Log((double)c.ValueBytes / UsualValueBytes)))!;
+    public SweepCell Typical => Cells.MinBy(c => Math.Abs(Math.Log((double)c.ValueBytes / DefaultValueBytes)))!;
 
     /// <summary>One row; null when the metric has no value anywhere.</summary>
     public SweepRow? Find(SweepMetric metric, int valueBytes) =>

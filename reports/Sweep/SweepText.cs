@@ -30,12 +30,12 @@ internal static class SweepText
     {
         string[] parts =
         [
-            .. wanted.Select(w => (w.Name, Row: model.Find(w.Metric, model.Usual.ValueBytes)))
+            .. wanted.Select(w => (w.Name, Row: model.Find(w.Metric, model.Typical.ValueBytes)))
                 .Where(w => w.Row?.Ratio is not null)
                 .Select(w => $"{Units.Times(w.Row!.Ratio)} {w.Name}"
                     + (w.Row.PredictedRatio is Bounds p ? $" (predicted {Range(p)})" : "")),
         ];
-        return parts.Length == 0 ? "" : $"At {Units.Size(model.Usual.ValueBytes)}, {model.CandidateLabel} / "
+        return parts.Length == 0 ? "" : $"At {Units.Size(model.Typical.ValueBytes)}, {model.CandidateLabel} / "
             + $"{model.BaselineLabel}: {string.Join(", ", parts)}";
     }
 
@@ -63,9 +63,9 @@ internal static class SweepText
             return "";
         }
 
-        string least = Units.Times(b.Least);
-        string most = Units.Times(b.Most);
-        return least == most ? least : $"{least[..^1]}-{most}";
+        string min = Units.Times(b.Min);
+        string max = Units.Times(b.Max);
+        return min == max ? min : $"{min[..^1]}-{max}";
     }
 
     private static string? Crossover(SweepModel model)
@@ -73,8 +73,8 @@ internal static class SweepText
         BytePrediction baseline = SweepMetrics.Prediction(model.Cells[0].Model.Baseline[0]);
         BytePrediction candidate = SweepMetrics.Prediction(model.Cells[0].Model.Candidate[0]);
         int?[] from =
-            [candidate.SendsLessPerPutFrom(baseline, b => b.Least),
-                candidate.SendsLessPerPutFrom(baseline, b => b.Most)];
+            [candidate.SendsLessPerPutFrom(baseline, b => b.Min),
+                candidate.SendsLessPerPutFrom(baseline, b => b.Max)];
         return model.ComparesStrategies && model.Runs.All(r => r.Run.Manifest.SystemFacts.IsPredicted)
             && from.Min() is int low && from.Max() is int high
             ? $"predicted: {model.CandidateLabel} sends less per put from values of {Units.Size(low)} to "

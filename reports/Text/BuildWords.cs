@@ -6,9 +6,9 @@ public static class BuildWords
     /// <summary>What is said of the word that manifests have for it.</summary>
     public static string Of(string build) => build switch
     {
-        "aot" => "built ahead of time",
-        "readytorun" => "compiled in advance",
-        "jit" => "compiled at run time",
+        "aot" => "built with Native AOT",
+        "readytorun" => "built with ReadyToRun",
+        "jit" => "JIT-compiled",
         _ => build,
     };
 }

@@ -7,7 +7,7 @@ namespace Testbed.Reports;
 internal static class FaultSentences
 {
     /// <summary>One fault: applied, healed, caught up.</summary>
-    public static string Sentence(FaultRow row, FaultFigures? figures, ReportClock clock)
+    public static string Sentence(FaultRow row, FaultMetrics? metrics, ReportClock clock)
     {
         string node = row.Node.Length == 0 ? "the cluster" : row.Node;
         if (row.AppliedNs is not long applied)
@@ -21,9 +21,9 @@ internal static class FaultSentences
         bool areSeveral = FaultText.TryTarget(row.Node, out FaultTarget target) && target.IsGroup;
         string done = (areSeveral ? kind?.WordBetween : kind?.Word) ?? $"under {row.Kind}";
         string text = $"{node} {done} at {Units.Seconds(clock.Seconds(applied))}";
-        if (figures?.DetectNs is long detect)
+        if (metrics?.DetectNs is long detect)
         {
-            text += $" (noticed {WithinWindow(detect)}{ServedAgain(figures)})";
+            text += $" (noticed {WithinWindow(detect)}{ServedAgain(metrics)})";
         }
 
         if (row.HealedNs is not long healed)
@@ -32,16 +32,16 @@ internal static class FaultSentences
         }
 
         text += $", back at {Units.Seconds(clock.Seconds(healed))}";
-        return CatchUpNs(figures) is long catchUp
+        return CatchUpNs(metrics) is long catchUp
             ? text + $", caught up {Units.Nanos(catchUp)} later"
-            + (figures!.BySnapshot ? " by a snapshot" : "")
+            + (metrics!.BySnapshot ? " by a snapshot" : "")
             : text + ", not seen to catch up";
     }
 
     /// <summary>When reads and writes were answered again; empty when they always were.</summary>
-    private static string ServedAgain(FaultFigures figures) =>
-        figures.FirstSuccessNs is long first && first > WindowSeries.WindowNs
-            && figures.UnavailableReadNs + figures.UnavailableWriteNs > 0
+    private static string ServedAgain(FaultMetrics metrics) =>
+        metrics.FirstSuccessNs is long first && first > WindowSeries.WindowNs
+            && metrics.UnavailableReadNs + metrics.UnavailableWriteNs > 0
             ? $", served again {WithinWindow(first)}" : "";
 
     /// <summary>
@@ -63,7 +63,7 @@ internal static class FaultSentences
         if (findings.WhileDown is { Operations.Count: > 0 } down)
         {
             string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
-            string P99(SpanFigures o) => findings.Run.Summary.WhileDown is null ? ""
+            string P99(SpanMetrics o) => findings.Run.Summary.WhileDown is null ? ""
                 : $" (p99 {Units.Micros(o.OfferedP99Us ?? double.PositiveInfinity)})";
             yield return $"while {nodes} {Downtime.Word(findings.Faults)} "
                 + $"({Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
@@ -83,7 +83,7 @@ internal static class FaultSentences
             yield return "longest time a client got no answer: " + stalls;
         }
 
-        FaultFigures[] faults =
+        FaultMetrics[] faults =
             [.. findings.Run.Summary.Faults.Where(f => findings.Faults.Any(shown => shown.Id == f.Id))];
         long? recovery = faults.Max(f => f.FullRecoveryNs);
         bool all = faults.All(f => f.FullRecoveryNs is not null);
@@ -115,12 +115,12 @@ internal static class FaultSentences
         : Units.None;
 
     /// <summary>From back to caught up; null when it was not seen.</summary>
-    public static long? CatchUpNs(FaultFigures? figures) =>
-        figures is { CaughtUpNs: long caughtUp, HealedNs: long healed } ? Math.Max(0, caughtUp - healed)
+    public static long? CatchUpNs(FaultMetrics? metrics) =>
+        metrics is { CaughtUpNs: long caughtUp, HealedNs: long healed } ? Math.Max(0, caughtUp - healed)
             : null;
 
     /// <summary>A node that came back empty: how long it took, and what it read for it.</summary>
-    public static string Rebuild(RebuildFigures rebuild) => $"{rebuild.Node} came back empty, "
+    public static string Rebuild(RebuildMetrics rebuild) => $"{rebuild.Node} came back empty, "
         + (rebuild.FullRedundancyNs is long took ? $"full redundancy after {Units.Nanos(took)}"
             : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
                 + $"votes in {rebuild.SlotsReady} of {rebuild.Slots} slots")
@@ -131,11 +131,11 @@ internal static class FaultSentences
     private static string Budget(BudgetSpan span, string end)
     {
         static string More(int nodes) => nodes <= 0 ? "none" : Units.Count(nodes, "more node");
-        return $"{More(span.Most)} could have failed before {end}" + (span.BelowMostNs == 0 ? ", at any time"
-            : $"; fewer for {Units.Nanos(span.BelowMostNs)}, at worst {(span.Least < 0 ? end : More(span.Least))}");
+        return $"{More(span.Max)} could have failed before {end}" + (span.BelowMostNs == 0 ? ", at any time"
+            : $"; fewer for {Units.Nanos(span.BelowMostNs)}, at worst {(span.Min < 0 ? end : More(span.Min))}");
     }
 
-    private static string Upgrade(UpgradeFigures upgrade)
+    private static string Upgrade(UpgradeMetrics upgrade)
     {
         // The commit in short, with what stands behind it where the source had changed.
         static string Name(string source) =>

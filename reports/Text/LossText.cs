@@ -22,7 +22,7 @@ internal static class LossText
 
         string beside = summary.DeclaredLost is { LostWrites: > 0 }
             ? ", with the data that were declared LOST"
-            : summary.DeclaredLost is not null ? " beside what was declared LOST"
+            : summary.DeclaredLost is not null ? " apart from what was declared LOST"
             : summary.ReadBack is { UnansweredKeys: > 0 } read
                 ? $", as far as {Units.Count(read.AnsweredKeys)} of "
                     + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
@@ -34,7 +34,7 @@ internal static class LossText
     /// <summary>The writes that may be lost, too.</summary>
     public static IEnumerable<string> Doubts(Summary summary)
     {
-        CheckFigures check = summary.Check;
+        CheckMetrics check = summary.Check;
         if (check.SuspectWrites > 0)
         {
             yield return $"{Units.Count(check.SuspectWrites)} never seen while an older value was";

@@ -4,7 +4,7 @@ namespace Testbed.Reports;
 
 /// <summary>
 /// Lays out plain text tables: columns with two spaces between, none of them where all rows are empty. Where
-/// a row is wider than the screen, it goes on in further lines, its header likewise, so that every figure
+/// a row is wider than the screen, it goes on in further lines, its header likewise, so that every metric
 /// stays below its name.
 /// </summary>
 public static class TableLayout
@@ -18,7 +18,7 @@ public static class TableLayout
     /// <summary>The lines of a table whose first row is its header.</summary>
     /// <param name="rows">The cells, as many in each row.</param>
     /// <param name="isLeft">True for columns that are aligned to the left.</param>
-    /// <param name="width">Most columns of a line, as far as single cells allow.</param>
+    /// <param name="width">Maximum columns of a line, as far as single cells allow.</param>
     public static IEnumerable<string> Lines(
         IReadOnlyList<IReadOnlyList<string>> rows, Func<int, bool> isLeft, int width = Unlimited)
     {

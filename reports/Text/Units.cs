@@ -8,7 +8,7 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class Units
 {
-    /// <summary>What stands where there is no figure.</summary>
+    /// <summary>What stands where there is no metric.</summary>
     public const string None = "-";
 
     /// <summary>The latency of operations that did not succeed, which is infinity.</summary>
@@ -25,11 +25,11 @@ internal static class Units
     public static string Count(long value, string thing) =>
         $"{Count(value)} {thing}{(value == 1 ? "" : "s")}";
 
-    public static string Of(NodeFigure figure, double? value) =>
-        value is not double known ? None : figure.Unit switch
+    public static string Of(NodeMetric metric, double? value) =>
+        value is not double known ? None : metric.Unit switch
     {
-        FigureUnit.Bytes => Bytes(known),
-        FigureUnit.CpuSeconds => Seconds(known),
+        MetricUnit.Bytes => Bytes(known),
+        MetricUnit.CpuSeconds => Seconds(known),
         _ => Count((long)known),
     };
 

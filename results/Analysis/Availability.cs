@@ -37,8 +37,8 @@ public static class Availability
     }
 
     /// <summary>
-    /// The figures of every fault that was applied or not, in order of their ids. What windows cannot tell
-    /// (<see cref="FaultFigures.CaughtUpNs"/>) is null.
+    /// The metrics of every fault that was applied or not, in order of their ids. What windows cannot tell
+    /// (<see cref="FaultMetrics.CaughtUpNs"/>) is null.
     /// </summary>
     /// <param name="windows">Rows of windows.csv, in any order.</param>
     /// <param name="faults">Rows of faults.csv.</param>
@@ -46,7 +46,7 @@ public static class Availability
     /// Since when a fault's node was certainly away; null: since it was applied.
     /// </param>
     /// <param name="times">The operations one by one; null: what the windows tell of them.</param>
-    public static IReadOnlyList<FaultFigures> Compute(
+    public static IReadOnlyList<FaultMetrics> Compute(
         IReadOnlyList<WindowRow> windows, IReadOnlyList<FaultRow> faults,
         Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null)
     {
@@ -66,12 +66,12 @@ public static class Availability
         times ??= OperationTimes.Of(faults.Count == 0 ? [] : windows);
         return [.. faults.OrderBy(fault => fault.Id).Select(Of)];
 
-        FaultFigures Of(FaultRow fault)
+        FaultMetrics Of(FaultRow fault)
         {
-            var figures = Compute(slots, end, baseline, fault, FirstUndo(faults, fault));
+            var metrics = Compute(slots, end, baseline, fault, FirstUndo(faults, fault));
             if (fault.AppliedNs is not { } applied || end == 0)
             {
-                return figures;
+                return metrics;
             }
 
             const long Window = WindowRow.LengthNanos;
@@ -81,7 +81,7 @@ public static class Availability
             // From the next window on: what is due in the moment of a fault may still get through.
             var success = times.FirstSuccess(((away ?? applied) + Window - 1) / Window * Window, end * Window)
                 / Window;
-            return figures with
+            return metrics with
             {
                 FirstSuccessNs = (success * Window) - applied,
                 FullRecoveryNs =
@@ -101,15 +101,15 @@ public static class Availability
         .Where(other => other.HealRequestedNs > other.ObservedNs && other.HealRequestedNs > fault.AppliedNs)
         .Min(other => other.HealRequestedNs) ?? long.MaxValue;
 
-    private static FaultFigures Compute(
+    private static FaultMetrics Compute(
         SortedDictionary<long, Slot> slots, long end, Baseline baseline, FaultRow fault, long firstUndo)
     {
-        var figures = new FaultFigures(
+        var metrics = new FaultMetrics(
             fault.Id, fault.Kind, fault.Node, fault.AppliedNs, fault.HealedNs, null, null, null, null,
             null, null, 0);
         if (fault.AppliedNs is not { } applied)
         {
-            return figures;
+            return metrics;
         }
 
         var first = applied / WindowRow.LengthNanos;
@@ -134,7 +134,7 @@ public static class Availability
             deafWrites += slot is { AllWrites: > 0, GoodWrites: 0 } ? WindowRow.LengthNanos : 0;
         }
 
-        return figures with
+        return metrics with
         {
             DetectNs = detect,
             UnavailableReadNs = deafReads,

@@ -16,10 +16,10 @@ public static class KeyOutages
     /// The longest time from an operation that failed to the end of a later one of the same key, with no
     /// success between them; of operations that were sent in a stretch of time.
     /// </summary>
-    public static KeyOutageFigures Longest(
+    public static KeyOutageMetrics Longest(
         IEnumerable<HistoryOperation> history, long fromNanos, long untilNanos)
     {
-        return new KeyOutageFigures(Of(isRead: true), Of(isRead: false));
+        return new KeyOutageMetrics(Of(isRead: true), Of(isRead: false));
 
         long Of(bool isRead)
         {

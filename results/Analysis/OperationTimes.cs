@@ -50,9 +50,9 @@ public sealed class OperationTimes
     }
 
     /// <summary>What became of each kind of operation that was due in a stretch of time.</summary>
-    public IReadOnlyList<SpanFigures> Within(long fromNanos, long untilNanos)
+    public IReadOnlyList<SpanMetrics> Within(long fromNanos, long untilNanos)
     {
-        var kinds = new List<SpanFigures>();
+        var kinds = new List<SpanMetrics>();
         foreach (var type in Enum.GetValues<OperationType>())
         {
             var (latencies, answered) = (new List<float>(), 0L);
@@ -66,7 +66,7 @@ public sealed class OperationTimes
             {
                 latencies.Sort();
                 double p99 = latencies[(int)LatencyPoint.Rank(latencies.Count, 990) - 1];
-                kinds.Add(new SpanFigures(
+                kinds.Add(new SpanMetrics(
                     OperationNames.Of(type), latencies.Count, answered,
                     double.IsFinite(p99) ? p99 / 1000 : null));
             }

@@ -22,7 +22,7 @@ public enum Look
 /// <param name="Look">Good only where the run is.</param>
 public sealed record Standing(string Word, Look Look)
 {
-    /// <summary>The exit code of a run whose figures count, but miss a limit.</summary>
+    /// <summary>The exit code of a run whose metrics count, but miss a limit.</summary>
     public const int MissedExitCode = 1;
 
     /// <summary>The standing of a run, also of one whose summary was written by an earlier release.</summary>

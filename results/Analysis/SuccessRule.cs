@@ -25,21 +25,21 @@ public static class SuccessRule
     }
 
     /// <summary>The same for the measured time of a run.</summary>
-    public static string? WhyNoProof(IEnumerable<OperationFigures> operations) =>
+    public static string? WhyNoProof(IEnumerable<OperationSummary> operations) =>
         WhyNoProof(Measured(operations).Select(o => (o.Operation, o.Offered, o.Succeeded)));
 
     /// <summary>How many of each kind had no success in the measured time; null: all succeeded.</summary>
-    public static string? Failures(IEnumerable<OperationFigures> operations) =>
+    public static string? Failures(IEnumerable<OperationSummary> operations) =>
         string.Join(", ", Measured(operations).Where(o => o.Succeeded < o.Offered).Select(o => string.Create(
             CultureInfo.InvariantCulture,
             $"{Failures(o)} ({100 - (100.0 * o.Succeeded / o.Offered):0.###} %)")))
             is { Length: > 0 } text ? text : null;
 
     /// <summary>Such as <c>3 of 13 updates failed or are unknown</c>.</summary>
-    public static string Failures(OperationFigures kind) => string.Create(CultureInfo.InvariantCulture,
+    public static string Failures(OperationSummary kind) => string.Create(CultureInfo.InvariantCulture,
         $"{kind.Offered - kind.Succeeded:N0} of {kind.Offered:N0} {kind.Operation}s failed")
         + (kind.Unknown > 0 ? " or are unknown" : "");
 
-    private static IEnumerable<OperationFigures> Measured(IEnumerable<OperationFigures> operations) =>
+    private static IEnumerable<OperationSummary> Measured(IEnumerable<OperationSummary> operations) =>
         operations.Where(o => o.Phase == PhaseNames.Measured);
 }

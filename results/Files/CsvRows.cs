@@ -5,7 +5,7 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// CSV of the run folder: RFC 4180, UTF-8 without mark, LF, invariant culture, snake_case headers, empty for
+/// CSV of the run directory: RFC 4180, UTF-8 without mark, LF, invariant culture, snake_case headers, empty for
 /// missing. Read is also what a spreadsheet makes of it, but for numbers with a comma.
 /// </summary>
 public static partial class CsvRows

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace Testbed.Results;
 
 /// <summary>
-/// JSON of a run folder as people save it again: with comments or trailing commas. What is wrong with it is
+/// JSON of a run directory as people save it again: with comments or trailing commas. What is wrong with it is
 /// said in one line.
 /// </summary>
 internal static partial class JsonText

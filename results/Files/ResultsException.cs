@@ -12,7 +12,7 @@ public sealed class ResultsException : Exception
     }
 
     /// <summary>
-    /// True when what was asked is right but the disk gave out: it is full, or the folder is gone.
+    /// True when what was asked is right but the disk gave out: it is full, or the directory is gone.
     /// </summary>
     public bool IsDisk { get; private init; }
 
@@ -22,7 +22,7 @@ public sealed class ResultsException : Exception
 
     /// <summary>The cause alone: the system's own words name the path again.</summary>
     public static string Reason(Exception why) =>
-        why is FileNotFoundException or DirectoryNotFoundException ? "its folder is gone"
+        why is FileNotFoundException or DirectoryNotFoundException ? "its directory is gone"
             : why.Message.Split(" : '")[0].ReplaceLineEndings(" ");
 
     /// <summary>

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Testbed.Results;
 
-/// <summary>JSON of the run folder: indented, snake_case, LF, written by generated code.</summary>
+/// <summary>JSON of the run directory: indented, snake_case, LF, written by generated code.</summary>
 [JsonSourceGenerationOptions(
     WriteIndented = true, NewLine = "\n", PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     DefaultIgnoreCondition = JsonIgnoreCondition.Never, AllowTrailingCommas = true,

@@ -9,10 +9,10 @@ namespace Testbed.Results;
 public sealed record Counterexample(
     ViolationEntry Violation, IReadOnlyList<CounterexampleOperation> Operations, int Omitted)
 {
-    /// <summary>Most operations of one counterexample.</summary>
+    /// <summary>Maximum operations of one counterexample.</summary>
     public const int MaxOperations = 2_000;
 
-    /// <summary>Most counterexamples taken from one history, each of another key.</summary>
+    /// <summary>Maximum counterexamples taken from one history, each of another key.</summary>
     public const int MaxKeys = 4;
 
     /// <summary>

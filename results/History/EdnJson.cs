@@ -12,7 +12,7 @@ namespace Testbed.Results;
 /// </summary>
 internal sealed class EdnJson
 {
-    private const int MostDepth = 60;
+    private const int MaxDepth = 60;
     private static readonly char[] LineEnds = ['\n', '\r'];
     private static readonly JsonWriterOptions Plain = new()
     {
@@ -33,7 +33,7 @@ internal sealed class EdnJson
     {
         var edn = new EdnJson(text);
         var json = edn.Element();
-        edn.SkipBlanks();
+        edn.SkipWhitespace();
         return edn._at == text.Length
             ? json
             : throw new FormatException("a map is followed by something else");
@@ -56,12 +56,12 @@ internal sealed class EdnJson
 
     private void Element(Utf8JsonWriter writer)
     {
-        if (++_depth > MostDepth)
+        if (++_depth > MaxDepth)
         {
             throw new FormatException("no valid EDN: too many elements inside each other");
         }
 
-        SkipBlanks();
+        SkipWhitespace();
         switch (Current)
         {
             case '{':
@@ -94,7 +94,7 @@ internal sealed class EdnJson
     {
         _at++;
         writer.WriteStartObject();
-        for (SkipBlanks(); Current != '}'; SkipBlanks())
+        for (SkipWhitespace(); Current != '}'; SkipWhitespace())
         {
             var name = Current == '"' ? Text()
                 : Current is '{' or '[' or '(' or '#' ? Encoding.UTF8.GetString(Element())
@@ -111,7 +111,7 @@ internal sealed class EdnJson
     {
         _at++;
         var elements = new List<byte[]>();
-        for (SkipBlanks(); Current != end; SkipBlanks())
+        for (SkipWhitespace(); Current != end; SkipWhitespace())
         {
             elements.Add(Element());
         }
@@ -236,7 +236,7 @@ internal sealed class EdnJson
         }
     }
 
-    private void SkipBlanks()
+    private void SkipWhitespace()
     {
         while (_at < _text.Length)
         {

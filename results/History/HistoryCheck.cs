@@ -12,8 +12,8 @@ namespace Testbed.Results;
 /// <param name="Truncated">True when the history's file ended in the middle.</param>
 public sealed record HistoryCheck(CheckResult Result, double Seconds, long CorruptReads, bool Truncated)
 {
-    private const long MostStepsInAll = 200_000_000;
-    private const long LeastStepsPerKey = 20_000;
+    private const long MaxStepsInAll = 200_000_000;
+    private const long MinStepsPerKey = 20_000;
 
     /// <summary>Texts of values, for people.</summary>
     public HistoryTexts? Texts { get; init; }
@@ -92,7 +92,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         options = options with
         {
             SearchSteps = Math.Min(
-                options.SearchSteps, Math.Max(MostStepsInAll / Math.Max(1, byKey.Count), LeastStepsPerKey)),
+                options.SearchSteps, Math.Max(MaxStepsInAll / Math.Max(1, byKey.Count), MinStepsPerKey)),
         };
         // Ranges, not single keys: a key may take less than handing it over does.
         var chunk = Math.Max(1, byKey.Count / (Environment.ProcessorCount * 16));
@@ -128,8 +128,8 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         return history with { Operations = before };
     }
 
-    /// <summary>The figures for the summary.</summary>
-    public CheckFigures ToFigures() => new(
+    /// <summary>The metrics for the summary.</summary>
+    public CheckMetrics ToMetrics() => new(
         Verdict.Word(), Result.Counts.Operations, Result.Counts.Keys, Result.Counts.AcknowledgedWrites,
         Result.Counts.LostWrites, Result.Counts.StaleReads, CorruptReads, Result.Counts.IndefiniteWrites,
         Result.Counts.IndefiniteSeen, Math.Round(Seconds, 3),
@@ -143,7 +143,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     public VerdictFile ToFile() => new()
     {
         Result = Verdict.Word(),
-        Counts = ToFigures(),
+        Counts = ToMetrics(),
         InvalidKeys = Result.Counts.InvalidKeys,
         UnknownKeys = Result.Counts.UnknownKeys,
         ViolationCount = Result.Counts.Violations,

@@ -18,7 +18,7 @@ internal enum LineKind
     Nemesis,
 }
 
-/// <summary>The lines of a history: events in JSON, see docs/HISTORY-FORMAT.md.</summary>
+/// <summary>The lines of a history: events in JSON, see docs/reference/history-format.md.</summary>
 internal static class HistoryLine
 {
     /// <summary>Name and version of the format.</summary>

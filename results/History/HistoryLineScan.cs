@@ -9,7 +9,7 @@ namespace Testbed.Results;
 internal ref struct HistoryLineScan(ReadOnlySpan<byte> line)
 {
     /// <summary>Digits of the longest number read here; the largest of so many fits.</summary>
-    private const int MostDigits = 19;
+    private const int MaxDigits = 19;
 
     private ReadOnlySpan<byte> _rest = line;
 
@@ -125,7 +125,7 @@ internal ref struct HistoryLineScan(ReadOnlySpan<byte> line)
         }
 
         _rest = rest[length..];
-        return length is > 0 and <= MostDigits && (length == 1 || rest[0] != (byte)'0');
+        return length is > 0 and <= MaxDigits && (length == 1 || rest[0] != (byte)'0');
     }
 
     private bool Value(out ulong value)

@@ -59,7 +59,7 @@ public sealed record HistoryReading
     public CancellationToken Cancel { get; init; }
 }
 
-/// <summary>Reads histories, ours or from elsewhere, see docs/HISTORY-FORMAT.md.</summary>
+/// <summary>Reads histories, ours or from elsewhere, see docs/reference/history-format.md.</summary>
 public sealed class HistoryReader
 {
     /// <summary>Messages quote the file, which may hold anything.</summary>
@@ -84,7 +84,7 @@ public sealed class HistoryReader
     private bool IsJepsens => _records.Shape is HistoryShape.Edn or HistoryShape.JepsenLog;
 
     /// <summary>
-    /// Reads a file, compressed or not; or of a run folder's path the finished, else the unfinished history.
+    /// Reads a file, compressed or not; or of a run directory's path the finished, else the unfinished history.
     /// Throws <see cref="ResultsException"/> with the line number and what is wrong there.
     /// </summary>
     public static History Read(string path, HistoryReading? reading = null)

@@ -139,7 +139,7 @@ internal sealed class HistoryRecords(Stream text, CancellationToken cancel)
         }
     }
 
-    /// <summary>Bytes between objects: blanks, commas, the list's brackets, and EDN's comments.</summary>
+    /// <summary>Bytes between objects: whitespace, commas, the list's brackets, and EDN's comments.</summary>
     private int Skip(ReadOnlySpan<byte> text)
     {
         for (var i = 0; i < text.Length; i++)

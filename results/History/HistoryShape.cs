@@ -59,7 +59,7 @@ internal static class HistoryShapes
         return text.IndexOf("jepsen"u8) >= 0 || text.IndexOf(":invoke"u8) >= 0
             ? HistoryShape.JepsenLog
             : throw new FormatException(
-                "this is no history: it must be JSON lines, EDN or a log of Jepsen (docs/HISTORY-FORMAT.md)");
+                "this is no history: it must be JSON lines, EDN or a log of Jepsen (docs/reference/history-format.md)");
     }
 
     /// <summary>Where the line ends on which a text begins; -1: not in this text.</summary>
@@ -71,7 +71,7 @@ internal static class HistoryShapes
         return end < 0 ? text.IndexOf((byte)'\r') < 0 : text[..end].TrimEnd(" \t\r"u8) is [.., (byte)'}'];
     }
 
-    /// <summary>The text from where something stands: behind blanks and the comments of EDN.</summary>
+    /// <summary>The text from where something stands: behind spaces and the comments of EDN.</summary>
     private static ReadOnlySpan<byte> Significant(ReadOnlySpan<byte> text)
     {
         text = text.TrimStart(" \t\r\n,"u8);

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Testbed.Results;
 
 /// <summary>
-/// Lines of Jepsen's log and of its history.txt: process, type, f and value with tabs or blanks in between,
+/// Lines of Jepsen's log and of its history.txt: process, type, f and value with tabs or spaces in between,
 /// in the log behind the name of the logger.
 /// </summary>
 internal static partial class JepsenLog

@@ -7,7 +7,7 @@ namespace Testbed.Results;
 internal static partial class JsonNumber
 {
     /// <summary>Zeros written out at most; beyond them an exponent is shorter.</summary>
-    private const int MostZeros = 40;
+    private const int MaxZeros = 40;
 
     /// <summary>True when a text is a number of JSON.</summary>
     public static bool IsNumber(string text) => Form().IsMatch(text);
@@ -34,10 +34,10 @@ internal static partial class JsonNumber
 
         exponent += digits.Length - digits.TrimEnd('0').Length;
         var beforePoint = significant.Length + exponent;
-        return sign + (exponent is >= 0 and <= MostZeros ? significant + new string('0', (int)exponent)
+        return sign + (exponent is >= 0 and <= MaxZeros ? significant + new string('0', (int)exponent)
             : exponent < 0 && beforePoint > 0
                 ? significant[..(int)beforePoint] + "." + significant[(int)beforePoint..]
-            : exponent < 0 && beforePoint > -MostZeros
+            : exponent < 0 && beforePoint > -MaxZeros
                 ? "0." + new string('0', (int)-beforePoint) + significant
             : string.Create(CultureInfo.InvariantCulture, $"{significant}e{exponent}"));
     }

@@ -25,8 +25,8 @@ internal sealed class DowntimeMeter
             outcome is Outcome.Ok or Outcome.NotFound);
     }
 
-    /// <summary>The figures of each measured phase, and of all of them together.</summary>
-    public IReadOnlyList<DowntimeFigures> Figures(IReadOnlyList<PhaseSpan> phases, long endNanos)
+    /// <summary>The metrics of each measured phase, and of all of them together.</summary>
+    public IReadOnlyList<DowntimeMetrics> Metrics(IReadOnlyList<PhaseSpan> phases, long endNanos)
     {
         var reads = _reads.Silences(endNanos);
         var writes = _writes.Silences(endNanos);
@@ -39,7 +39,7 @@ internal sealed class DowntimeMeter
             Within(PhaseNames.Measured, measured),
         ];
 
-        DowntimeFigures Within(string name, List<PhaseSpan> spans) =>
+        DowntimeMetrics Within(string name, List<PhaseSpan> spans) =>
             new(name, Overlap(reads, spans), Overlap(writes, spans), Overlap(either, spans));
     }
 

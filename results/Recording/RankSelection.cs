@@ -9,7 +9,7 @@ internal static class RankSelection
     private const int Few = 32;
 
     /// <summary>Cuts after which the rest is sorted, so that no order of values can make it slow.</summary>
-    private const int MostRounds = 64;
+    private const int MaxRounds = 64;
 
     /// <summary>
     /// The value that sorting would put at <paramref name="rank"/>. It lies there afterwards; none before it
@@ -18,7 +18,7 @@ internal static class RankSelection
     public static long Select(Span<long> values, int rank)
     {
         var (low, high) = (0, values.Length - 1);
-        for (var round = 0; high - low >= Few && round < MostRounds; round++)
+        for (var round = 0; high - low >= Few && round < MaxRounds; round++)
         {
             var pivot = Median(values[low], values[low + ((high - low) / 2)], values[high]);
             var (left, right) = (low, high);

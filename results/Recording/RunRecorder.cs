@@ -40,32 +40,32 @@ public sealed class RunRecorder : IDisposable
     private readonly ManualResetEventSlim _stop = new(false);
     private readonly Action<ReadOnlySpan<CompletedOperation>> _take;
     private Thread? _thread;
-    private LiveFigures _live;
+    private LiveMetrics _live;
     private long[] _scratch = new long[1024];
     private int _chunksMade;
     private long _clamped;
     private string? _problem;
     private bool _finished;
 
-    /// <summary>Begins the files of the folder.</summary>
-    /// <param name="folder">The run's folder.</param>
+    /// <summary>Begins the files of the directory.</summary>
+    /// <param name="directory">The run's directory.</param>
     /// <param name="startedUtc">When the run's clock was 0.</param>
     /// <param name="nowNanos">The run's clock.</param>
-    public RunRecorder(RunFolder folder, DateTimeOffset startedUtc, Func<long> nowNanos)
+    public RunRecorder(RunDirectory directory, DateTimeOffset startedUtc, Func<long> nowNanos)
     {
         _nowNanos = nowNanos;
-        _latencyPath = folder.LatencyPath;
-        _windowsFile = new CsvAppender<WindowRow>(folder.WindowsPath);
-        _log = new HistogramLog(folder.HistogramsPath, startedUtc);
+        _latencyPath = directory.LatencyPath;
+        _windowsFile = new CsvAppender<WindowRow>(directory.WindowsPath);
+        _log = new HistogramLog(directory.HistogramsPath, startedUtc);
         _take = Take;
-        _live = _meter.Figures;
+        _live = _meter.Metrics;
     }
 
-    /// <summary>The newest figures for a status line; any thread may ask.</summary>
-    public LiveFigures Live => Volatile.Read(ref _live);
+    /// <summary>The newest metrics for a status line; any thread may ask.</summary>
+    public LiveMetrics Live => Volatile.Read(ref _live);
 
     /// <summary>
-    /// Keeps when each operation was due and how long it took, for <see cref="RunFigures.Times"/>.
+    /// Keeps when each operation was due and how long it took, for <see cref="RunMetrics.Times"/>.
     /// </summary>
     public bool KeepsOperations { get; init; }
 
@@ -113,7 +113,7 @@ public sealed class RunRecorder : IDisposable
     /// <summary>
     /// Takes in everything that workers recorded (they must have stopped), writes the rest, and sums up.
     /// </summary>
-    public RunFigures Finish(long endNanos)
+    public RunMetrics Finish(long endNanos)
     {
         StopThread();
         lock (_gate)
@@ -122,16 +122,16 @@ public sealed class RunRecorder : IDisposable
             _finished = true;
             Drain(endNanos);
             WriteOut(_windows.TakeAll());
-            var summing = new FigureSummary(_phases, endNanos);
+            var summing = new MetricSummary(_phases, endNanos);
             Guard(() =>
             {
                 _windowsFile.Complete();
                 _log.Complete();
                 CsvRows.Write(_latencyPath, summing.LatencyRows());
             });
-            return summing.ToFigures(_reasons, _clamped, _problem) with
+            return summing.ToMetrics(_reasons, _clamped, _problem) with
             {
-                Downtime = _downtime.Figures(_phases.Spans(endNanos), endNanos),
+                Downtime = _downtime.Metrics(_phases.Spans(endNanos), endNanos),
                 Times = KeepsOperations ? _times : null,
             };
         }
@@ -226,7 +226,7 @@ public sealed class RunRecorder : IDisposable
         }
 
         _meter.Tick(nowNanos, _phases.Current);
-        Volatile.Write(ref _live, _meter.Figures);
+        Volatile.Write(ref _live, _meter.Metrics);
     }
 
     private void Take(ReadOnlySpan<CompletedOperation> operations)
@@ -362,7 +362,7 @@ public sealed class RunRecorder : IDisposable
     }
 
     /// <summary>
-    /// A file that cannot be written must not end the run: the figures in memory are still whole.
+    /// A file that cannot be written must not end the run: the metrics in memory are still whole.
     /// </summary>
     private void Guard(Action write)
     {
@@ -375,7 +375,7 @@ public sealed class RunRecorder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ResultsException)
         {
-            _problem = $"Figures could not be written: {e.Message}";
+            _problem = $"Metrics could not be written: {e.Message}";
         }
     }
 }

@@ -23,6 +23,6 @@ public sealed partial record PredictionRow(
     [CsvColumn("strategy")] string Strategy,
     [CsvColumn("run")] string Run,
     [CsvColumn("measured")] double? Measured,
-    [CsvColumn("predicted_least")] double? PredictedLeast,
-    [CsvColumn("predicted_most")] double? PredictedMost,
+    [CsvColumn("predicted_least")] double? PredictedMin,
+    [CsvColumn("predicted_most")] double? PredictedMax,
     [CsvColumn("deviation")] double? Deviation);

@@ -6,7 +6,7 @@ namespace Testbed.Results;
 /// <param name="Good">Its latency among operations that succeeded, in us, where it is kept.</param>
 /// <param name="Offered">Its latency among all that were offered, in us, where it is kept.</param>
 public sealed record LatencyPoint(
-    string Name, int PerMille, Func<OperationFigures, double?> Good, Func<OperationFigures, double?> Offered)
+    string Name, int PerMille, Func<OperationSummary, double?> Good, Func<OperationSummary, double?> Offered)
 {
     /// <summary>The median.</summary>
     public static LatencyPoint P50 { get; } = new("p50", 500, o => o.LatencyP50Us, o => o.OfferedP50Us);
@@ -35,14 +35,14 @@ public sealed record LatencyPoint(
     /// for ever, which is infinity. Summaries of earlier releases keep few of these; there the nearest one
     /// of good operations that is no lower stands for it.
     /// </summary>
-    public double Of(OperationFigures figures)
+    public double Of(OperationSummary metrics)
     {
-        ArgumentNullException.ThrowIfNull(figures);
-        var good = figures.Succeeded;
-        var rank = Rank(figures.Offered, PerMille);
+        ArgumentNullException.ThrowIfNull(metrics);
+        var good = metrics.Succeeded;
+        var rank = Rank(metrics.Offered, PerMille);
         return (rank > good ? null
-            : Offered(figures) ?? (good == figures.Offered ? Good(figures) : null)
-                ?? All.Where(p => rank * 1000 <= good * p.PerMille).Select(p => p.Good(figures))
+            : Offered(metrics) ?? (good == metrics.Offered ? Good(metrics) : null)
+                ?? All.Where(p => rank * 1000 <= good * p.PerMille).Select(p => p.Good(metrics))
                     .FirstOrDefault(micros => micros is not null))
             ?? double.PositiveInfinity;
     }

@@ -8,7 +8,7 @@ public sealed record Manifest
     /// <summary>Name and version of this form.</summary>
     public string Schema { get; init; } = "testbed.manifest/1";
 
-    /// <summary>Run id, also the folder's name.</summary>
+    /// <summary>Run id, also the directory's name.</summary>
     public required string RunId { get; init; }
 
     /// <summary>Start, ISO 8601 UTC.</summary>

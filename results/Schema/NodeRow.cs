@@ -46,8 +46,8 @@ public enum MetricSource : byte
     Store = 2,
 }
 
-/// <summary>What a figure of nodes is counted in.</summary>
-public enum FigureUnit : byte
+/// <summary>What a metric of nodes is counted in.</summary>
+public enum MetricUnit : byte
 {
     /// <summary>Things.</summary>
     Count = 0,
@@ -55,7 +55,7 @@ public enum FigureUnit : byte
     /// <summary>Bytes.</summary>
     Bytes = 1,
 
-    /// <summary>Seconds of processor time.</summary>
+    /// <summary>Seconds of CPU time.</summary>
     CpuSeconds = 2,
 }
 
@@ -66,7 +66,7 @@ public enum FigureUnit : byte
 /// <param name="Name">The column, with its unit.</param>
 /// <param name="Of">Its value in a sample; null where the node did not tell.</param>
 /// <param name="Unit">What it counts.</param>
-public sealed record NodeFigure(string Name, Func<NodeRow, double?> Of, FigureUnit Unit)
+public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUnit Unit)
 {
     /// <summary>
     /// It only grows while a process lives, so that its growth over the measured time counts; of others the
@@ -101,52 +101,52 @@ public sealed record NodeFigure(string Name, Func<NodeRow, double?> Of, FigureUn
     /// <summary>
     /// What all nodes together have of a counter, the highest node's value of another; null: none told.
     /// </summary>
-    public double? Over(IEnumerable<NodeFigures> nodes) =>
+    public double? Over(IEnumerable<NodeTotals> nodes) =>
         nodes.Select(node => node.Of(this)).OfType<double>().ToList() switch
         {
             { Count: 0 } => null,
             var values => IsCounter ? values.Sum() : values.Max(),
         };
 
-    /// <summary>Processor time.</summary>
-    public static NodeFigure Cpu { get; } =
-        new("cpu_seconds", r => r.CpuSeconds, FigureUnit.CpuSeconds)
+    /// <summary>CPU time.</summary>
+    public static NodeMetric Cpu { get; } =
+        new("cpu_seconds", r => r.CpuSeconds, MetricUnit.CpuSeconds)
             { IsCounter = true, Panel = "CPU", Header = "CPU" };
 
     /// <summary>Resident memory.</summary>
-    public static NodeFigure Rss { get; } =
-        new("rss_bytes", r => r.RssBytes, FigureUnit.Bytes)
+    public static NodeMetric Rss { get; } =
+        new("rss_bytes", r => r.RssBytes, MetricUnit.Bytes)
             { Header = "max RSS", Compared = "largest node's memory" };
 
     /// <summary>Bytes sent on sockets.</summary>
-    public static NodeFigure Sent { get; } =
-        new("network_tx_bytes", r => r.NetworkTxBytes, FigureUnit.Bytes)
+    public static NodeMetric Sent { get; } =
+        new("network_tx_bytes", r => r.NetworkTxBytes, MetricUnit.Bytes)
             { IsCounter = true, Panel = "Network sent", Header = "net sent", Source = MetricSource.Store };
 
     /// <summary>Bytes received on sockets.</summary>
-    public static NodeFigure Received { get; } =
-        new("network_rx_bytes", r => r.NetworkRxBytes, FigureUnit.Bytes)
+    public static NodeMetric Received { get; } =
+        new("network_rx_bytes", r => r.NetworkRxBytes, MetricUnit.Bytes)
             { IsCounter = true, Panel = "Network received", Header = "net received",
                 Source = MetricSource.Store };
 
     /// <summary>Bytes written to disk.</summary>
-    public static NodeFigure DiskWritten { get; } =
-        new("disk_write_bytes", r => r.DiskWriteBytes, FigureUnit.Bytes)
+    public static NodeMetric DiskWritten { get; } =
+        new("disk_write_bytes", r => r.DiskWriteBytes, MetricUnit.Bytes)
             { IsCounter = true, Panel = "Disk written", Header = "disk written" };
 
     /// <summary>All of them, in the order of tables and panels.</summary>
-    public static IReadOnlyList<NodeFigure> All { get; } =
+    public static IReadOnlyList<NodeMetric> All { get; } =
     [
         Cpu,
         Rss,
-        new("working_set_bytes", r => r.WorkingSetBytes ?? r.RssBytes, FigureUnit.Bytes)
+        new("working_set_bytes", r => r.WorkingSetBytes ?? r.RssBytes, MetricUnit.Bytes)
             { Panel = "Working set" },
         Sent,
         Received,
         DiskWritten,
-        new("store_payload_bytes", r => r.StorePayloadBytes, FigureUnit.Bytes)
+        new("store_payload_bytes", r => r.StorePayloadBytes, MetricUnit.Bytes)
             { Panel = "Stored payload", Source = MetricSource.Store },
-        new("slots_ready", r => r.SlotsReady, FigureUnit.Count)
+        new("slots_ready", r => r.SlotsReady, MetricUnit.Count)
             { Panel = "Slots that vote", Things = "slots", IsOfRebuilds = true },
     ];
 }

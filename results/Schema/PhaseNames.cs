@@ -30,14 +30,14 @@ public static class PhaseNames
     /// <summary>After the measured time.</summary>
     public const string Drain = "drain";
 
-    /// <summary>No phase: in figures it stands for all that are measured, together.</summary>
+    /// <summary>No phase: in metrics it stands for all that are measured, together.</summary>
     public const string Measured = "measured";
 
     /// <summary>The phases that a measured time can have, in order.</summary>
     public static IReadOnlyList<string> OfMeasured { get; } =
         [Steady, Fault, Degraded, Recovery, Upgrade, Recovered];
 
-    /// <summary>True for phases that count for the figures of a run.</summary>
+    /// <summary>True for phases that count for the metrics of a run.</summary>
     public static bool IsMeasured(string phase) => !IsBefore(phase) && phase != Drain;
 
     /// <summary>True for phases before the measured time.</summary>

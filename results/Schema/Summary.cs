@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Testbed.Results;
 
 /// <summary>
-/// <c>summary.json</c>: what a run found. Numbers are in base units; absent figures are null.
+/// <c>summary.json</c>: what a run found. Numbers are in base units; absent metrics are null.
 /// </summary>
 public sealed record Summary
 {
@@ -26,7 +26,7 @@ public sealed record Summary
     public required int ExitCode { get; init; }
 
     /// <summary>What the run was to keep, and what became of it.</summary>
-    public IReadOnlyList<LimitFinding> Limits { get => field ?? []; init; }
+    public IReadOnlyList<ThresholdFinding> Limits { get => field ?? []; init; }
 
     /// <summary>Measured time in ns.</summary>
     public required long MeasuredNs { get; init; }
@@ -34,13 +34,13 @@ public sealed record Summary
     /// <summary>Boundaries of the phases, in order.</summary>
     public required IReadOnlyList<PhaseSpan> Phases { get; init; }
 
-    /// <summary>Figures per phase and operation; phase "measured" covers all after warm-up.</summary>
-    public required IReadOnlyList<OperationFigures> Operations { get; init; }
+    /// <summary>Metrics per phase and operation; phase "measured" covers all after warm-up.</summary>
+    public required IReadOnlyList<OperationSummary> Operations { get; init; }
 
     /// <summary>
     /// Time without answers per phase and over phase "measured"; null in runs of earlier releases.
     /// </summary>
-    public IReadOnlyList<DowntimeFigures>? Downtime { get; init; }
+    public IReadOnlyList<DowntimeMetrics>? Downtime { get; init; }
 
     /// <summary>Schedule lag p99 in ns; null for closed loop.</summary>
     public long? ScheduleLagP99Ns { get; init; }
@@ -49,38 +49,38 @@ public sealed record Summary
     public double? AttemptedShare { get; init; }
 
     /// <summary>What the checker saw.</summary>
-    public required CheckFigures Check { get; init; }
+    public required CheckMetrics Check { get; init; }
 
     /// <summary>
     /// How much of what was written could be read in the end; null when the run did not get so far.
     /// </summary>
-    public ReadBackFigures? ReadBack { get; init; }
+    public ReadBackMetrics? ReadBack { get; init; }
 
     /// <summary>Bytes held and moved.</summary>
-    public required ByteFigures Bytes { get; init; }
+    public required ByteMetrics Bytes { get; init; }
 
     /// <summary>Memory of all nodes at the end; null when they were not asked.</summary>
-    public MemoryFigures? Memory { get; init; }
+    public MemoryMetrics? Memory { get; init; }
 
     /// <summary>
     /// Bytes sent while nothing but one kind of operation went on; null when no such phase ended.
     /// </summary>
-    public IReadOnlyList<TrafficFigures>? Traffic { get; init; }
+    public IReadOnlyList<TrafficMetrics>? Traffic { get; init; }
 
     /// <summary>Availability around each fault.</summary>
-    public required IReadOnlyList<FaultFigures> Faults { get; init; }
+    public required IReadOnlyList<FaultMetrics> Faults { get; init; }
 
     /// <summary>What clients got while most nodes were away; null: none was, or the run is older.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public WhileDownFigures? WhileDown { get; init; }
+    public WhileDownMetrics? WhileDown { get; init; }
 
     /// <summary>From the first fault on; null: no fault, or no operation failed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public KeyOutageFigures? KeyOutage { get; init; }
+    public KeyOutageMetrics? KeyOutage { get; init; }
 
     /// <summary>
     /// Acknowledged writes that are certainly gone: those that answers contradict, and those declared LOST. A
-    /// lower bound, for nobody can miss a write that was overwritten before it was read.
+    /// lower bound, for the loss of a write that was overwritten before it was read cannot be seen.
     /// </summary>
     [JsonPropertyName("lost_writes_at_least")]
     public long LostWrites => Check.LostWrites + (DeclaredLost?.LostWrites ?? 0);
@@ -89,20 +89,20 @@ public sealed record Summary
     /// How many more nodes could have failed; null where nobody knows it, as in runs of earlier releases.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public BudgetFigures? Budget { get; init; }
+    public BudgetMetrics? Budget { get; init; }
 
     /// <summary>What became of an upgrade under load; null: there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public UpgradeFigures? Upgrade { get; init; }
+    public UpgradeMetrics? Upgrade { get; init; }
 
     /// <summary>What became of each node that came back empty (ECC).</summary>
-    public IReadOnlyList<RebuildFigures> Rebuilds { get => field ?? []; init; }
+    public IReadOnlyList<RebuildMetrics> Rebuilds { get => field ?? []; init; }
 
     /// <summary>What the cluster had declared LOST when the run ended; null: nothing.</summary>
-    public LossFigures? DeclaredLost { get; init; }
+    public LossMetrics? DeclaredLost { get; init; }
 
     /// <summary>Per node: what it used and whether it came back and caught up.</summary>
-    public required IReadOnlyList<NodeFigures> Nodes { get; init; }
+    public required IReadOnlyList<NodeTotals> Nodes { get; init; }
 
     /// <summary>The client's own counters (rounds, hedges, retries).</summary>
     public required IReadOnlyDictionary<string, long> ClientCounters { get; init; }
@@ -121,7 +121,7 @@ public sealed record PhaseSpan(string Name, long StartNs, long EndNs);
 /// but for the offered ones at the end: those are of every operation offered, in which one that brought no
 /// success takes for ever; null when that is the percentile. <see cref="LatencyPoint"/> reads them.
 /// </summary>
-public sealed record OperationFigures(
+public sealed record OperationSummary(
     string Phase, string Operation,
     long Ok, long NotFound, long Failed, long Unknown, long Corrupt, long Shed,
     double GoodputPerSecond, double? LatencyP50Us, double? LatencyP90Us, double? LatencyP99Us,
@@ -141,18 +141,18 @@ public sealed record OperationFigures(
 /// <summary>
 /// How long reads, writes, and either of them got no answer in a phase, see <see cref="DowntimeMeter"/>.
 /// </summary>
-public sealed record DowntimeFigures(string Phase, long ReadNs, long WriteNs, long EitherNs);
+public sealed record DowntimeMetrics(string Phase, long ReadNs, long WriteNs, long EitherNs);
 
 /// <summary>
 /// Keys that were ever written, by whether the read of all keys after the last fault was healed got an
 /// answer.
 /// </summary>
-public sealed record ReadBackFigures(long AnsweredKeys, long UnansweredKeys);
+public sealed record ReadBackMetrics(long AnsweredKeys, long UnansweredKeys);
 
 /// <summary>
 /// The checker's counts. Indefinite* are unknown writes that a later read saw, or never saw.
 /// </summary>
-public sealed record CheckFigures(
+public sealed record CheckMetrics(
     string Result, long Operations, long Keys, long AcknowledgedWrites, long LostWrites, long StaleReads,
     long CorruptReads, long IndefiniteWrites, long IndefiniteSeen, double CheckSeconds,
     string? Counterexample)
@@ -169,7 +169,7 @@ public sealed record CheckFigures(
 /// counts clients and nodes: an ECC client spreads what a Raft leader spreads, so nodes alone would flatter
 /// ECC. Null is what nodes do not tell.
 /// </summary>
-public sealed record ByteFigures(
+public sealed record ByteMetrics(
     long LogicalBytes, long? StoredPayloadBytes, long? StoredTotalBytes, double? StoredPerLogical,
     double? TheoryStoredPerLogical, long? ClientSentBytes, long? NodeSentBytes, long? NodeReceivedBytes,
     double? SentPerOperation, double? CpuMicrosPerOperation)
@@ -188,7 +188,7 @@ public sealed record ByteFigures(
 /// before the first record. Log is what a node's core holds of its log in memory, free room included; null
 /// where it holds none. Null where a node did not tell.
 /// </summary>
-public sealed record MemoryFigures(
+public sealed record MemoryMetrics(
     long? StoreTotalBytes, long? LogAllocatedBytes, long? GcHeapBytes, long? EmptyGcHeapBytes, long? RssBytes,
     long? EmptyRssBytes);
 
@@ -196,7 +196,7 @@ public sealed record MemoryFigures(
 /// Bytes on sockets while one phase did nothing but one operation: "load" puts every record, "final-read"
 /// gets every key, both with many in flight.
 /// </summary>
-public sealed record TrafficFigures(
+public sealed record TrafficMetrics(
     string Phase, string Operation, long Operations, long ClientSentBytes, long NodeSentBytes);
 
 /// <summary>
@@ -205,7 +205,7 @@ public sealed record TrafficFigures(
 /// unavailable as the sum of windows without success. Null when it never happened. By snapshot: a Raft node
 /// whose process began anew caught up by another's snapshot, not by entries alone.
 /// </summary>
-public sealed record FaultFigures(
+public sealed record FaultMetrics(
     int Id, string Kind, string Node, long? AppliedNs, long? HealedNs, long? DetectNs,
     long? UnavailableReadNs, long? UnavailableWriteNs, long? FirstSuccessNs, long? FullRecoveryNs,
     long? CaughtUpNs, long OkWhileDown, bool BySnapshot = false);
@@ -215,7 +215,7 @@ public sealed record FaultFigures(
 /// or lost; full redundancy is the time from the process's begin until the node voted in all slots, null: not
 /// within the run. Rebuilt are bytes of the node's own elements, read those it received for that.
 /// </summary>
-public sealed record RebuildFigures(
+public sealed record RebuildMetrics(
     int FaultId, string Node, string Standing, long SlotsReady, long Slots, long? FullRedundancyNs,
     long RebuiltBytes, long ReadBytes, double? ReadPerRebuilt);
 
@@ -225,32 +225,32 @@ public sealed record RebuildFigures(
 /// others. Lost writes are the acknowledged ones that went with the data: all of them where no key was
 /// answered, else that is not known and 0.
 /// </summary>
-public sealed record LossFigures(
+public sealed record LossMetrics(
     int EmptyNodes, int Tolerance, long RefusedKeys, long AnsweredKeys, long LostWrites = 0);
 
 /// <summary>One node over the measured time.</summary>
-public sealed record NodeFigures(
+public sealed record NodeTotals(
     string Node, double? CpuSeconds, long? MaxRssBytes, long? NetworkRxBytes, long? NetworkTxBytes,
     long? DiskWriteBytes, int Restarts, bool CaughtUp, string State)
 {
-    private static readonly Dictionary<NodeFigure, Func<NodeFigures, double?>> Fields = new()
+    private static readonly Dictionary<NodeMetric, Func<NodeTotals, double?>> Fields = new()
     {
-        [NodeFigure.Cpu] = n => n.CpuSeconds,
-        [NodeFigure.Rss] = n => n.MaxRssBytes,
-        [NodeFigure.Received] = n => n.NetworkRxBytes,
-        [NodeFigure.Sent] = n => n.NetworkTxBytes,
-        [NodeFigure.DiskWritten] = n => n.DiskWriteBytes,
+        [NodeMetric.Cpu] = n => n.CpuSeconds,
+        [NodeMetric.Rss] = n => n.MaxRssBytes,
+        [NodeMetric.Received] = n => n.NetworkRxBytes,
+        [NodeMetric.Sent] = n => n.NetworkTxBytes,
+        [NodeMetric.DiskWritten] = n => n.DiskWriteBytes,
     };
 
-    /// <summary>Figures that have no field of their own, by <see cref="NodeFigure.SummaryName"/>.</summary>
+    /// <summary>Metrics that have no field of their own, by <see cref="NodeMetric.SummaryName"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, double>? More { get; init; }
 
-    /// <summary>Any figure of nodes; null where it is not known.</summary>
-    public double? Of(NodeFigure figure) => Fields.TryGetValue(figure, out var field) ? field(this)
-        : More is not null && More.TryGetValue(figure.SummaryName, out var value) ? value
+    /// <summary>Any metric of nodes; null where it is not known.</summary>
+    public double? Of(NodeMetric metric) => Fields.TryGetValue(metric, out var field) ? field(this)
+        : More is not null && More.TryGetValue(metric.SummaryName, out var value) ? value
         : null;
 
-    /// <summary>True when the figure is kept in <see cref="More"/>.</summary>
-    public static bool IsMore(NodeFigure figure) => figure.IsSummarised && !Fields.ContainsKey(figure);
+    /// <summary>True when the metric is kept in <see cref="More"/>.</summary>
+    public static bool IsMore(NodeMetric metric) => metric.IsSummarised && !Fields.ContainsKey(metric);
 }

@@ -33,7 +33,7 @@ public sealed record SystemFacts
     /// <summary>What it stores and sends follows from its design by the formulas of the reports.</summary>
     public bool IsPredicted { get; init; }
 
-    /// <summary>Its nodes do not say what they store and send: such figures are empty.</summary>
+    /// <summary>Its nodes do not say what they store and send: such metrics are empty.</summary>
     public bool HidesStored { get; init; }
 
     /// <summary>What whoever compares it with others should know; null: nothing.</summary>

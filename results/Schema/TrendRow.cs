@@ -3,7 +3,7 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of a trend: the deciding figures of one run. Apache Otava reads such a file as it is: time column
+/// A row of a trend: the deciding metrics of one run. Apache Otava reads such a file as it is: time column
 /// <c>time</c>, attributes <c>commit</c>, <c>run</c> and <c>setup</c>, the others metrics.
 /// </summary>
 [CsvRecord]

@@ -12,7 +12,7 @@ public sealed record VerdictFile
     public required string Result { get; init; }
 
     /// <summary>The counts, as in the summary.</summary>
-    public required CheckFigures Counts { get; init; }
+    public required CheckMetrics Counts { get; init; }
 
     /// <summary>Keys that are not linearizable.</summary>
     public required long InvalidKeys { get; init; }

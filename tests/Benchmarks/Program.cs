@@ -3,10 +3,10 @@ using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Jobs;
 using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
+using Testbed.Benchmarks.Commands;
 using Testbed.Benchmarks.Isal;
 using Testbed.Benchmarks.Micro;
 using Testbed.Benchmarks.Support;
-using Testbed.Benchmarks.Verbs;
 using Testbed.Erasure;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
@@ -17,10 +17,10 @@ namespace Testbed.Benchmarks;
 internal static class Program
 {
     private const int StoreKeys = 100_000;
-    private const int MostStoreKeys = 50_000_000;
+    private const int MaxStoreKeys = 50_000_000;
 
     // Ten thousand of them are loaded.
-    private const int MostStreamedBytes = 64 * 1024;
+    private const int MaxStreamedBytes = 64 * 1024;
     private static readonly TimeSpan CodecSample = TimeSpan.FromMilliseconds(20);
 
     private const int LogBytes = 512 * 1024 * 1024;
@@ -38,11 +38,11 @@ internal static class Program
     private static readonly TimeSpan LoadWarmup = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LoadMeasured = TimeSpan.FromSeconds(3);
 
-    // A verb that takes longer has met something broken; containers are started and loaded many times, and
+    // A command that takes longer has met something broken; containers are started and loaded many times, and
     // long histories written and read.
-    private static readonly TimeSpan VerbLimit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan ContainersLimit = TimeSpan.FromMinutes(6);
-    private static readonly TimeSpan LongLimit = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ContainersTimeout = TimeSpan.FromMinutes(6);
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(15);
 
     public static async Task<int> Main(string[] args)
     {
@@ -52,34 +52,34 @@ internal static class Program
             key.Cancel = true;
             cancel.Cancel();
         };
-        var verb = args.Length > 0 ? args[0] : "";
-        if (verb == "micro")
+        var command = args.Length > 0 ? args[0] : "";
+        if (command == "micro")
         {
             return Micro(args.Length > 1 ? args[1] : "*");
         }
 
-        if (verb == EchoStore.Verb && args.Length == 3)
+        if (command == EchoStore.CliCommand && args.Length == 3)
         {
             return await EchoStore.RunAsync(args[1], args[2]).ConfigureAwait(false);
         }
 
-        if (verb == CheckerVerb.FileVerb && args.Length == 2)
+        if (command == CheckerCommand.FileCommand && args.Length == 2)
         {
-            return CheckerVerb.CheckFile(args[1]);
+            return CheckerCommand.CheckFile(args[1]);
         }
 
-        if (verb is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
+        if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
             or "containers" or "idle"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "machine")
-            || args.Length > MostArguments(verb)
-            || (verb == "store" && !TryNumber(args, StoreKeys, MostStoreKeys, out _))
-            || (verb == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
-            || (verb == "stream" && !TryNumber(args, StreamVerb.UsualValueBytes, MostStreamedBytes, out _)))
+            || args.Length > MaxArguments(command)
+            || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
+            || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
+            || (command == "stream" && !TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out _)))
         {
             return Usage();
         }
 
-        if (verb is "containers" or "recovery" or "unary" && args.Length > 1)
+        if (command is "containers" or "recovery" or "unary" && args.Length > 1)
         {
             // The node program may be named here, too.
             Environment.SetEnvironmentVariable(RunEnvironment.NodeProgramVariable, args[1]);
@@ -91,108 +91,108 @@ internal static class Program
         }
 
         Console.Out.WriteLine();
-        var limit = verb switch
+        var limit = command switch
         {
-            "containers" or "isal" or "recovery" or "checker" => ContainersLimit,
-            "store" or "unary" => LongLimit,
-            _ => VerbLimit,
+            "containers" or "isal" or "recovery" or "checker" => ContainersTimeout,
+            "store" or "unary" => LongTimeout,
+            _ => CommandTimeout,
         };
         cancel.CancelAfter(limit);
         try
         {
-            await RunAsync(verb, args, cancel.Token).ConfigureAwait(false);
+            await RunAsync(command, args, cancel.Token).ConfigureAwait(false);
             return 0;
         }
         catch (OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"{verb}: interrupted, or not done within {limit}")
+            await Console.Error.WriteLineAsync($"{command}: interrupted, or not done within {limit}")
                 .ConfigureAwait(false);
             return 130;
         }
         catch (Exception e) when (e is ClusterStartException or NodeControlException or TimeoutException
             or InvalidOperationException or ArgumentException)
         {
-            await Console.Error.WriteLineAsync($"{verb}: {e.Message}").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"{command}: {e.Message}").ConfigureAwait(false);
             return 1;
         }
     }
 
-    private static int MostArguments(string verb) =>
-        verb switch
+    private static int MaxArguments(string command) =>
+        command switch
         {
             "store" or "isal" => 3,
             "containers" or "recovery" or "unary" or "stream" => 2,
             _ => 1,
         };
 
-    /// <summary>The number behind a verb, or the usual one; false when it is none or too large.</summary>
-    private static bool TryNumber(string[] args, int usual, int most, out int number)
+    /// <summary>The number behind a command, or the usual one; false when it is none or too large.</summary>
+    private static bool TryNumber(string[] args, int usual, int max, out int number)
     {
         number = usual;
         return args.Length < 2
             || (int.TryParse(args[1], NumberStyles.None, CultureInfo.InvariantCulture, out number)
-            && number > 0 && number <= most);
+            && number > 0 && number <= max);
     }
 
-    private static async Task RunAsync(string verb, string[] args, CancellationToken cancel)
+    private static async Task RunAsync(string command, string[] args, CancellationToken cancel)
     {
-        switch (verb)
+        switch (command)
         {
             case "store":
-                TryNumber(args, StoreKeys, MostStoreKeys, out var keys);
-                StoreVerb.Run(Console.Out, keys, args.ElementAtOrDefault(2), cancel);
+                TryNumber(args, StoreKeys, MaxStoreKeys, out var keys);
+                StoreCommand.Run(Console.Out, keys, args.ElementAtOrDefault(2), cancel);
                 break;
             case "codec":
-                CodecVerb.Run(Console.Out, CodecSample,
+                CodecCommand.Run(Console.Out, CodecSample,
                     Kernel.Named(Environment.GetEnvironmentVariable("TESTBED_SIMD")));
                 break;
             case "isal":
-                IsalVerb.Run(Console.Out, Path.Combine("artifacts", "isal"), IsalRounds, IsalSample,
+                IsalCommand.Run(Console.Out, Path.Combine("artifacts", "isal"), IsalRounds, IsalSample,
                     Kernel.Named(Environment.GetEnvironmentVariable("TESTBED_SIMD")),
                     IsalOptions.Parse(args.AsSpan(1))!, cancel);
                 break;
             case "load":
-                await LoadVerb.RunAsync(Console.Out, LoadWarmup, LoadMeasured, cancel).ConfigureAwait(false);
+                await LoadCommand.RunAsync(Console.Out, LoadWarmup, LoadMeasured, cancel).ConfigureAwait(false);
                 break;
             case "log":
-                LogVerb.Run(Console.Out, DiskFolder.Find(), LogBytes, LogRounds, LogGroups);
+                LogCommand.Run(Console.Out, DiskDirectory.Find(), LogBytes, LogRounds, LogGroups);
                 break;
             case "checker":
-                CheckerVerb.Run(Console.Out, 1, cancel);
+                CheckerCommand.Run(Console.Out, 1, cancel);
                 break;
             case "containers":
-                await ContainersVerb.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await ContainersCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
             case "stream":
-                TryNumber(args, StreamVerb.UsualValueBytes, MostStreamedBytes, out var bytes);
-                await StreamVerb.RunAsync(Console.Out, bytes, cancel).ConfigureAwait(false);
+                TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out var bytes);
+                await StreamCommand.RunAsync(Console.Out, bytes, cancel).ConfigureAwait(false);
                 break;
             case "adapters":
-                await AdaptersVerb.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel)
+                await AdaptersCommand.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel)
                     .ConfigureAwait(false);
                 break;
             case "gateway":
-                await GatewayVerb.RunAsync(Console.Out, new GatewayOptions(), cancel).ConfigureAwait(false);
+                await GatewayCommand.RunAsync(Console.Out, new GatewayOptions(), cancel).ConfigureAwait(false);
                 break;
             case "recovery":
-                await RecoveryVerb.RunAsync(
+                await RecoveryCommand.RunAsync(
                     Console.Out, RecoveryRecords, RecoveryRounds, RecoveryQuiet, cancel)
                     .ConfigureAwait(false);
                 break;
             case "unary":
-                await UnaryVerb.RunAsync(Console.Out, new UnaryOptions(), cancel).ConfigureAwait(false);
+                await UnaryCommand.RunAsync(Console.Out, new UnaryOptions(), cancel).ConfigureAwait(false);
                 break;
             case "idle":
-                await IdleVerb.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await IdleCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
             case "machine":
                 Console.Out.WriteLine(Machine.InOneLine());
                 break;
             case "links":
-                await LinksVerb.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await LinksCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
             default:
-                await ClusterVerb.RunAsync(Console.Out, cancel).ConfigureAwait(false);
+                await ClusterCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
         }
     }
@@ -218,9 +218,9 @@ internal static class Program
     {
         Console.Error.WriteLine(
             """
-            usage: dotnet run -c Release --project tests/Benchmarks -- <verb>
-            TESTBED_NODE_PROGRAM names the nodes of all, such as a native build. take.sh puts what most verbs print
-            into docs/BENCHMARKS.md.
+            usage: dotnet run -c Release --project tests/Benchmarks -- <command>
+            TESTBED_NODE_PROGRAM names the nodes of all, such as a native build. take.sh puts what most commands print
+            into docs/design/benchmarks.md.
               micro [filter]  microbenchmarks (BenchmarkDotNet): codec, store, messages, log; filter '*Store*'
               codec           GB/s of the erasure code; with TESTBED_SIMD=NAME by that kernel
               isal [SIZES] [apart]
@@ -232,7 +232,7 @@ internal static class Program
               recovery        MB/s with which real Raft nodes come back by their log, and by a snapshot under puts
               load            operations/s and cost per operation of the load generator without a cluster
               checker         seconds to the verdict on histories of 1 and 10 million operations, and the most memory
-              idle            processor time of nodes that nobody asks
+              idle            CPU time of nodes that nobody asks
               stream [BYTES]  gets/s between one client and one node process, of values of 1,024 bytes or so many
               links           what the link proxy costs a get: the same node with and without it
               gateway         unary calls to a node that carries operations out against the client's own streams

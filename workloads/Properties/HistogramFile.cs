@@ -10,7 +10,7 @@ namespace Testbed.Workloads.Properties;
 internal static class HistogramFile
 {
     private const int MaxBuckets = 1_000_000;
-    private static readonly char[] Blanks = [' ', '\t', ';', ','];
+    private static readonly char[] Whitespace = [' ', '\t', ';', ','];
 
     /// <summary>The lengths it describes; null after adding an error.</summary>
     public static LengthSpec? Read(WorkloadFile file, List<string> errors, List<string> warnings)
@@ -104,7 +104,7 @@ internal static class HistogramFile
     }
 
     private static string[] Words(string line) => line.TrimStart().StartsWith('#') ? []
-        : line.Split(Blanks, StringSplitOptions.RemoveEmptyEntries);
+        : line.Split(Whitespace, StringSplitOptions.RemoveEmptyEntries);
 
     private static bool TryNumber(string text, long min, out long value) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value)

@@ -37,8 +37,8 @@ public static partial class FaultKinds
     {
         Name = "replace",
         Does = "the process is gone at once, and all its data",
-        Means = "SIGKILL, data folder removed",
-        Evidence = "exit code 137, folder removed",
+        Means = "SIGKILL, data directory removed",
+        Evidence = "exit code 137, directory removed",
         Undo = "a start as a new member; raft: the new incarnation votes in place of the old one",
         Word = "killed with its data",
         Fate = NodeFate.Ends,

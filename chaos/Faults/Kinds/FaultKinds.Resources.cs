@@ -14,8 +14,8 @@ public static partial class FaultKinds
         Field = "amount",
         Is = "a number of CPUs from 0.01 to 64, such as 0.2",
         Default = 0.2,
-        Least = 0.01,
-        Most = 64,
+        Min = 0.01,
+        Max = 64,
     };
 
     /// <summary>Too little of a CPU.</summary>

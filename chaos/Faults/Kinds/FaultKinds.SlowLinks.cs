@@ -17,8 +17,8 @@ public static partial class FaultKinds
         Is = "a time from 1ms to 10s, such as 50ms",
         Default = 0,
         Alone = 50_000_000,
-        Least = ShortestNanos,
-        Most = LongestNanos,
+        Min = ShortestNanos,
+        Max = LongestNanos,
     };
 
     /// <summary>By how much the delay is longer or shorter at times, in nanoseconds.</summary>
@@ -31,11 +31,11 @@ public static partial class FaultKinds
         Field = "jitter_ns",
         Is = "a time from 1ms to 10s, such as 10ms",
         Default = 0,
-        Least = ShortestNanos,
-        Most = LongestNanos,
+        Min = ShortestNanos,
+        Max = LongestNanos,
     };
 
-    /// <summary>Most bytes per second of each link and direction; 0: no limit.</summary>
+    /// <summary>Maximum bytes per second of each link and direction; 0: no limit.</summary>
     public static FaultArgument Rate { get; } = new()
     {
         Word = "rate",
@@ -45,8 +45,8 @@ public static partial class FaultKinds
         Field = "bytes_per_second",
         Is = "a number of bytes per second from 1KB to 1TB, such as 1MB",
         Default = 0,
-        Least = 1_000,
-        Most = 1e12,
+        Min = 1_000,
+        Max = 1e12,
     };
 
     /// <summary>Packets of 100 that are lost.</summary>
@@ -61,8 +61,8 @@ public static partial class FaultKinds
     /// <summary>Everything takes longer, both ways.</summary>
     public static FaultKind SlowLink { get; } = Slow(
         "slow-link",
-        "what passes between the node and anybody else, clients included, takes longer (`delay TIME`, 50 ms if "
-        + "nothing is said; `jitter TIME` more or less) or is limited (`rate SIZE` per second)",
+        "what passes between the node and anybody else, clients included, takes longer (`delay TIME`, 50 ms by "
+        + "default; `jitter TIME` more or less) or is limited (`rate SIZE` per second)",
         new LinkReach(Towards: true, From: true, Clients: true), "with slow links between them");
 
     /// <summary>What reaches the node takes longer.</summary>
@@ -79,10 +79,10 @@ public static partial class FaultKinds
     public static FaultKind LossyLink { get; } = new()
     {
         Name = "lossy-link",
-        Does = "packets of the node are lost (`loss PERCENT`, 5 if nothing is said), sent twice "
+        Does = "packets of the node are lost (`loss PERCENT`, 5 by default), sent twice "
             + "(`duplicate PERCENT`) or overtake others (`reorder PERCENT`)",
         Means = "the kernel's netem, through `tc`; with processes in a network namespace of their own",
-        Evidence = "share of packets that the kernel dropped and reordered, beside what was asked for",
+        Evidence = "share of packets that the kernel dropped and reordered, against what was requested",
         Undo = "netem removed",
         Word = "with lossy links",
         Fate = NodeFate.Answers,
@@ -96,7 +96,7 @@ public static partial class FaultKinds
         Name = name,
         Does = does,
         Means = "link proxy",
-        Evidence = "the delay measured beside the one asked for, bytes that waited for the rate",
+        Evidence = "the measured delay against the requested one, bytes that waited for the rate",
         Undo = "bytes flow at once; what they had taken meanwhile",
         Word = "with slow links",
         WordBetween = wordBetween,
@@ -117,7 +117,7 @@ public static partial class FaultKinds
         Is = "a number of packets of 100, such as 5",
         Default = 0,
         Alone = alone,
-        Least = 0.01,
-        Most = 100,
+        Min = 0.01,
+        Max = 100,
     };
 }

@@ -1,6 +1,6 @@
 namespace Testbed.Faults;
 
-/// <content>What goes wrong within a node: with its disk, power, clocks and processor.</content>
+/// <content>What goes wrong within a node: with its disk, power, clocks and CPU.</content>
 public static partial class FaultKinds
 {
     private const double Milli = 1_000_000;
@@ -8,7 +8,7 @@ public static partial class FaultKinds
 
     // As many as there may come.
     private const double EveryCall = 1_000_000;
-    private const string ToldNode = "the node itself, over its admin service";
+    private const string NodeAdminClient = "the node itself, over its admin service";
 
     /// <summary>The least time of a sync, in nanoseconds.</summary>
     public static FaultArgument SyncDelay { get; } = new()
@@ -21,11 +21,11 @@ public static partial class FaultKinds
         Is = "a time from 1ms to 10s, such as 20ms",
         Default = 0,
         Alone = 20 * Milli,
-        Least = Milli,
-        Most = 10 * Second,
+        Min = Milli,
+        Max = 10 * Second,
     };
 
-    /// <summary>Most syncs in a second; 0: no limit.</summary>
+    /// <summary>Maximum syncs in a second; 0: no limit.</summary>
     public static FaultArgument SyncRate { get; } = new()
     {
         Word = "rate",
@@ -33,8 +33,8 @@ public static partial class FaultKinds
         Field = "syncs_per_second",
         Is = "a number of syncs a second from 1 to 100000, such as 50",
         Default = 0,
-        Least = 1,
-        Most = 100_000,
+        Min = 1,
+        Max = 100_000,
     };
 
     /// <summary>How many of the next writes fail.</summary>
@@ -53,8 +53,8 @@ public static partial class FaultKinds
         Field = "losing_ns",
         Is = "a time of at most 30s, such as 200ms",
         Default = 200 * Milli,
-        Least = 0,
-        Most = 30 * Second,
+        Min = 0,
+        Max = 30 * Second,
     };
 
     /// <summary>How far a wall clock is ahead, in nanoseconds; below 0: behind.</summary>
@@ -68,8 +68,8 @@ public static partial class FaultKinds
         Is = "a time of at most 720h, such as 10s, or -10s to go back",
         Default = 0,
         Alone = 10 * Second,
-        Least = -720 * 3600 * Second,
-        Most = 720 * 3600 * Second,
+        Min = -720 * 3600 * Second,
+        Max = 720 * 3600 * Second,
     };
 
     /// <summary>How much faster clocks run, in hundredths; below 0: slower.</summary>
@@ -83,31 +83,31 @@ public static partial class FaultKinds
         Field = "drift_percent",
         Is = "a number from -50 to 50, such as 5",
         Default = 0,
-        Least = -50,
-        Most = 50,
+        Min = -50,
+        Max = 50,
     };
 
-    /// <summary>What a starving node gets of a processor.</summary>
+    /// <summary>What a starving node gets of a CPU.</summary>
     public static FaultArgument ShareLeft { get; } = new()
     {
         Word = "to",
         Reads = ShareText.Share,
         Placeholder = "SHARE",
         Field = "share",
-        Is = "a share of a processor from 0.05 to 0.9, such as 0.2 or 20%",
+        Is = "a share of a CPU from 0.05 to 0.9, such as 0.2 or 20%",
         Default = 0.2,
-        Least = 0.05,
-        Most = 0.9,
+        Min = 0.05,
+        Max = 0.9,
     };
 
     /// <summary>A disk that takes its time.</summary>
     public static FaultKind SlowDisk { get; } = new()
     {
         Name = "slow-disk",
-        Does = "each sync of the node's log takes `delay TIME` (20 ms if nothing is said), or only so many come in a "
+        Does = "each sync of the node's log takes `delay TIME` (20 ms by default), or only so many come in a "
             + "second (`rate SYNCS`)",
-        Means = ToldNode,
-        Evidence = "what a write takes, beside what it took before and what was asked for",
+        Means = NodeAdminClient,
+        Evidence = "what a write takes, against what it took before and what was requested",
         Undo = "as fast as the disk is; syncs that were held up",
         Word = "on a slow disk",
         Fate = NodeFate.Answers,
@@ -122,7 +122,7 @@ public static partial class FaultKinds
         Name = "disk-error",
         Does = "writes and syncs of the node's log fail from now on, or only so many (`writes N`, `syncs N`); at the "
             + "first one the node ends, for nobody knows what the disk holds then",
-        Means = ToldNode,
+        Means = NodeAdminClient,
         Evidence = "exit code 74, time until it ended",
         Undo = "a start: time until it serves",
         Word = "ended by errors of its disk",
@@ -136,9 +136,9 @@ public static partial class FaultKinds
     public static FaultKind PowerOff { get; } = new()
     {
         Name = "power-off",
-        Does = "the node's machine loses its power: for `losing TIME` (200 ms if nothing is said) no sync ends any "
+        Does = "the node's machine loses its power: for `losing TIME` (200 ms by default) no sync ends any "
             + "more, then the process is gone with all that it had not synced, and the last write is torn",
-        Means = ToldNode + ", then SIGKILL",
+        Means = NodeAdminClient + ", then SIGKILL",
         Evidence = "bytes that were never synced and are lost, exit code 137",
         Undo = "a start: time until it serves",
         Word = "without power",
@@ -155,10 +155,10 @@ public static partial class FaultKinds
     public static FaultKind Clock { get; } = new()
     {
         Name = "clock",
-        Does = "the node's wall clock jumps `by TIME` (10 s if nothing is said, `by -10s` goes back) and jumps back in "
+        Does = "the node's wall clock jumps `by TIME` (10 s by default, `by -10s` goes back) and jumps back in "
             + "the end, or its clocks run faster or slower (`drift PERCENT`)",
-        Means = ToldNode,
-        Evidence = "how far it is ahead and how much faster it runs, as measured beside what was asked for",
+        Means = NodeAdminClient,
+        Evidence = "how far it is ahead and how much faster it runs, measured against what was requested",
         Undo = "right again, as measured",
         Word = "with a wrong clock",
         Fate = NodeFate.Answers,
@@ -167,14 +167,14 @@ public static partial class FaultKinds
         Untested = "Clocks were wrong for what nodes decide, not for the system below them.",
     };
 
-    /// <summary>Too little of a processor, for any process.</summary>
+    /// <summary>Too little of a CPU, for any process.</summary>
     public static FaultKind Starve { get; } = new()
     {
         Name = "starve",
-        Does = "the node gets only a share of a processor (`to SHARE`, 0.2 if nothing is said): it runs and stands "
-            + "still in turns",
+        Does = "the node gets only a share of a CPU (`to SHARE`, 0.2 by default): it runs and is stopped "
+            + "in turns",
         Means = "SIGSTOP and SIGCONT in turns (not on Windows); containers: CPU quota",
-        Evidence = "share of the time in which it ran, beside what was asked for; containers: the kernel held it back",
+        Evidence = "share of the time in which it ran, against what was requested; containers: the kernel held it back",
         Undo = "SIGCONT: process state; containers: quota lifted",
         Word = "starved",
         Fate = NodeFate.Answers,
@@ -192,8 +192,8 @@ public static partial class FaultKinds
         Is = $"a number of {calls} from 1 to 1000000, such as 1",
         Default = 0,
         Alone = EveryCall,
-        Least = 1,
-        Most = EveryCall,
+        Min = 1,
+        Max = EveryCall,
     };
 
     private static Func<string, double?> Signed(Func<string, double?> reads) =>

@@ -68,7 +68,7 @@ internal static class Commands
         foreach (var (pair, passed) in proxy.Board.SlowPairs())
         {
             text.Append(CultureInfo.InvariantCulture, $"delay {pair} pieces {passed.Pieces} ")
-                .Append(CultureInfo.InvariantCulture, $"total_us {passed.TotalMicros} most_us {passed.MostMicros} ")
+                .Append(CultureInfo.InvariantCulture, $"total_us {passed.TotalMicros} most_us {passed.MaxMicros} ")
                 .Append(CultureInfo.InvariantCulture, $"queued {passed.Queued}\n");
         }
 

@@ -21,11 +21,11 @@ internal sealed class ControlTls
     }
 
     /// <summary>
-    /// With cert.pem and key.pem of a folder; null for no folder. Throws <see cref="LinkOptionsException"/>.
+    /// With cert.pem and key.pem of a directory; null for no directory. Throws <see cref="LinkOptionsException"/>.
     /// </summary>
-    public static ControlTls? Load(string? folder)
+    public static ControlTls? Load(string? directory)
     {
-        if (folder is null)
+        if (directory is null)
         {
             return null;
         }
@@ -33,7 +33,7 @@ internal sealed class ControlTls
         try
         {
             var own = X509Certificate2.CreateFromPemFile(
-                Path.Combine(folder, "cert.pem"), Path.Combine(folder, "key.pem"));
+                Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
             if (OperatingSystem.IsWindows())
             {
                 // As in the nodes: Windows shows no certificate whose key was never in one of its stores.
@@ -45,7 +45,7 @@ internal sealed class ControlTls
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new LinkOptionsException($"--certificates {folder}: {e.Message.ReplaceLineEndings(" ")}");
+            throw new LinkOptionsException($"--certificates {directory}: {e.Message.ReplaceLineEndings(" ")}");
         }
     }
 

@@ -61,8 +61,8 @@ internal sealed partial class LinkConnection
 
             if (!hasEnded && bytes < (pace?.Window ?? BufferBytes))
             {
-                var most = Math.Min(BufferBytes, pace?.Piece ?? BufferBytes);
-                reading ??= ReadAsync(flow.Source!, buffer[..most]);
+                var max = Math.Min(BufferBytes, pace?.Piece ?? BufferBytes);
+                reading ??= ReadAsync(flow.Source!, buffer[..max]);
             }
 
             due ??= underWay.Count == 0 ? null : UntilAsync(first.DueAt);

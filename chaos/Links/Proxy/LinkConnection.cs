@@ -19,7 +19,7 @@ internal sealed partial class LinkConnection(
 
     // A flow that never has to wait would keep its thread from all others.
     private const int TurnsWithoutWait = 16;
-    private static readonly TimeSpan DialLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
 
     // Never disposed: both pumps may still look at it, and without a timer there is nothing to free.
     private readonly CancellationTokenSource _end = new();
@@ -76,7 +76,7 @@ internal sealed partial class LinkConnection(
 
     /// <summary>
     /// The handshake of TCP needs both directions: a connection made while either is stalled gets no further
-    /// until neither is, and over a slow link it takes the way there and back.
+    /// until neither is, and over a slow link it takes a round trip.
     /// </summary>
     private async Task OpenAsync()
     {
@@ -109,7 +109,7 @@ internal sealed partial class LinkConnection(
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
-        limit.CancelAfter(DialLimit);
+        limit.CancelAfter(DialTimeout);
         try
         {
             await server.ConnectAsync(target, limit.Token).ConfigureAwait(false);

@@ -5,9 +5,9 @@ namespace Testbed.Links;
 /// <summary>What has passed over a slow link since it is slow.</summary>
 /// <param name="Pieces">Pieces, as they were read.</param>
 /// <param name="TotalMicros">The time they took, all together.</param>
-/// <param name="MostMicros">The most that one took.</param>
+/// <param name="MaxMicros">The most that one took.</param>
 /// <param name="Queued">Pieces that had to wait because the link was busy with others.</param>
-internal readonly record struct PaceFigures(long Pieces, long TotalMicros, long MostMicros, long Queued);
+internal readonly record struct PaceMetrics(long Pieces, long TotalMicros, long MaxMicros, long Queued);
 
 /// <summary>
 /// When the bytes of one pair arrive while their link is slow. All connections between the two share it, as
@@ -16,38 +16,38 @@ internal readonly record struct PaceFigures(long Pieces, long TotalMicros, long 
 internal sealed class LinkPace(LinkRule rule)
 {
     // As much as a usual TCP connection has under way at most.
-    private const int MostUnderWay = 4 << 20;
+    private const int MaxUnderWay = 4 << 20;
 
     // What a slow router keeps of one connection: with more, others would wait for long.
-    private const double MostQueuedSeconds = 0.1;
+    private const double MaxQueuedSeconds = 0.1;
 
     // So many pieces a second at least, so that connections take turns.
     private const int TurnsPerSecond = 100;
-    private const int LeastPiece = 1024;
+    private const int MinPiece = 1024;
 
     private readonly Lock _lock = new();
     private long _freeAt;
-    private PaceFigures _figures;
+    private PaceMetrics _metrics;
 
     /// <summary>How slow the link is.</summary>
     public LinkRule Rule => rule;
 
     /// <summary>Bytes that one connection may have under way before no more are read.</summary>
-    public int Window { get; } = rule.BytesPerSecond == 0 ? MostUnderWay : (int)Math.Clamp(
-        rule.BytesPerSecond * (rule.Delay.TotalSeconds + MostQueuedSeconds), LeastPiece, MostUnderWay);
+    public int Window { get; } = rule.BytesPerSecond == 0 ? MaxUnderWay : (int)Math.Clamp(
+        rule.BytesPerSecond * (rule.Delay.TotalSeconds + MaxQueuedSeconds), MinPiece, MaxUnderWay);
 
-    /// <summary>Most bytes that are read at once.</summary>
-    public int Piece { get; } = rule.BytesPerSecond == 0 ? MostUnderWay : (int)Math.Clamp(
-        rule.BytesPerSecond / TurnsPerSecond, LeastPiece, MostUnderWay);
+    /// <summary>Maximum bytes that are read at once.</summary>
+    public int Piece { get; } = rule.BytesPerSecond == 0 ? MaxUnderWay : (int)Math.Clamp(
+        rule.BytesPerSecond / TurnsPerSecond, MinPiece, MaxUnderWay);
 
     /// <summary>What has passed.</summary>
-    public PaceFigures Figures
+    public PaceMetrics Metrics
     {
         get
         {
             lock (_lock)
             {
-                return _figures;
+                return _metrics;
             }
         }
     }
@@ -64,7 +64,7 @@ internal sealed class LinkPace(LinkRule rule)
 
         lock (_lock)
         {
-            _figures = _figures with { Queued = _figures.Queued + (_freeAt > readAt ? 1 : 0) };
+            _metrics = _metrics with { Queued = _metrics.Queued + (_freeAt > readAt ? 1 : 0) };
             _freeAt = Math.Max(readAt, _freeAt) + Ticks(bytes / rule.BytesPerSecond);
             return _freeAt + delay;
         }
@@ -76,11 +76,11 @@ internal sealed class LinkPace(LinkRule rule)
         var micros = (long)took.TotalMicroseconds;
         lock (_lock)
         {
-            _figures = _figures with
+            _metrics = _metrics with
             {
-                Pieces = _figures.Pieces + 1,
-                TotalMicros = _figures.TotalMicros + micros,
-                MostMicros = Math.Max(_figures.MostMicros, micros),
+                Pieces = _metrics.Pieces + 1,
+                TotalMicros = _metrics.TotalMicros + micros,
+                MaxMicros = Math.Max(_metrics.MaxMicros, micros),
             };
         }
     }

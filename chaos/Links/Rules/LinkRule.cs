@@ -22,7 +22,7 @@ internal readonly record struct LinkRule
     /// <summary>By how much the delay is longer or shorter at times.</summary>
     public TimeSpan Jitter { get; init; }
 
-    /// <summary>Most bytes that pass in a second; 0: no limit.</summary>
+    /// <summary>Maximum bytes that pass in a second; 0: no limit.</summary>
     public double BytesPerSecond { get; init; }
 
     /// <summary>True when bytes simply pass.</summary>

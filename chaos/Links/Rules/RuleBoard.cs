@@ -31,11 +31,11 @@ internal sealed class RuleBoard
     public int PairOf(string pair) => _pairs[pair];
 
     /// <summary>The pairs whose links are slow, with what has passed there since they are.</summary>
-    public IEnumerable<(string Pair, PaceFigures Figures)> SlowPairs()
+    public IEnumerable<(string Pair, PaceMetrics Metrics)> SlowPairs()
     {
         var rules = Current;
         return _pairs.Where(pair => rules.PaceOf(pair.Value) is not null)
-            .Select(pair => (pair.Key, rules.PaceOf(pair.Value)!.Figures));
+            .Select(pair => (pair.Key, rules.PaceOf(pair.Value)!.Metrics));
     }
 
     /// <summary>True when a rule can be about this pair.</summary>

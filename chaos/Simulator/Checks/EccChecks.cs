@@ -382,12 +382,12 @@ internal sealed class EccChecks : IClusterChecks
         }
 
         var without = candidates - holders;
-        var least = Math.Max(knowsWithout ? 0 : 1, _code.Quorum - without);
-        if (candidates >= _code.Quorum && least < fin.Width)
+        var min = Math.Max(knowsWithout ? 0 : 1, _code.Quorum - without);
+        if (candidates >= _code.Quorum && min < fin.Width)
         {
             throw new SimulationViolation(
                 $"E4: {_code.Quorum} nodes can show {fin} of key {key} and "
-                    + $"hold {least} elements of it, {by}");
+                    + $"hold {min} elements of it, {by}");
         }
     }
 

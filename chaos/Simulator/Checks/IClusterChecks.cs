@@ -4,7 +4,7 @@ namespace Testbed.Simulator;
 
 /// <summary>
 /// What a checker over a whole cluster is told. Each method throws <see cref="SimulationViolation"/> when
-/// something must not be; ids are those of docs/INVARIANTS.md.
+/// something must not be; ids are those of docs/design/invariants.md.
 /// </summary>
 internal interface IClusterChecks
 {

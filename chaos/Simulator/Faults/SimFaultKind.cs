@@ -19,7 +19,7 @@ internal sealed class SimFaultKind
     public Func<ClusterShape, bool> Suits { get; init; } = _ => true;
 
     /// <summary>How long it lasts at most when it is drawn.</summary>
-    public Func<ClusterShape, long> MostMicros { get; init; } = shape => shape.FaultMicros;
+    public Func<ClusterShape, long> MaxMicros { get; init; } = shape => shape.FaultMicros;
 
     /// <summary>How many nodes it takes away, of so many.</summary>
     public Func<SimFault, int, int> Takes { get; init; } = (_, _) => 0;

@@ -24,20 +24,20 @@ internal sealed class SimulatedFaults
 
     private readonly Option<string[]> _faults = Values.Many(
         "--fault", "FAULT",
-        "A fault instead of those the seed draws, such as \"kill:leader@2s for 1s\"; may come many times.");
+        "A fault instead of the seed's random ones, such as \"kill:leader@2s for 1s\"; repeatable.");
 
     private readonly Option<string> _chaos = Values.Word(
         Flags.Chaos.Name, Flags.Chaos.Default,
-        "Each seed draws faults as 'harness run --chaos' does, instead of its usual ones.",
+        "Random faults as in 'harness run --chaos', instead of the simulator's own.",
         [.. Flags.Chaos.Form.Words]);
 
     private readonly Option<string?> _plan = Values.Text(
-        PlanName, "RUN", "The faults of a run: its folder, its name or a --label of it, or latest.");
+        PlanName, "RUN", "The faults of a run: its directory, its name or a --label of it, or latest.");
 
     /// <summary>All of them.</summary>
     public Option[] All => [_faults, _chaos, _plan];
 
-    /// <summary>What was typed; throws <see cref="UsageException"/> or what the run's folder does.</summary>
+    /// <summary>What was typed; throws <see cref="UsageException"/> or what the run's directory does.</summary>
     /// <param name="parse">The command line.</param>
     /// <param name="context">Where.</param>
     /// <param name="strategies">Whose cores run.</param>
@@ -80,7 +80,7 @@ internal sealed class SimulatedFaults
     private static FaultPlan RecordedBy(
         string run, CliContext context, IReadOnlyList<SimulatedStrategy> strategies)
     {
-        var manifest = RunFolder.Open(RunChoice.Resolve(run, context)).ReadManifest();
+        var manifest = RunDirectory.Open(RunChoice.Resolve(run, context)).ReadManifest();
         var plan = FaultPlan.FromJson(manifest.FaultPlan ?? "");
         var isLed = plan.Faults.Any(fault =>
             fault.Kind.IsMembership || fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);

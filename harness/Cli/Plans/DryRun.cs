@@ -18,7 +18,7 @@ internal static class DryRun
     {
         ResultsRoot.RequireReachable(options.ResultsRoot);
         var run = await PreparedRun.OfAsync(options, cancel).ConfigureAwait(false);
-        Write(context, [.. PlanText.Of(run), ("folder", PlanText.FolderOf(run)),
+        Write(context, [.. PlanText.Of(run), ("directory", PlanText.DirectoryOf(run)),
             ("takes", PlanText.Time(PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
     }
@@ -28,15 +28,15 @@ internal static class DryRun
         RunOptions options, CliContext context, CancellationToken cancel)
     {
         ResultsRoot.RequireReachable(options.ResultsRoot);
-        var folder = Path.Combine(options.ResultsRoot, "find-rate-TIME");
+        var directory = Path.Combine(options.ResultsRoot, "find-rate-TIME");
         var run = await PreparedRun.OfAsync(
-            SearchedRun.At(options, options.RatePerSecond ?? 0, 0, Path.Combine(folder, "runs")), cancel)
+            SearchedRun.At(options, options.RatePerSecond ?? 0, 0, Path.Combine(directory, "runs")), cancel)
             .ConfigureAwait(false);
         Write(context, [.. PlanText.Of(run),
             ("runs", FormattableString.Invariant(
-                $"about {SearchedRun.UsualCount}; this is the first, the others have another rate and seed")),
-            ("folder", folder),
-            ("takes", PlanText.Time(SearchedRun.UsualCount * PlanText.SecondsOf(run)))]);
+                $"about {SearchedRun.TypicalCount}; this is the first, the others have another rate and seed")),
+            ("directory", directory),
+            ("takes", PlanText.Time(SearchedRun.TypicalCount * PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
     }
 
@@ -46,12 +46,12 @@ internal static class DryRun
     {
         var root = options.Run.ResultsRoot;
         ResultsRoot.RequireReachable(root);
-        var folder = ("folder", Path.Combine(root, "compare-TIME"));
+        var directory = ("directory", Path.Combine(root, "compare-TIME"));
         if (options.Strategies.Count == 0)
         {
             var refusal = ComparisonReport.Refusal(options.Baseline, options.Candidate, options.Force);
             Write(context, [("baseline", string.Join(", ", options.Baseline)),
-                ("candidate", string.Join(", ", options.Candidate)), folder]);
+                ("candidate", string.Join(", ", options.Candidate)), directory]);
             context.Out.Write(refusal);
             return refusal is null ? ExitCodes.Ok : ExitCodes.Usage;
         }
@@ -72,7 +72,7 @@ internal static class DryRun
         var rounds = options.Strategies.Count > 2 ? "round" : "pair";
         Write(context, [("runs", FormattableString.Invariant(
             $"{runs.Count * options.Repeat}, in turns; the seed rises by 1 after each second {rounds}")),
-            folder, ("takes", PlanText.Time(seconds))]);
+            directory, ("takes", PlanText.Time(seconds))]);
         foreach (var run in runs)
         {
             var exitCode = await JudgeAsync(run, context, cancel).ConfigureAwait(false);

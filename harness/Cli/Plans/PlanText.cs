@@ -11,7 +11,7 @@ namespace Testbed.Harness.Cli.Plans;
 internal static class PlanText
 {
     /// <summary>What starting, reading back, checking and drawing take beside the load, roughly.</summary>
-    private const double UsualSeconds = 8;
+    private const double DefaultSeconds = 8;
 
     /// <summary>How many records a second are loaded and read back, roughly.</summary>
     private const double RecordsPerSecond = 10_000;
@@ -27,8 +27,8 @@ internal static class PlanText
                 : "as fast as the clients can")
             + (o.Generators == 0 ? "" : Text($", from {o.Generators} generator{(o.Generators == 1 ? "" : "s")}"))
             + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
-            + Text($"; given up after {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
-            + (o.SeedGiven ? "" : Text($", drawn now: --seed {o.Seed} keeps it")));
+            + Text($"; timeout {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
+            + (o.SeedGiven ? "" : Text($", random: --seed {o.Seed} keeps it")));
         yield return ("phases", string.Join(", ",
             PlannedPhases.Of(run.Plan, o.WarmupNanos, o.DurationNanos, o.UpgradeAtNanos)
                 .Select(phase => $"{phase.Name} from {Seconds(phase.FromNanos)}")
@@ -59,13 +59,13 @@ internal static class PlanText
         }
     }
 
-    /// <summary>The folder that would be written; time and last word are those of the start.</summary>
-    public static string FolderOf(PreparedRun run) => Path.Combine(run.Options.ResultsRoot,
-        RunFolder.NameOf("TIME", run.Options.Strategy, run.Workload.Name, run.FaultWord, "ID"));
+    /// <summary>The directory that would be written; time and last word are those of the start.</summary>
+    public static string DirectoryOf(PreparedRun run) => Path.Combine(run.Options.ResultsRoot,
+        RunDirectory.NameOf("TIME", run.Options.Strategy, run.Workload.Name, run.FaultWord, "ID"));
 
     /// <summary>How long a run takes, roughly.</summary>
     public static double SecondsOf(PreparedRun run) =>
-        ((run.Options.WarmupNanos + run.Options.DurationNanos) / 1e9) + UsualSeconds
+        ((run.Options.WarmupNanos + run.Options.DurationNanos) / 1e9) + DefaultSeconds
         + (2 * run.Workload.InsertCount / RecordsPerSecond);
 
     /// <summary>A rough time.</summary>
@@ -76,9 +76,9 @@ internal static class PlanText
     {
         ClusterKind.Attach => "runs already at " + string.Join(",", o.AttachTo),
         ClusterKind.Docker => (o.NodeImage ?? o.System.Image) is { } image ? "containers of " + image
-            : "containers with " + (o.System.Program ?? o.NodeProgram ?? "the node program beside the harness"),
+            : "containers with " + (o.System.Program ?? o.NodeProgram ?? "the node program next to the harness"),
         ClusterKind.Kubernetes => "Pods of " + (o.NodeImage ?? o.System.Image ?? o.Kube.Image),
-        _ => "processes of " + (o.System.Program ?? o.NodeProgram ?? "the node program beside the harness")
+        _ => "processes of " + (o.System.Program ?? o.NodeProgram ?? "the node program next to the harness")
             + (o.BasePort == 0 ? "" : Text($" from port {o.BasePort} on")),
     };
 
@@ -86,12 +86,12 @@ internal static class PlanText
     {
         var all = w.Weights.Sum();
         var fields = w.LengthIsOfRecord ? 1 : w.FieldCount;
-        var (least, most) = (w.Length.Min * fields, w.Length.Max * fields);
+        var (min, max) = (w.Length.Min * fields, w.Length.Max * fields);
         var mix = Enum.GetValues<OperationType>().Where(type => w.Weights[(int)type] > 0)
             .Select(type => Text($"{100 * w.Weights[(int)type] / all:0.##} % {OperationNames.Of(type)}"));
         return w.Name + ": " + string.Join(", ", mix)
             + Text($"; {w.InsertCount:N0} records of ")
-            + (least == most ? Text($"{most:N0} bytes") : Text($"{least:N0} to {most:N0} bytes"));
+            + (min == max ? Text($"{max:N0} bytes") : Text($"{min:N0} to {max:N0} bytes"));
     }
 
     private static string Limits(RunOptions o)

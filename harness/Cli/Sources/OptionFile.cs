@@ -14,10 +14,10 @@ internal static partial class OptionFile
 {
     /// <summary>The lines of a file; throws <see cref="UsageException"/> with one line.</summary>
     /// <param name="path">As it was typed, and as errors name it.</param>
-    /// <param name="folder">Where relative paths begin.</param>
-    public static IReadOnlyList<OptionLine> Read(string path, string folder)
+    /// <param name="directory">Where relative paths begin.</param>
+    public static IReadOnlyList<OptionLine> Read(string path, string directory)
     {
-        var text = TypedFile.Read(OptionSources.File, path, folder);
+        var text = TypedFile.Read(OptionSources.File, path, directory);
         var lines = (JsonOptions.IsIn(text) ? JsonOptions.Lines(path, text) : Lines(path, text)).ToList();
         return lines.Count > 0 ? lines
             : throw new UsageException($"--options: {path} has no option; write one a line, such as rate=500");

@@ -15,30 +15,30 @@ internal static class OptionSources
     /// <summary>Commands without it take the command line alone.</summary>
     public static readonly Flag<string?> File = new(
         "--options", Forms.Text("FILE")!,
-        "File with further options: one a line, such as rate=500, or a JSON object. Variables such as "
-        + "TESTBED_RATE come before it, the command line before both.");
+        "File with further options: one a line, such as rate=500, or a JSON object. Environment variables such as "
+        + "TESTBED_RATE override it, and the command line overrides both.");
 
     /// <param name="parse">The command line.</param>
     /// <param name="context">Where.</param>
     /// <param name="takesVariables">False for a run that is made again: it stays as it was.</param>
     public static RunSpec Read(ParseResult parse, CliContext context, bool takesVariables = true)
     {
-        var verb = (Verb)parse.CommandResult.Command;
-        var spec = RunSpec.Read(Typed(parse), context.Folder);
-        if (takesVariables && verb.Flags.Contains(File))
+        var command = (CliCommand)parse.CommandResult.Command;
+        var spec = RunSpec.Read(Typed(parse), context.DirectoryPath);
+        if (takesVariables && command.Flags.Contains(File))
         {
-            spec = Over(OfVariables(verb, context));
+            spec = Over(OfVariables(command, context));
         }
 
-        return spec.Get(File) is { } path ? Over(OfFile(verb, path, context)).Without(File) : spec;
+        return spec.Get(File) is { } path ? Over(OfFile(command, path, context)).Without(File) : spec;
 
         RunSpec Over(IEnumerable<FlagText> lower) =>
-            spec.Over(RunSpec.Read(lower.Where(text => spec.Admits(text.Flag)), context.Folder));
+            spec.Over(RunSpec.Read(lower.Where(text => spec.Admits(text.Flag)), context.DirectoryPath));
     }
 
     /// <summary>The variables that a command reads.</summary>
-    public static IEnumerable<(string Name, Flag Flag)> Variables(Verb verb) =>
-        from flag in verb.Flags
+    public static IEnumerable<(string Name, Flag Flag)> Variables(CliCommand command) =>
+        from flag in command.Flags
         where !flag.IsHidden && flag != Flags.NodeProgram // Its variable is for the built-in stores alone.
         from name in flag.Variables
         select (name, flag);
@@ -50,40 +50,40 @@ internal static class OptionSources
     public static IEnumerable<(string Name, string Text)> OfArguments(Manifest manifest, ParseResult now)
     {
         var parse = now.RootCommandResult.Command.Parse(AgainCommand.Arguments(manifest), now.Configuration);
-        var verb = parse.CommandResult.Command.Name;
-        UsageException.ThrowIf(verb is not ("run" or "compare"), $"{manifest.RunId} was made by no harness run");
+        var command = parse.CommandResult.Command.Name;
+        UsageException.ThrowIf(command is not ("run" or "compare"), $"{manifest.RunId} was made by no harness run");
         if (parse.Errors.Count > 0)
         {
             throw new UsageException($"{manifest.RunId} cannot be made again: {UsageErrors.Lines(parse)[0]}");
         }
 
         var said = Typed(parse).Select(text => (text.Flag.Name, text.Text));
-        return verb == "run" ? said : EarlierRun.OfComparison(manifest, said);
+        return command == "run" ? said : EarlierRun.OfComparison(manifest, said);
     }
 
     private static IEnumerable<FlagText> Typed(ParseResult parse) =>
         from result in parse.CommandResult.Children.OfType<OptionResult>()
         where !result.Implicit
-        join flag in ((Verb)parse.CommandResult.Command).Flags on result.Option.Name equals flag.Name
+        join flag in ((CliCommand)parse.CommandResult.Command).Flags on result.Option.Name equals flag.Name
         from text in result.Tokens.Select(token => token.Value).DefaultIfEmpty("")
         select new FlagText(
             flag, text, Origin.Given, result.IdentifierToken?.Value is ['-', '-', ..] name ? name : null);
 
     /// <summary>Several values of an option stand in one variable on a line each.</summary>
-    private static IEnumerable<FlagText> OfVariables(Verb verb, CliContext context) =>
-        from variable in Variables(verb)
+    private static IEnumerable<FlagText> OfVariables(CliCommand command, CliContext context) =>
+        from variable in Variables(command)
         let all = context.Variables.GetValueOrDefault(variable.Name, "")
         from text in variable.Flag.Form.IsRepeatable ? all.ReplaceLineEndings("\n").Split('\n') : [all]
         where !string.IsNullOrWhiteSpace(text)
         select new FlagText(variable.Flag, text.Trim(), new Origin(OriginKind.Variable, variable.Name));
 
-    private static IEnumerable<FlagText> OfFile(Verb verb, string path, CliContext context)
+    private static IEnumerable<FlagText> OfFile(CliCommand command, string path, CliContext context)
     {
-        var flags = verb.Flags.Where(flag => !flag.IsHidden && flag != File).ToList();
-        foreach (var (place, name, text) in OptionFile.Read(path, context.Folder))
+        var flags = command.Flags.Where(flag => !flag.IsHidden && flag != File).ToList();
+        foreach (var (place, name, text) in OptionFile.Read(path, context.DirectoryPath))
         {
             var flag = flags.Find(each => each.Names.Select(Plain).Contains(Plain(name)))
-                ?? throw new UsageException($"{place}: {HelpText.Path(verb)} has no option '{name}'"
+                ?? throw new UsageException($"{place}: {HelpText.Path(command)} has no option '{name}'"
                     + Suggestions.Hint(name.TrimStart('-').Replace('_', '-').ToLowerInvariant(),
                         flags.Select(each => each.Name[2..])));
             UsageException.ThrowIf(text.Length == 0 && !flag.Form.IsSwitch, $"{place}: {flag.Name} needs a value");

@@ -7,7 +7,7 @@ using Testbed.Reports;
 namespace Testbed.Harness.Cli.Views;
 
 /// <summary>
-/// A live picture of the run on a terminal: its goodput over time with the faults, the figures of now, the
+/// A live picture of the run on a terminal: its goodput over time with the faults, the metrics of now, the
 /// nodes, and what happened last. Each part is named, and times are those of the summary.
 /// </summary>
 internal sealed class LiveView : IRunView
@@ -134,7 +134,7 @@ internal sealed class LiveView : IRunView
 
             if (status.Phase == _phase)
             {
-                yield return ("now", Figures(status));
+                yield return ("now", Metrics(status));
                 if (Latencies(status) is { Length: > 0 } latencies)
                 {
                     yield return ("latency", latencies);
@@ -190,7 +190,7 @@ internal sealed class LiveView : IRunView
         }
     }
 
-    private static string Figures(LiveStatus status)
+    private static string Metrics(LiveStatus status)
     {
         var colour = status.Failures > 0 ? "yellow" : "grey";
         return $"[bold]{StatusLine.Goodput(status)}[/]" + string.Create(

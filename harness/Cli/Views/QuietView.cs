@@ -3,7 +3,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Views;
 
-/// <summary>Prints one line and the run folder in the end, and nothing else.</summary>
+/// <summary>Prints one line and the run directory in the end, and nothing else.</summary>
 internal sealed class QuietView(TextWriter output) : IRunView
 {
     public int Width { get; init; } = 100;

@@ -3,7 +3,7 @@ namespace Testbed.Harness.Cli.Views;
 /// <summary>The end of a run on standard output, the same in every view.</summary>
 internal static class SummaryOutput
 {
-    /// <summary>Writes the summary and where the run folder is.</summary>
+    /// <summary>Writes the summary and where the run directory is.</summary>
     public static void Write(TextWriter output, string summary, string? path)
     {
         output.WriteLine(summary.TrimEnd('\n', '\r'));
@@ -16,10 +16,10 @@ internal static class SummaryOutput
         output.Flush();
     }
 
-    /// <summary>Writes one line, and the run folder alone in another: scripts take the last.</summary>
+    /// <summary>Writes one line, and the run directory alone in another: scripts take the last.</summary>
     /// <param name="output">Where to.</param>
     /// <param name="summary">The summary; its first line is written where there is no other.</param>
-    /// <param name="path">The folder; null: none was written.</param>
+    /// <param name="path">The directory; null: none was written.</param>
     /// <param name="line">The line.</param>
     public static void WriteLine(TextWriter output, string summary, string? path, string? line)
     {

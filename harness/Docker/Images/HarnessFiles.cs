@@ -9,25 +9,25 @@ namespace Testbed.Harness.Clusters.Docker.Images;
 /// </summary>
 internal static class HarnessFiles
 {
-    /// <summary>The folder that its user mounts.</summary>
-    private const string WorkFolder = "results";
+    /// <summary>The directory that its user mounts.</summary>
+    private const string WorkDirectory = "results";
 
     /// <summary>Nodes are started by a shell, and what a killed harness leaves is cleared by one.</summary>
     private static readonly string[] Commands = ["sh", "cat", "rm", "rmdir", "setsid"];
 
-    /// <summary>The files; with the node program given instead of the one beside the harness.</summary>
+    /// <summary>The files; with the node program given instead of the one next to the harness.</summary>
     public static ProgramFiles Of(string? nodeProgram)
     {
         ProgramFiles.RequireLinux();
-        var folder = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory);
+        var directory = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory);
         var node = NodeProgram.Command(nodeProgram)[^1];
         var link = LinkProgram.Command()[^1];
         var isCompiled = AssemblyOf(node) is not null;
         var needsRuntime = DotnetInstallation.Root is not null;
-        var notices = Path.Combine(folder, "notices");
+        var notices = Path.Combine(directory, "notices");
         List<ImageFile> files =
         [
-            .. ImageFile.Of(folder, "app"), .. LibrariesBelow(folder),
+            .. ImageFile.Of(directory, "app"), .. LibrariesBelow(directory),
             .. Directory.Exists(notices) ? ImageFile.Of(notices, "app/notices") : [],
             .. Program(node, "app/node", "testbed-node"), .. Program(link, "app/linkd", "testbed-linkd"),
             .. needsRuntime || isCompiled ? RuntimeFiles.Of(web: isCompiled) : [],
@@ -39,14 +39,14 @@ internal static class HarnessFiles
             ProgramBuild.Of(Path.ChangeExtension(node, ".dll")))
         {
             Title = ContainerLayout.HarnessImage,
-            WorkFolder = WorkFolder,
+            WorkDirectory = WorkDirectory,
             BeginsAsRoot = true,
-            Variables = [$"{FolderOwner.Variable}=/{WorkFolder}"],
+            Variables = [$"{DirectoryOwner.Variable}=/{WorkDirectory}"],
         };
     }
 
     /// <summary>
-    /// A program of ours under the name that the harness looks for. One that .NET compiles goes without its
+    /// A Testbed program under the name that the harness looks for. One that .NET compiles goes without its
     /// own host, which finds no .NET in the image; the harness then starts the assembly.
     /// </summary>
     internal static IEnumerable<ImageFile> Program(string program, string inImage, string name) =>
@@ -55,7 +55,7 @@ internal static class HarnessFiles
                 .Where(file => Path.GetFileName(file.Path) != Path.GetFileNameWithoutExtension(assembly))
             : [new ImageFile($"{inImage}/{name}", program, Executable: true)];
 
-    /// <summary>What .NET compiles of a program; null for one built ahead of time.</summary>
+    /// <summary>What .NET compiles of a program; null for one built with Native AOT.</summary>
     private static string? AssemblyOf(string program)
     {
         var assembly = Path.ChangeExtension(program, ".dll");
@@ -63,22 +63,22 @@ internal static class HarnessFiles
     }
 
     /// <summary>
-    /// A build for every platform has folders of native libraries: those that this process was told of.
+    /// A build for every platform has directories of native libraries: those that this process was told of.
     /// </summary>
-    private static IEnumerable<ImageFile> LibrariesBelow(string folder) =>
+    private static IEnumerable<ImageFile> LibrariesBelow(string directory) =>
         (AppContext.GetData("NATIVE_DLL_SEARCH_DIRECTORIES") as string ?? "")
             .Split(Path.PathSeparator).Select(Path.TrimEndingDirectorySeparator)
-            .Where(below => below.StartsWith(folder + "/", StringComparison.Ordinal))
-            .SelectMany(below => ImageFile.Of(below, "app/" + Path.GetRelativePath(folder, below)));
+            .Where(below => below.StartsWith(directory + "/", StringComparison.Ordinal))
+            .SelectMany(below => ImageFile.Of(below, "app/" + Path.GetRelativePath(directory, below)));
 
     /// <summary>.NET hashes with it, and looks for it only when it does.</summary>
     private static IEnumerable<ImageFile> OpenSsl() => LoaderClosure.Of(["/bin/sh"])
         .Select(library => Path.GetDirectoryName(library.Source)!).Distinct()
-        .SelectMany(folder => new[] { "libssl.so.3", "libssl.so.1.1" }.Select(n => Path.Combine(folder, n)))
+        .SelectMany(directory => new[] { "libssl.so.3", "libssl.so.1.1" }.Select(n => Path.Combine(directory, n)))
         .Where(File.Exists).Take(1)
         .Select(path => new ImageFile(path[1..], path, Executable: true));
 
     private static ImageFile? Find(string command) =>
-        new[] { "/bin", "/usr/bin" }.Select(folder => $"{folder}/{command}").FirstOrDefault(File.Exists)
+        new[] { "/bin", "/usr/bin" }.Select(directory => $"{directory}/{command}").FirstOrDefault(File.Exists)
             is { } path ? new ImageFile(path[1..], path, Executable: true) : null;
 }

@@ -56,22 +56,22 @@ internal static class ImageArchive
     private static void WriteLayer(Stream layer, ProgramFiles program)
     {
         using var tar = new TarWriter(layer, TarEntryFormat.Gnu, leaveOpen: true);
-        var folders = new SortedSet<string>(StringComparer.Ordinal) { "tmp" };
+        var directories = new SortedSet<string>(StringComparer.Ordinal) { "tmp" };
         foreach (var file in Ordered(program))
         {
             for (var slash = file.Path.LastIndexOf('/'); slash
                 > 0; slash = file.Path.LastIndexOf('/', slash - 1))
             {
-                folders.Add(file.Path[..slash]);
+                directories.Add(file.Path[..slash]);
             }
         }
 
-        foreach (var folder in folders)
+        foreach (var directory in directories)
         {
-            tar.WriteEntry(Folder(folder, folder == "tmp" ? Mode("1777") : Mode("755"), 0));
+            tar.WriteEntry(DirectoryPath(directory, directory == "tmp" ? Mode("1777") : Mode("755"), 0));
         }
 
-        tar.WriteEntry(Folder(program.WorkFolder, Mode("755"), ContainerLayout.UserId));
+        tar.WriteEntry(DirectoryPath(program.WorkDirectory, Mode("755"), ContainerLayout.UserId));
         foreach (var file in Ordered(program))
         {
             using var content = File.OpenRead(file.Source);
@@ -84,7 +84,7 @@ internal static class ImageArchive
         }
     }
 
-    private static GnuTarEntry Folder(string path, UnixFileMode mode, int owner) =>
+    private static GnuTarEntry DirectoryPath(string path, UnixFileMode mode, int owner) =>
         new(TarEntryType.Directory, path + "/")
     {
         Mode = mode,
@@ -117,7 +117,7 @@ internal static class ImageArchive
                 ["User"] = program.BeginsAsRoot
                     ? "" : FormattableString.Invariant($"{ContainerLayout.UserId}:{ContainerLayout.UserId}"),
                 ["Entrypoint"] = program.Entry,
-                ["WorkingDir"] = "/" + program.WorkFolder,
+                ["WorkingDir"] = "/" + program.WorkDirectory,
                 ["StopSignal"] = "SIGTERM",
 
                 // A program that stands alone lies at the root, and is started by its name.

@@ -12,9 +12,9 @@ internal readonly record struct ImageFile(string Path, string Source, bool Execu
         ".pdb", ".xml", "libmscordbi.so", "libmscordaccore.so", "libcoreclrtraceptprovider.so", "createdump",
     ];
 
-    /// <summary>The files of a folder, without those below it, that programs need when they run.</summary>
-    public static IEnumerable<ImageFile> Of(string folder, string inImage) =>
-        Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal)
+    /// <summary>The files of a directory, without those below it, that programs need when they run.</summary>
+    public static IEnumerable<ImageFile> Of(string directory, string inImage) =>
+        Directory.EnumerateFiles(directory).Order(StringComparer.Ordinal)
             .Where(file => !Array.Exists(NotNeeded, end => file.EndsWith(end, StringComparison.Ordinal)))
             .Select(file => new ImageFile(
                 $"{inImage}/{System.IO.Path.GetFileName(file)}", file, IsNative(file)));

@@ -14,7 +14,7 @@ internal static class LoaderClosure
         "/lib/ld-musl-aarch64.so.1",
     ];
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The libraries, by the path programs look for them at. Throws <see cref="ClusterStartException"/> when
@@ -49,7 +49,7 @@ internal static class LoaderClosure
         }) ?? throw new ClusterStartException($"{loader} could not be started");
         var errors = process.StandardError.ReadToEndAsync();
         var lines = process.StandardOutput.ReadToEnd().Split('\n');
-        if (!process.WaitForExit(Limit) || process.ExitCode != 0)
+        if (!process.WaitForExit(WaitTimeout) || process.ExitCode != 0)
         {
             throw new ClusterStartException(
                 $"the libraries of {file} cannot be "

@@ -24,7 +24,7 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
     /// <summary>What the image is called in its own label.</summary>
     public string Title { get; init; } = "testbed-node";
 
-    public string WorkFolder { get; init; } = ContainerLayout.DataDirectory[1..];
+    public string WorkDirectory { get; init; } = ContainerLayout.DataDirectory[1..];
 
     /// <summary>Whether it begins as root; otherwise it is nobody in particular.</summary>
     public bool BeginsAsRoot { get; init; }
@@ -33,15 +33,15 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
     public IReadOnlyList<string> Variables { get; init; } = [];
 
     /// <summary>
-    /// The files of a program: a native one stands alone, one with an assembly beside it brings its folder.
+    /// The files of a program: a native one stands alone, one with an assembly beside it brings its directory.
     /// </summary>
     /// <param name="program">Path of the program or of its assembly on this machine.</param>
     public static ProgramFiles Of(string program)
     {
         RequireLinux();
-        var folder = Path.GetDirectoryName(Path.GetFullPath(program))!;
+        var directory = Path.GetDirectoryName(Path.GetFullPath(program))!;
         var name = Path.GetFileNameWithoutExtension(program);
-        return File.Exists(Path.Combine(folder, name + ".dll")) ? Compiled(folder, name) : Native(program);
+        return File.Exists(Path.Combine(directory, name + ".dll")) ? Compiled(directory, name) : Native(program);
     }
 
     /// <summary>Images hold programs of this machine, and engines run those of Linux.</summary>
@@ -56,8 +56,8 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
     }
 
     /// <summary>Whether a program that the runtime compiles needs ASP.NET Core.</summary>
-    public static bool IsServer(string folder, string name) =>
-        File.ReadAllText(Path.Combine(folder, name + ".runtimeconfig.json"))
+    public static bool IsServer(string directory, string name) =>
+        File.ReadAllText(Path.Combine(directory, name + ".runtimeconfig.json"))
             .Contains("Microsoft.AspNetCore.App", StringComparison.Ordinal);
 
     /// <summary>The files, and the system's libraries that they need.</summary>
@@ -71,12 +71,12 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
             WithLibraries([new ImageFile(name, program, Executable: true)]), ["/" + name], ProgramBuild.Aot);
     }
 
-    private static ProgramFiles Compiled(string folder, string name)
+    private static ProgramFiles Compiled(string directory, string name)
     {
         List<ImageFile> files =
-            [.. ImageFile.Of(folder, "app"), .. RuntimeFiles.Of(IsServer(folder, name))];
+            [.. ImageFile.Of(directory, "app"), .. RuntimeFiles.Of(IsServer(directory, name))];
         return new ProgramFiles(
             WithLibraries(files), [ContainerLayout.Dotnet, $"/app/{name}.dll"],
-            ProgramBuild.Of(Path.Combine(folder, name + ".dll")));
+            ProgramBuild.Of(Path.Combine(directory, name + ".dll")));
     }
 }

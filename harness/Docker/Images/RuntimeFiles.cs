@@ -7,7 +7,7 @@ namespace Testbed.Harness.Clusters.Docker.Images;
 /// <summary>This machine's .NET as files of an image, for programs that the runtime compiles.</summary>
 internal static class RuntimeFiles
 {
-    private const string Folder = ContainerLayout.DotnetRoot;
+    private const string DirectoryPath = ContainerLayout.DotnetRoot;
 
     /// <summary>Host and runtime; with <paramref name="web"/> also what servers need.</summary>
     public static IReadOnlyList<ImageFile> Of(bool web)
@@ -18,32 +18,32 @@ internal static class RuntimeFiles
         var host = Newest(Path.Combine(root, "host", "fxr"));
         List<ImageFile> files =
         [
-            new ImageFile(Folder + "/dotnet", Path.Combine(root, "dotnet"), Executable: true),
-            .. ImageFile.Of(host, $"{Folder}/host/fxr/{Path.GetFileName(host)}"),
+            new ImageFile(DirectoryPath + "/dotnet", Path.Combine(root, "dotnet"), Executable: true),
+            .. ImageFile.Of(host, $"{DirectoryPath}/host/fxr/{Path.GetFileName(host)}"),
             .. ImageFile.Of(Path.Combine(root, "shared", "Microsoft.NETCore.App", runtime),
-                $"{Folder}/shared/Microsoft.NETCore.App/{runtime}"),
+                $"{DirectoryPath}/shared/Microsoft.NETCore.App/{runtime}"),
         ];
         if (web)
         {
-            var folder = Newest(Path.Combine(root, "shared", "Microsoft.AspNetCore.App"));
+            var directory = Newest(Path.Combine(root, "shared", "Microsoft.AspNetCore.App"));
             files.AddRange(ImageFile.Of(
-                folder, $"{Folder}/shared/Microsoft.AspNetCore.App/{Path.GetFileName(folder)}"));
+                directory, $"{DirectoryPath}/shared/Microsoft.AspNetCore.App/{Path.GetFileName(directory)}"));
         }
 
         return files;
     }
 
     /// <summary>The newest version of the harness's own major version.</summary>
-    private static string Newest(string folder)
+    private static string Newest(string directory)
     {
         var wanted = Environment.Version.Major;
-        var found = Directory.Exists(folder)
-            ? Directory.EnumerateDirectories(folder)
+        var found = Directory.Exists(directory)
+            ? Directory.EnumerateDirectories(directory)
                 .Select(d => (Path: d, Version: Version.TryParse(Path.GetFileName(d), out var v) ? v : null))
                 .Where(d => d.Version?.Major == wanted).OrderByDescending(d => d.Version)
                 .FirstOrDefault().Path
             : null;
         return found ?? throw new ClusterStartException(
-            $"{folder} has no version {wanted}; give --node-program with a native build, or --node-image");
+            $"{directory} has no version {wanted}; give --node-program with a native build, or --node-image");
     }
 }

@@ -24,17 +24,17 @@ internal sealed class ControlGroup : INodeResources
     private readonly SafeFileHandle? _network;
     private readonly SafeFileHandle? _throttled;
 
-    private ControlGroup(int pid, bool unified, Func<string, string> folderOf)
+    private ControlGroup(int pid, bool unified, Func<string, string> directoryOf)
     {
         _unified = unified;
-        _cpu = Open(unified ? folderOf("") + "/cpu.stat" : folderOf("cpuacct") + "/cpuacct.usage");
+        _cpu = Open(unified ? directoryOf("") + "/cpu.stat" : directoryOf("cpuacct") + "/cpuacct.usage");
         _memoryUsage = Open(
-            unified ? folderOf("") + "/memory.current" : folderOf("memory") + "/memory.usage_in_bytes");
-        _memoryStat = Open(unified ? folderOf("") + "/memory.stat" : folderOf("memory") + "/memory.stat");
+            unified ? directoryOf("") + "/memory.current" : directoryOf("memory") + "/memory.usage_in_bytes");
+        _memoryStat = Open(unified ? directoryOf("") + "/memory.stat" : directoryOf("memory") + "/memory.stat");
         _disk = Open(unified
-            ? folderOf("") + "/io.stat" : folderOf("blkio") + "/blkio.throttle.io_service_bytes_recursive")
-            ?? (unified ? null : Open(folderOf("blkio") + "/blkio.throttle.io_service_bytes"));
-        _throttled = unified ? null : Open(folderOf("cpu") + "/cpu.stat");
+            ? directoryOf("") + "/io.stat" : directoryOf("blkio") + "/blkio.throttle.io_service_bytes_recursive")
+            ?? (unified ? null : Open(directoryOf("blkio") + "/blkio.throttle.io_service_bytes"));
+        _throttled = unified ? null : Open(directoryOf("cpu") + "/cpu.stat");
         _network = Open(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/net/dev"));
         _processes = new ProcessTree(pid, mark: null);
         Source = "control groups; disk bytes: " + (_processes.Sample().DiskWriteBytes is null

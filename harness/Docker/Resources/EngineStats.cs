@@ -24,22 +24,22 @@ internal sealed class EngineStats : INodeResources
     public void Dispose() => _end.Cancel();
 
     /// <summary>
-    /// The figures of one message. Engines with control groups of version 1 name memory figures otherwise
+    /// The values of one message. Engines with control groups of version 1 name memory metrics otherwise
     /// than those with version 2; the older ones come first here.
     /// </summary>
     internal static NodeUse UseOf(ContainerStatsResponse stats)
     {
         var memory = stats.MemoryStats?.Stats;
         var usage = (long?)stats.MemoryStats?.Usage;
-        var inactive = Figure(memory, "total_inactive_file", "inactive_file") ?? 0;
+        var inactive = Metric(memory, "total_inactive_file", "inactive_file") ?? 0;
         var disk = stats.BlkioStats?.IoServiceBytesRecursive;
         return new NodeUse
         {
             CpuSeconds = stats.CPUStats?.CPUUsage?.TotalUsage / 1e9,
-            RssBytes = Figure(memory, "total_rss", "anon")
-                + (Figure(memory, "total_mapped_file", "file_mapped") ?? 0),
+            RssBytes = Metric(memory, "total_rss", "anon")
+                + (Metric(memory, "total_mapped_file", "file_mapped") ?? 0),
             WorkingSetBytes = usage is { } all ? Math.Max(0, all - inactive) : null,
-            CacheBytes = Figure(memory, "total_cache", "file"),
+            CacheBytes = Metric(memory, "total_cache", "file"),
             InterfaceRxBytes = stats.Networks?.Values.Sum(n => (long)n.RxBytes),
             InterfaceTxBytes = stats.Networks?.Values.Sum(n => (long)n.TxBytes),
             DiskReadBytes = Sum(disk, "read"),
@@ -47,10 +47,10 @@ internal sealed class EngineStats : INodeResources
         };
     }
 
-    private static long? Figure(IDictionary<string, ulong>? figures, string v1, string v2) =>
-        figures is null ? null
-        : figures.TryGetValue(v1, out var first) ? (long)first
-        : figures.TryGetValue(v2, out var second) ? (long)second
+    private static long? Metric(IDictionary<string, ulong>? metrics, string v1, string v2) =>
+        metrics is null ? null
+        : metrics.TryGetValue(v1, out var first) ? (long)first
+        : metrics.TryGetValue(v2, out var second) ? (long)second
         : null;
 
     private static long? Sum(IList<BlkioStatEntry>? entries, string operation) =>
@@ -68,7 +68,7 @@ internal sealed class EngineStats : INodeResources
         }
         catch (Exception)
         {
-            // The stream ends with the container; without it there are no figures, which is what Read says.
+            // The stream ends with the container; without it there are no metrics, which is what Read says.
         }
     }
 }

@@ -4,14 +4,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Clusters;
 
 /// <summary>
-/// A cluster that runs already and is not ours: it is asked and measured, never harmed, started or stopped.
-/// All figures are what its nodes say of themselves.
+/// A cluster that runs already and is only attached to: it is measured, never started, stopped or faulted.
+/// All metrics are what its nodes say of themselves.
 /// </summary>
 internal sealed class AttachedCluster : ICluster
 {
-    // A sample must not hold up the next; a figure that decides something may take longer.
-    private static readonly TimeSpan SampleLimit = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(1);
+    // A sample must not hold up the next; a metric that decides something may take longer.
+    private static readonly TimeSpan SampleTimeout = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
 
     private readonly INodeProbe _probe;
     private readonly IDisposable? _ownProbe;
@@ -20,8 +20,8 @@ internal sealed class AttachedCluster : ICluster
     /// <summary>A cluster whose nodes listen at these addresses, in node order.</summary>
     /// <param name="addresses">host:port of every node.</param>
     /// <param name="probe">How to ask them; null: as their system says.</param>
-    /// <param name="system">What they are; null: nodes of ours.</param>
-    /// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+    /// <param name="system">What they are; null: built-in nodes.</param>
+    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
     public AttachedCluster(
         IReadOnlyList<string> addresses, INodeProbe? probe = null, SystemDescription? system = null,
         string? certificates = null)
@@ -55,16 +55,16 @@ internal sealed class AttachedCluster : ICluster
 
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
     {
-        var (status, _) = await AskAsync(Addresses[node], StatusLimit, cancel).ConfigureAwait(false);
+        var (status, _) = await AskAsync(Addresses[node], StatusTimeout, cancel).ConfigureAwait(false);
         return status is null || TellsStored ? status
             : await status.WithReadinessAsync(
-                _probe, Addresses[node], StatusLimit, TimeProvider.System, cancel)
+                _probe, Addresses[node], StatusTimeout, TimeProvider.System, cancel)
                 .ConfigureAwait(false);
     }
 
     public async Task<NodeRow> SampleAsync(int node, CancellationToken cancel)
     {
-        var (status, state) = await AskAsync(Addresses[node], SampleLimit, cancel).ConfigureAwait(false);
+        var (status, state) = await AskAsync(Addresses[node], SampleTimeout, cancel).ConfigureAwait(false);
         _said[node] = status;
         return NodeStatus.Row(FormattableString.Invariant($"n{node}"), state, status?.Use ?? default, status);
     }
@@ -81,10 +81,10 @@ internal sealed class AttachedCluster : ICluster
     /// off or only busy, which nobody can tell from here.
     /// </summary>
     private async Task<(NodeStatus? Status, string State)> AskAsync(
-        string address, TimeSpan patience, CancellationToken cancel)
+        string address, TimeSpan timeout, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
             var status = NodeStatus.Of(await _probe.StatusAsync(address, limit.Token).ConfigureAwait(false));

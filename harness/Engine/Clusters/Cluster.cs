@@ -102,7 +102,7 @@ internal sealed class Cluster : ICluster
         var (tell, system) = (options.Tell, options.System);
         options = options with
         {
-            LogFolder = Path.GetFullPath(options.LogFolder), Tell = text => tell(system.Redact(text)),
+            LogDirectory = Path.GetFullPath(options.LogDirectory), Tell = text => tell(system.Redact(text)),
         };
         for (var attempt = 1; ; attempt++)
         {
@@ -232,7 +232,7 @@ internal sealed class Cluster : ICluster
             ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel)
                 .ConfigureAwait(false));
 
-            // What lies beside the harness is not what runs on other machines.
+            // What lies next to the harness is not what runs on other machines.
             var status = Site.IsRemote ? await InsistAsync(0, cancel).ConfigureAwait(false) : null;
             NodeBuild = status?.Build is { Length: > 0 } build ? build : null;
         }

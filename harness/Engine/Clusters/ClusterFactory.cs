@@ -34,7 +34,7 @@ internal static class ClusterFactory
         options.Host ?? kind switch
         {
             ClusterKind.Attach => null,
-            _ when options.System.MostNodes == 0 => null,
+            _ when options.System.MaxNodes == 0 => null,
             ClusterKind.Process => each => new ProcessHost(each),
             _ => options.Platform is { } platform ? platform.CreateHost
                 : throw new ClusterStartException($"a cluster of the kind '{kind.Name()}' needs its platform"),

@@ -35,20 +35,20 @@ internal sealed record ClusterOptions
     /// <summary>Nodes keep nothing on a disk.</summary>
     public bool IsVolatile => Durability == Durability.Memory;
 
-    /// <summary>Folder for the nodes' logs (text), one file per node.</summary>
-    public required string LogFolder { get; init; }
+    /// <summary>Directory for the nodes' logs (text), one file per node.</summary>
+    public required string LogDirectory { get; init; }
 
-    /// <summary>Folder for the nodes' data; removed with the cluster when it is temporary.</summary>
-    public required string DataFolder { get; init; }
+    /// <summary>Directory for the nodes' data; removed with the cluster when it is temporary.</summary>
+    public required string DataDirectory { get; init; }
 
     /// <summary>
-    /// Folder around both that is the cluster's own: it goes, too, when the cluster does not come up; null:
+    /// Directory around both that is the cluster's own: it goes, too, when the cluster does not come up; null:
     /// there is none.
     /// </summary>
-    public string? OwnFolder { get; init; }
+    public string? OwnDirectory { get; init; }
 
     /// <summary>
-    /// Folder with the certificate that nodes, clients and harness show each other; null: no TLS.
+    /// Directory with the certificate that nodes, clients and harness show each other; null: no TLS.
     /// </summary>
     public string? Certificates { get; init; }
 
@@ -75,7 +75,7 @@ internal sealed record ClusterOptions
     /// <summary>True: each node serves <c>/metrics</c> on a port of its own.</summary>
     public bool Metrics { get; init; }
 
-    /// <summary>Path of the node program; null: the one built beside the harness.</summary>
+    /// <summary>Path of the node program; null: the one built next to the harness.</summary>
     public string? NodeProgram { get; init; }
 
     /// <summary>Seed for everything the nodes draw.</summary>

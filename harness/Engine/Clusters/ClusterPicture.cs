@@ -32,7 +32,7 @@ internal enum NodeShare
 /// </summary>
 /// <param name="IsVolatile">At level memory a node that ends forgets.</param>
 /// <param name="Members">Nodes that have a part; those that were removed are none.</param>
-/// <param name="Needed">So many of them have to hold their share, or nothing is answered.</param>
+/// <param name="Needed">So many of them have to have caught up, or nothing is answered.</param>
 /// <param name="Nodes">By node number.</param>
 internal sealed record ClusterPicture(
     bool IsVolatile, int Members, int Needed, IReadOnlyList<NodeShare> Nodes)
@@ -63,7 +63,7 @@ internal sealed record ClusterPicture(
         return new ClusterPicture(isVolatile, members, NeededOf(strategy, members, elements), nodes);
     }
 
-    /// <summary>Nodes that have to hold their share: all but those whose loss the system survives.</summary>
+    /// <summary>Nodes that have to have caught up: all but those whose loss the system survives.</summary>
     public static int NeededOf(string strategy, int members, int elements) =>
         members - KnownSystems.Of(strategy).Survives(members, elements);
 

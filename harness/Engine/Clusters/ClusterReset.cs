@@ -12,8 +12,8 @@ namespace Testbed.Harness.Clusters;
 /// </summary>
 internal static class ClusterReset
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
@@ -22,7 +22,7 @@ internal static class ClusterReset
     /// could be.
     /// </summary>
     /// <param name="addresses">host:port of every node.</param>
-    /// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
     /// <param name="cancel">Gives up; nodes that were asked by then stay reset.</param>
     public static async Task<string> RunAsync(
         IReadOnlyList<string> addresses, string? certificates, CancellationToken cancel)
@@ -111,7 +111,7 @@ internal static class ClusterReset
         while (true)
         {
             var statuses = await StatusesAsync(probes, cancel).ConfigureAwait(false);
-            if (statuses.All(s => s is not null) || Stopwatch.GetElapsedTime(begun) > AnswerPatience)
+            if (statuses.All(s => s is not null) || Stopwatch.GetElapsedTime(begun) > AnswerTimeout)
             {
                 return statuses;
             }
@@ -130,11 +130,11 @@ internal static class ClusterReset
                 return;
             }
 
-            if (Stopwatch.GetElapsedTime(begun) > Patience)
+            if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
             {
                 throw new NodeControlException(
                     "all nodes were reset, but did not found the cluster anew within "
-                    + Invariant($"{Patience.TotalSeconds:F0} s: ") + Standings(statuses));
+                    + Invariant($"{WaitTimeout.TotalSeconds:F0} s: ") + Standings(statuses));
             }
 
             await Task.Delay(Poll, cancel).ConfigureAwait(false);

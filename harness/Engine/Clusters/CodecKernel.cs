@@ -13,7 +13,7 @@ internal static class CodecKernel
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } name ? name : null;
 
     /// <summary>
-    /// The kernel that clients in this process get. Throws <see cref="UsageException"/> when this processor
+    /// The kernel that clients in this process get. Throws <see cref="UsageException"/> when this CPU
     /// cannot run the one that was forced.
     /// </summary>
     public static string OfClients()
@@ -29,7 +29,7 @@ internal static class CodecKernel
     }
 
     /// <summary>
-    /// The kernel of clients, and those of nodes where they have another (an ahead-of-time build may).
+    /// The kernel of clients, and those of nodes where they have another (a Native AOT build may).
     /// </summary>
     public static async Task<string> DescribeAsync(string clients, ICluster cluster, CancellationToken cancel)
     {

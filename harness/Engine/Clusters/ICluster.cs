@@ -81,7 +81,7 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     Task<bool> CollectGarbageAsync(CancellationToken cancel) => Task.FromResult(false);
 
     /// <summary>
-    /// One sample of a node, of a dead one too (state "down", figures empty). Its time is left 0; the caller
+    /// One sample of a node, of a dead one too (state "down", metrics empty). Its time is left 0; the caller
     /// sets it.
     /// </summary>
     Task<NodeRow> SampleAsync(int node, CancellationToken cancel);

@@ -28,7 +28,7 @@ internal sealed record GeneratorPlace(string Address)
     /// </summary>
     public IReadOnlyList<string>? Nodes { get; init; }
 
-    /// <summary>Folder there with the cluster's certificate; null: as here.</summary>
+    /// <summary>Directory there with the cluster's certificate; null: as here.</summary>
     public string? Certificates { get; init; }
 
     /// <summary>Says why it has ended; null while it runs, or nobody knows.</summary>

@@ -67,7 +67,7 @@ internal sealed record NodeLaunch(
             Layout = new ClusterLayout(options.Nodes, options.DataElements, options.Settings),
             Founders = options.Founders,
             Durability = options.Durability,
-            DataFolder = site.DataDirectory,
+            DataDirectory = site.DataDirectory,
             Seed = options.Seed,
             Metrics = site.Metrics ?? "off",
             Certificates = site.Certificates,

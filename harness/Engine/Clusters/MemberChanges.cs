@@ -11,14 +11,14 @@ namespace Testbed.Harness.Clusters;
 /// cannot be done.
 /// </summary>
 /// <param name="addresses">host:port of every node, asked anew for each try.</param>
-/// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
 internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, string? certificates = null)
     : IDisposable
 {
-    /// <summary>Most nodes of a cluster; their numbers are below it.</summary>
-    public const int MostNodes = 32;
+    /// <summary>Maximum nodes of a cluster; their numbers are below it.</summary>
+    public const int MaxNodes = 32;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan AskAgain = TimeSpan.FromSeconds(1);
 
@@ -105,17 +105,17 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     /// </summary>
     internal static int FreeNumber(NodeStatus status)
     {
-        var node = Enumerable.Range(0, MostNodes).FirstOrDefault(n => !status.IsMember(n), MostNodes);
-        return node < MostNodes
+        var node = Enumerable.Range(0, MaxNodes).FirstOrDefault(n => !status.IsMember(n), MaxNodes);
+        return node < MaxNodes
             ? node
-            : throw new NodeControlException(Invariant($"a cluster has at most {MostNodes} nodes"));
+            : throw new NodeControlException(Invariant($"a cluster has at most {MaxNodes} nodes"));
     }
 
     private async Task AskAsync(MembersChange change, int node, string address, CancellationToken cancel)
     {
         var begun = Stopwatch.GetTimestamp();
         var last = "no node answers";
-        while (Stopwatch.GetElapsedTime(begun) < Patience)
+        while (Stopwatch.GetElapsedTime(begun) < WaitTimeout)
         {
             foreach (var at in addresses())
             {
@@ -137,7 +137,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
 
-        throw new NodeControlException($"given up after {Patience.TotalSeconds:F0} s: {last}");
+        throw new NodeControlException($"given up after {WaitTimeout.TotalSeconds:F0} s: {last}");
     }
 
     /// <summary>
@@ -150,7 +150,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
     {
         var begun = Stopwatch.GetTimestamp();
         var asked = long.MinValue;
-        while (Stopwatch.GetElapsedTime(begun) < Patience)
+        while (Stopwatch.GetElapsedTime(begun) < WaitTimeout)
         {
             if (ask is not null && (asked == long.MinValue || Stopwatch.GetElapsedTime(asked) > AskAgain))
             {
@@ -166,7 +166,7 @@ internal sealed class MemberChanges(Func<IReadOnlyList<string>> addresses, strin
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
 
-        throw new NodeControlException(Invariant($"{failure} within {Patience.TotalSeconds:F0} s"));
+        throw new NodeControlException(Invariant($"{failure} within {WaitTimeout.TotalSeconds:F0} s"));
     }
 
     private async Task<NodeStatus?> LeaderAsync(CancellationToken cancel)

@@ -8,10 +8,10 @@ internal static class NodeReadiness
 {
     // A node that cannot start ends, and is reported at once; this bound is for one that hangs, on the
     // slowest machine.
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan SlowPoll = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan ProbeLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Starts nodes beside each other. All give up as soon as one fails, whose reason is thrown as
@@ -61,7 +61,7 @@ internal static class NodeReadiness
     {
         time ??= TimeProvider.System;
         var begun = time.GetTimestamp();
-        while (!await time.WithinAsync(ProbeLimit, token => probe.IsServingAsync(address, token), cancel)
+        while (!await time.WithinAsync(ProbeTimeout, token => probe.IsServingAsync(address, token), cancel)
             .ConfigureAwait(false))
         {
             if (ended() is { } how)
@@ -71,11 +71,11 @@ internal static class NodeReadiness
                         + $"with: {await lastLogLine().ConfigureAwait(false)}");
             }
 
-            if (time.GetElapsedTime(begun) > Limit)
+            if (time.GetElapsedTime(begun) > WaitTimeout)
             {
                 throw new ClusterStartException(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{name} runs but was not ready within {Limit.TotalSeconds} s; ")
+                    $"{name} runs but was not ready within {WaitTimeout.TotalSeconds} s; ")
                     + $"its log ends with: {await lastLogLine().ConfigureAwait(false)}");
             }
 

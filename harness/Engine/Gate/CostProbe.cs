@@ -6,11 +6,11 @@ namespace Testbed.Harness.Gate;
 /// <summary>Asks node programs what operations cost them.</summary>
 internal static class CostProbe
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Code that is compiled once and for all allocates the same in every run; that of programs built ahead
-    /// of time is like that anyway.
+    /// Code that is compiled once and for all allocates the same in every run; that of programs built with
+    /// Native AOT is like that anyway.
     /// </summary>
     private static readonly Dictionary<string, string> Steady = new()
     {
@@ -25,7 +25,7 @@ internal static class CostProbe
         GateBuild build, IReadOnlyList<string> more, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(WaitTimeout);
         try
         {
             var result = await ProgramRun.RunAsync(

@@ -16,12 +16,12 @@ internal static class GateFiles
     private static readonly JsonSerializerOptions s_form = new() { WriteIndented = true, NewLine = "\n" };
 
     /// <summary>
-    /// Writes both files below the folder; throws <see cref="UsageException"/> rather than replace one.
+    /// Writes both files below the directory; throws <see cref="UsageException"/> rather than replace one.
     /// </summary>
-    public static IReadOnlyList<string> Write(string folder, bool replace)
+    public static IReadOnlyList<string> Write(string directory, bool replace)
     {
         var files = new Dictionary<string, string> { [Options] = OptionsText, [Workflow] = WorkflowText };
-        var there = files.Keys.Where(file => File.Exists(Path.Combine(folder, file))).ToList();
+        var there = files.Keys.Where(file => File.Exists(Path.Combine(directory, file))).ToList();
         if (!replace && there.Count > 0)
         {
             throw new UsageException(
@@ -30,7 +30,7 @@ internal static class GateFiles
 
         foreach (var (file, text) in files)
         {
-            var path = Path.Combine(folder, file);
+            var path = Path.Combine(directory, file);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllText(path, text);
         }

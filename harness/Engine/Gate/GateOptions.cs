@@ -19,7 +19,7 @@ internal sealed record GateOptions
     /// <summary>Time for counters and runs, builds not included.</summary>
     public long BudgetNanos { get; init; }
 
-    /// <summary>Change of the runs' figures that matters, as a share.</summary>
+    /// <summary>Change of the runs' metrics that matters, as a share.</summary>
     public double Allowed => AllowedCosts.GetValueOrDefault(GateFlags.Runs, 0.1);
 
     /// <summary>Rises of counters that are allowed, by their name.</summary>
@@ -28,7 +28,7 @@ internal sealed record GateOptions
     /// <summary>Compares builds of two kinds.</summary>
     public bool Force { get; init; }
 
-    /// <summary>Each run; program, seed and folder are the gate's business.</summary>
+    /// <summary>Each run; program, seed and directory are the gate's business.</summary>
     public required RunOptions Run { get; init; }
 
     /// <summary>A file to which the result is added as Markdown; null: none.</summary>
@@ -45,12 +45,12 @@ internal sealed record GateOptions
 
     /// <summary>
     /// What a gate's runs take when nothing else is said: short, because their number tells more than their
-    /// length; reads and writes alike; no more load than two processors carry with ease, for what waits for a
-    /// processor says little of a build; and a kill that takes no leader, whose loss some runs would feel in
+    /// length; reads and writes alike; no more load than two CPUs carry with ease, for what waits for a
+    /// CPU says little of a build; and a kill that takes no leader, whose loss some runs would feel in
     /// their p99 and others not. A run whose generator was late by more than usual met a busy machine, and is
     /// made again. Nodes are left alone for a moment only: nothing is measured then.
     /// </summary>
-    public static RunOptions UsualRun { get; } = new()
+    public static RunOptions TypicalRun { get; } = new()
     {
         Workload = "a",
         RatePerSecond = 1000,
@@ -72,7 +72,7 @@ internal sealed record GateOptions
             $"gate is for {string.Join(" and ", KnownSystems.Names)}; compare two builds of {system.Name} with: "
             + $"harness compare --systems {ShellWord.Quote(system.SourceFile ?? system.Name)} --node-programs A,B "
             + "--fail-on RULE", Flags.Strategy);
-        var defaults = system.Facts.HasLeader ? UsualRun.Spec : UsualRun.Spec.Without(Flags.KillRole);
+        var defaults = system.Facts.HasLeader ? TypicalRun.Spec : TypicalRun.Spec.Without(Flags.KillRole);
         return new GateOptions
         {
             Baseline = spec.Get(GateFlags.Baseline)
@@ -84,7 +84,7 @@ internal sealed record GateOptions
             Force = spec.Get(GateFlags.Force),
             Run = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context) with
             {
-                QuietNanos = UsualRun.QuietNanos,
+                QuietNanos = TypicalRun.QuietNanos,
             },
             TestCandidate =
             [
@@ -102,7 +102,7 @@ internal static class GateFlags
 
     public static readonly Flag<string?> Baseline = new(
         "--baseline", Forms.Text("PATH|git:REF")!,
-        "Node program to hold against, or a commit, which is built and kept.");
+        "Node program to compare against, or a commit, which is built and kept.");
 
     public static readonly Flag<string?> Candidate =
         new("--candidate", Baseline.Typed, "Node program to judge.") { DefaultText = "the work tree, built" };
@@ -117,7 +117,7 @@ internal static class GateFlags
     public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
         "--allow", Forms.Of("NAME=N%", Rise, rise => $"{rise.Name}={ShareText.PercentText(rise.Percent)}").Many(),
         "Rise that is no regression, such as runs=10% for the metrics of runs (the default) or messages=5%; "
-        + $"counters are {string.Join(", ", CostComparison.Names)}; may come many times.")
+        + $"counters are {string.Join(", ", CostComparison.Names)}; repeatable.")
     { AddsUp = true, Default = [] };
 
     public static readonly Flag<int> Slow = new("--test-slow", Forms.Number(0, 10_000), "") { IsHidden = true };

@@ -9,12 +9,12 @@ namespace Testbed.Harness.Gate;
 
 /// <summary>The runs of a gate: four at a time, in turns, until they say enough.</summary>
 internal sealed class GateRuns(
-    GateOptions options, GateFindings gate, string folder, IRunView view, long begun)
+    GateOptions options, GateFindings gate, string directory, IRunView view, long begun)
 {
     /// <summary>
     /// So many more runs than those that count may prove nothing before the gate proves nothing.
     /// </summary>
-    private const int MostVoid = 4;
+    private const int MaxVoid = 4;
 
     /// <summary>The first run, which does not count, is one of the candidate.</summary>
     private const int FirstTurn = 1;
@@ -38,7 +38,7 @@ internal sealed class GateRuns(
         for (var run = 0; ; run += Turns.Round)
         {
             var roundBegun = Stopwatch.GetTimestamp();
-            List<string>[] folders = [[], []];
+            List<string>[] directories = [[], []];
             for (var turn = run; turn < run + Turns.Round; turn++)
             {
                 var result = await MakeAsync(turn, cancel).ConfigureAwait(false);
@@ -47,10 +47,10 @@ internal sealed class GateRuns(
                     return Ended(end, turn, result.Summary);
                 }
 
-                folders[Turns.SideOf(turn)].Add(result.Folder);
+                directories[Turns.SideOf(turn)].Add(result.DirectoryPath);
             }
 
-            gate.Series.Add(folders[0], folders[1]);
+            gate.Series.Add(directories[0], directories[1]);
             var left = options.BudgetNanos / 1e9 - Stopwatch.GetElapsedTime(begun).TotalSeconds;
             var isLast = left < Stopwatch.GetElapsedTime(roundBegun).TotalSeconds;
             var verdict = gate.Series.Judge(isLast);
@@ -64,9 +64,9 @@ internal sealed class GateRuns(
                     Verdict = verdict == SeriesVerdict.Worse ? GateVerdict.Regression
                         : gate.Series.Limits.Any(limit => limit.IsMissed) ? GateVerdict.Missed
                         : verdict == SeriesVerdict.NotWorse ? GateVerdict.Passed : GateVerdict.Undecided,
-                    Reason = verdict == SeriesVerdict.Open && gate.Series.Pairs < SeriesRule.LeastPairs
+                    Reason = verdict == SeriesVerdict.Open && gate.Series.Pairs < SeriesRule.MinPairs
                         ? $"the time was over after {gate.Series.Pairs} pairs of runs, and it takes "
-                            + $"{SeriesRule.LeastPairs}; give more with --budget" : null,
+                            + $"{SeriesRule.MinPairs}; give more with --budget" : null,
                 };
             }
         }
@@ -90,17 +90,17 @@ internal sealed class GateRuns(
     };
 
     /// <summary>
-    /// A run whose figures do not count: while the harness compiles itself, nodes beside it seem to work
+    /// A run whose metrics do not count: while the harness compiles itself, nodes beside it seem to work
     /// otherwise. Wrong answers are wrong all the same.
     /// </summary>
     private async Task<FinishedRun> WarmUpAsync(CancellationToken cancel)
     {
         view.Note("a first run, which does not count");
-        var result = await RunCommand.MakeAsync(RunOf(FirstTurn) with
+        var result = await RunExecutor.MakeAsync(RunOf(FirstTurn) with
         {
             Faults = FaultRequest.None,
             DurationNanos = Math.Min(options.Run.DurationNanos, FirstRunNanos),
-            ResultsRoot = Path.Combine(folder, "first"),
+            ResultsRoot = Path.Combine(directory, "first"),
         }, view, cancel).ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
         return result;
@@ -114,7 +114,7 @@ internal sealed class GateRuns(
         {
             NodeProgram = programs[side],
             Seed = Turns.SeedOf(options.Run.Seed, turn),
-            ResultsRoot = Path.Combine(folder, Sides[side]),
+            ResultsRoot = Path.Combine(directory, Sides[side]),
             Report = false,
             MaxLagNanos = _lag.Nanos,
             TestArguments = side == 0 ? [] : options.TestCandidate,
@@ -129,16 +129,16 @@ internal sealed class GateRuns(
             var run = RunOf(turn);
             view.Note(FormattableString.Invariant(
                 $"run {turn + 1}: {Sides[Turns.SideOf(turn)]}, seed {run.Seed}"));
-            var result = await RunCommand.MakeAsync(run, view, cancel).ConfigureAwait(false);
+            var result = await RunExecutor.MakeAsync(run, view, cancel).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
-            if (VerdictOf(result.Summary) is null or GateVerdict.Invalid || _void >= MostVoid + turn)
+            if (VerdictOf(result.Summary) is null or GateVerdict.Invalid || _void >= MaxVoid + turn)
             {
                 return result;
             }
 
             _void++;
             view.Note($"{Standing.Of(result.Summary).Word}: {result.Summary.VerdictReason}; once more");
-            PutAside(result.Folder);
+            PutAside(result.DirectoryPath);
             _lag.Add(result.Summary.ScheduleLagP99Ns);
         }
     }
@@ -146,7 +146,7 @@ internal sealed class GateRuns(
     /// <summary>A run that proves nothing is no part of its side, but there to be looked at.</summary>
     private void PutAside(string run)
     {
-        var place = Path.Combine(folder, "void");
+        var place = Path.Combine(directory, "void");
         Directory.CreateDirectory(place);
         Directory.Move(run, Path.Combine(place, Path.GetFileName(run)));
     }

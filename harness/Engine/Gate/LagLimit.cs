@@ -8,16 +8,16 @@ namespace Testbed.Harness.Gate;
 internal sealed class LagLimit(long nanos)
 {
     /// <summary>Beyond this, latencies say nothing of the nodes any more.</summary>
-    private const long MostNanos = 100_000_000;
+    private const long MaxNanos = 100_000_000;
 
     /// <summary>So many late runs double the limit.</summary>
     private const int Often = 2;
 
-    private readonly bool _isAskedFor = nanos != GateOptions.UsualRun.MaxLagNanos;
+    private readonly bool _isAskedFor = nanos != GateOptions.TypicalRun.MaxLagNanos;
     private int _late;
 
     /// <summary>The limit of the next run.</summary>
-    public long Nanos => _isAskedFor ? nanos : Math.Min(nanos << (_late / Often), MostNanos);
+    public long Nanos => _isAskedFor ? nanos : Math.Min(nanos << (_late / Often), MaxNanos);
 
     /// <summary>Takes note of a run that proved nothing, with the lag it had; null: it had none.</summary>
     public void Add(long? lagNanos) => _late += lagNanos > Nanos ? 1 : 0;

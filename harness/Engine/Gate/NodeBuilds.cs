@@ -6,9 +6,9 @@ namespace Testbed.Harness.Gate;
 
 /// <summary>
 /// Finds the node programs of both sides. <c>git:REF</c> is built from that commit and kept by it; both sides
-/// are built alike, ahead of time where the machine can.
+/// are built alike, with Native AOT where the machine can.
 /// </summary>
-internal sealed class NodeBuilds(string folder, string cache, Action<string> note)
+internal sealed class NodeBuilds(string directory, string cache, Action<string> note)
 {
     private const string OfGit = "git:";
     private const string ProgramName = "testbed-node";
@@ -22,7 +22,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
     {
         get
         {
-            return Path.Combine(UserFolders.Cache, "nodes");
+            return Path.Combine(UserDirectories.Cache, "nodes");
         }
     }
 
@@ -39,7 +39,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
             return null;
         }
 
-        var tree = await SourceTree.AroundAsync(folder, cancel).ConfigureAwait(false);
+        var tree = await SourceTree.AroundAsync(directory, cancel).ConfigureAwait(false);
         var commits = await CommitsAsync(tree, texts, cancel).ConfigureAwait(false);
         return await tree.HasSameNodesAsync(commits[0], commits[1], cancel).ConfigureAwait(false)
             ? (NameOf(texts[0], commits[0]), NameOf(texts[1], commits[1])) : null;
@@ -56,7 +56,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
             return (found[0]!, found[1]!);
         }
 
-        var tree = await SourceTree.AroundAsync(folder, cancel).ConfigureAwait(false);
+        var tree = await SourceTree.AroundAsync(directory, cancel).ConfigureAwait(false);
         var commits = await CommitsAsync(tree, texts, cancel).ConfigureAwait(false);
 
         // Where nothing differs one build serves both.
@@ -87,7 +87,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
     }
 
     /// <summary>
-    /// The first error of a build, without its folder and the project that follows in brackets.
+    /// The first error of a build, without its directory and the project that follows in brackets.
     /// </summary>
     internal static string CauseOf(ProgramResult result, string source)
     {
@@ -120,7 +120,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
 
     private GateBuild Existing(string text)
     {
-        var path = Path.GetFullPath(text, folder);
+        var path = Path.GetFullPath(text, directory);
         path = Directory.Exists(path) ? Path.Combine(path, ProgramName) : path;
         return File.Exists(path) ? new GateBuild(text, path, NodeBuild.Kind(path))
             : throw new UsageException(
@@ -133,14 +133,14 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
     {
         var kept = Path.Combine(cache, $"{commit}-{OwnPlatform.Name}-{kind}");
         var program = Path.Combine(kept, OperatingSystem.IsWindows() ? ProgramName + ".exe" : ProgramName);
-        CachedFolders.Use(kept);
+        CachedDirectories.Use(kept);
         if (File.Exists(program))
         {
             return new GateBuild(name, program, kind);
         }
 
         note($"building the nodes of {name}"
-            + (kind == ProgramBuild.Aot ? " ahead of time, which takes a minute or two" : ""));
+            + (kind == ProgramBuild.Aot ? " with Native AOT, which takes a minute or two" : ""));
         Directory.CreateDirectory(cache);
         var source = Path.Combine(cache, $"source-{Guid.NewGuid():N}");
         await tree.CheckOutAsync(commit, source, cancel).ConfigureAwait(false);
@@ -167,7 +167,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
                     throw new UsageException($"{name} cannot be built: {why}");
                 }
 
-                note($"{name} cannot be built ahead of time, so neither is: {why}");
+                note($"{name} cannot be built with Native AOT, so neither is: {why}");
                 return null;
             }
 
@@ -177,7 +177,7 @@ internal sealed class NodeBuilds(string folder, string cache, Action<string> not
                 Directory.Move(output, kept);
             }
 
-            CachedFolders.Trim(cache, _ => true, KeptBuilds, LongestGate);
+            CachedDirectories.Trim(cache, _ => true, KeptBuilds, LongestGate);
 
             return new GateBuild(name, program, kind);
         }

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Gate;
 
-/// <summary>The repository that a folder lies in.</summary>
+/// <summary>The repository that a directory lies in.</summary>
 internal sealed class SourceTree
 {
     private const string HeadTree = "HEAD^{tree}";
@@ -9,26 +9,26 @@ internal sealed class SourceTree
 
     private SourceTree(string root) => Root = root;
 
-    /// <summary>Its top folder.</summary>
+    /// <summary>Its top directory.</summary>
     public string Root { get; }
 
     /// <summary>
-    /// The repository around a folder; throws <see cref="UsageException"/> where it is none of this project.
+    /// The repository around a directory; throws <see cref="UsageException"/> where it is none of this project.
     /// </summary>
-    public static async Task<SourceTree> AroundAsync(string folder, CancellationToken cancel)
+    public static async Task<SourceTree> AroundAsync(string directory, CancellationToken cancel)
     {
-        var top = await ProgramRun.RunAsync(["git", "rev-parse", "--show-toplevel"], folder, NoVariables, cancel)
+        var top = await ProgramRun.RunAsync(["git", "rev-parse", "--show-toplevel"], directory, NoVariables, cancel)
             .ConfigureAwait(false);
         if (top.Errors.Contains("dubious ownership", StringComparison.Ordinal))
         {
-            throw new UsageException($"git does not trust {folder}, which is another user's; see: {top.LastLine}");
+            throw new UsageException($"git does not trust {directory}, which is another user's; see: {top.LastLine}");
         }
 
         var root = top.Output.Trim();
         return top.ExitCode == 0 && File.Exists(Path.Combine(root, "nodes", "Node", "Testbed.Node.csproj"))
             ? new SourceTree(root)
             : throw new UsageException(
-                $"{folder} lies in no repository of Testbed, so nothing can be built; name two node programs "
+                $"{directory} lies in no repository of Testbed, so nothing can be built; name two node programs "
                 + "with --baseline and --candidate");
     }
 
@@ -81,14 +81,14 @@ internal sealed class SourceTree
         return difference.ExitCode == 0;
     }
 
-    /// <summary>Puts the files of a commit into a folder of their own.</summary>
-    public async Task CheckOutAsync(string commit, string folder, CancellationToken cancel) =>
-        await MustAsync(NoVariables, cancel, "worktree", "add", "--detach", "--force", folder, commit)
+    /// <summary>Puts the files of a commit into a directory of their own.</summary>
+    public async Task CheckOutAsync(string commit, string directory, CancellationToken cancel) =>
+        await MustAsync(NoVariables, cancel, "worktree", "add", "--detach", "--force", directory, commit)
             .ConfigureAwait(false);
 
-    /// <summary>Removes such a folder.</summary>
-    public async Task RemoveAsync(string folder) =>
-        await GitAsync(NoVariables, CancellationToken.None, "worktree", "remove", "--force", folder)
+    /// <summary>Removes such a directory.</summary>
+    public async Task RemoveAsync(string directory) =>
+        await GitAsync(NoVariables, CancellationToken.None, "worktree", "remove", "--force", directory)
             .ConfigureAwait(false);
 
     private static Dictionary<string, string> NoVariables => [];
@@ -101,7 +101,7 @@ internal sealed class SourceTree
             : throw new UsageException($"git {words[0]} in {Root}: {result.LastLine}");
     }
 
-    // No hook of the repository runs over a folder that exists for a build.
+    // No hook of the repository runs over a directory that exists for a build.
     private Task<ProgramResult> GitAsync(
         Dictionary<string, string> variables, CancellationToken cancel, params string[] words) =>
         ProgramRun.RunAsync(["git", "-c", "core.hooksPath=/dev/null", .. words], Root, variables, cancel);

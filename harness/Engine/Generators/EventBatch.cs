@@ -25,7 +25,7 @@ internal sealed class EventBatch
 {
     private const int HistoryBytes = 30;
     private const int OperationBytes = 28;
-    private const int MostReasonBytes = byte.MaxValue;
+    private const int MaxReasonBytes = byte.MaxValue;
 
     /// <summary>The first byte of an operation; one of the history begins with its type.</summary>
     private const byte OperationMark = 0x80;
@@ -57,7 +57,7 @@ internal sealed class EventBatch
     /// <summary>Adds an operation.</summary>
     public void Add(in CompletedOperation operation)
     {
-        Span<byte> reason = stackalloc byte[MostReasonBytes];
+        Span<byte> reason = stackalloc byte[MaxReasonBytes];
         _ = Utf8.FromUtf16(operation.Reason ?? "", reason, out _, out var length);
         var to = Take(OperationBytes + length);
         to[0] = (byte)(OperationMark | (operation.Degraded ? DegradedMark : 0));

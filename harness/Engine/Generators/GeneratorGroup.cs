@@ -9,7 +9,7 @@ namespace Testbed.Harness.Generators;
 
 /// <summary>
 /// Generators that share the load of a run. All begin at the same moment; what each reports goes into the
-/// same recorder and history as the load of the harness itself would, so that figures are those of one.
+/// same recorder and history as the load of the harness itself would, so that metrics are those of one.
 /// </summary>
 /// <param name="count">How many there are.</param>
 /// <param name="places">Where they run; ends with this.</param>
@@ -20,13 +20,13 @@ internal sealed class GeneratorGroup(
     int count, IGeneratorPlaces places, Func<long> now, WorkerRecorder recorder, HistoryWriter history)
     : IAsyncDisposable
 {
-    private const int Questions = 16;
+    private const int Probes = 16;
     private const int QuestionsOnTheWay = 4;
 
     /// <summary>Time for the order to reach all of them.</summary>
     private const long HeadStartNanos = 300_000_000;
 
-    private const int MostLooks = 20;
+    private const int MaxLooks = 20;
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_watch = TimeSpan.FromMilliseconds(500);
 
@@ -45,7 +45,7 @@ internal sealed class GeneratorGroup(
     private long _before;
     private long _during;
     private long _after;
-    private TimeSpan _operationLimit;
+    private TimeSpan _operationTimeout;
 
     /// <summary>What their reports may take once the last operations have been given up.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(30);
@@ -65,7 +65,7 @@ internal sealed class GeneratorGroup(
     /// <summary>Bytes their clients had sent by then.</summary>
     public long SentBytes => _links.Sum(link => link?.SentBytes ?? 0);
 
-    /// <summary>What keeps the figures from being those of the load that was asked for.</summary>
+    /// <summary>What keeps the metrics from being those of the load that was asked for.</summary>
     public IReadOnlyList<string> Problems => _problems;
 
     /// <summary>What there is to say of them in any case.</summary>
@@ -87,7 +87,7 @@ internal sealed class GeneratorGroup(
     /// </summary>
     public Task StartAsync(GeneratorJob job, CancellationToken cancel)
     {
-        _operationLimit = TimeSpan.FromMicroseconds(job.Load.TimeoutMicros);
+        _operationTimeout = TimeSpan.FromMicroseconds(job.Load.TimeoutMicros);
         return Task.WhenAll(
             Enumerable.Range(0, count).Select(generator => StartAsync(generator, job, cancel)));
     }
@@ -98,7 +98,7 @@ internal sealed class GeneratorGroup(
     /// </summary>
     public async Task<long?> AgreeAsync(CancellationToken cancel)
     {
-        var answers = await AskAsync(Questions, cancel).ConfigureAwait(false);
+        var answers = await AskAsync(Probes, cancel).ConfigureAwait(false);
         Array.ForEach(_clocks, clock => clock.Agree());
         _before = ErrorOf(answers);
         foreach (var generator in Enumerable.Range(0, count).Where(each => answers[each].Count == 0))
@@ -130,17 +130,17 @@ internal sealed class GeneratorGroup(
             .ConfigureAwait(false);
 
         // One that has fallen silent is given up once all others must be done, after Ctrl-C, too.
-        var patience = Grace + _operationLimit;
-        using var late = new CancellationTokenSource(patience + TimeSpan.FromMicroseconds(
+        var timeout = Grace + _operationTimeout;
+        using var late = new CancellationTokenSource(timeout + TimeSpan.FromMicroseconds(
             Math.Max(0, startNanos + durationNanos - now()) / 1000));
-        await using var sooner = stop.Token.Register(() => late.CancelAfter(patience)).ConfigureAwait(false);
+        await using var sooner = stop.Token.Register(() => late.CancelAfter(timeout)).ConfigureAwait(false);
         var reports = await Task.WhenAll(Enumerable.Range(0, count).Select(
             generator => EndAsync(generator, startNanos, () => stop.IsCancellationRequested, late.Token)))
             .ConfigureAwait(false);
         await over.CancelAsync().ConfigureAwait(false);
         await watching.ConfigureAwait(false);
         await stopping.ConfigureAwait(false);
-        _after = ErrorOf(await AskAsync(Questions, CancellationToken.None).ConfigureAwait(false));
+        _after = ErrorOf(await AskAsync(Probes, CancellationToken.None).ConfigureAwait(false));
         return _failure is { } failure ? throw failure : Merge([.. reports.OfType<LoadReport>()], now());
     }
 
@@ -264,7 +264,7 @@ internal sealed class GeneratorGroup(
     /// <summary>How one has ended that is silent, in brackets; empty where nobody knows.</summary>
     private async Task<string> EndOfAsync(int generator)
     {
-        for (var i = 0; _at[generator]!.Ended() is null && i < MostLooks; i++)
+        for (var i = 0; _at[generator]!.Ended() is null && i < MaxLooks; i++)
         {
             // A connection breaks a little before its process is known to have ended.
             await Task.Delay(s_look, CancellationToken.None).ConfigureAwait(false);

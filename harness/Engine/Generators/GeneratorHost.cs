@@ -9,17 +9,17 @@ namespace Testbed.Harness.Generators;
 /// <summary>A generator as a process: listens for the one harness that has work for it.</summary>
 internal static class GeneratorHost
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>The harness waits longer for an answer, so nobody who says nothing keeps it out.</summary>
-    private static readonly TimeSpan s_greetingLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_greetingTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Returns once the work is done and the harness gone; throws <see cref="UsageException"/> where nobody
     /// came, or the address is taken, and <see cref="IOException"/> where there is no such certificate.
     /// </summary>
     /// <param name="listen">Where it listens.</param>
-    /// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
     /// <param name="clock">Its clock.</param>
     /// <param name="connect">Makes the client that a job wants.</param>
     /// <param name="listening">Is told where it listens, once it does.</param>
@@ -32,7 +32,7 @@ internal static class GeneratorHost
         var secured = certificates is null ? null : ClusterCertificate.ServerOptions(certificates);
         using var listener = new TcpListener(listen);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_patience);
+        limit.CancelAfter(s_timeout);
         try
         {
             listener.Start();
@@ -43,7 +43,7 @@ internal static class GeneratorHost
                 using var socket = await listener.AcceptSocketAsync(limit.Token).ConfigureAwait(false);
                 socket.NoDelay = true;
                 if (await WorkForAsync(
-                    socket, secured, clock, connect, greeting ?? s_greetingLimit, cancel)
+                    socket, secured, clock, connect, greeting ?? s_greetingTimeout, cancel)
                     .ConfigureAwait(false))
                 {
                     return;
@@ -56,13 +56,13 @@ internal static class GeneratorHost
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new UsageException($"no harness came within {s_patience.TotalSeconds:0} s");
+            throw new UsageException($"no harness came within {s_timeout.TotalSeconds:0} s");
         }
     }
 
     private static async Task<bool> WorkForAsync(
         Socket socket, SslServerAuthenticationOptions? secured, GeneratorClock clock,
-        Func<GeneratorJob, IKvClient> connect, TimeSpan greetingLimit, CancellationToken cancel)
+        Func<GeneratorJob, IKvClient> connect, TimeSpan greetingTimeout, CancellationToken cancel)
     {
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         try
@@ -70,7 +70,7 @@ internal static class GeneratorHost
             if (secured is not null)
             {
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                limit.CancelAfter(greetingLimit);
+                limit.CancelAfter(greetingTimeout);
                 var greeting = new SslStream(stream);
                 stream = greeting;
                 await greeting.AuthenticateAsServerAsync(secured, limit.Token).ConfigureAwait(false);
@@ -78,7 +78,7 @@ internal static class GeneratorHost
 
             await using var connection = new GeneratorStream(stream);
             var session = new GeneratorSession(connection, clock, connect);
-            return await session.RunAsync(greetingLimit, cancel).ConfigureAwait(false);
+            return await session.RunAsync(greetingTimeout, cancel).ConfigureAwait(false);
         }
         catch (Exception stranger) when (stranger is IOException or AuthenticationException
             || (stranger is OperationCanceledException && !cancel.IsCancellationRequested))

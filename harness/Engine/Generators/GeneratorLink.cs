@@ -12,9 +12,9 @@ namespace Testbed.Harness.Generators;
 internal sealed class GeneratorLink : IAsyncDisposable
 {
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_greetingLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_clockLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_greetingTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_clockTimeout = TimeSpan.FromSeconds(2);
 
     private readonly GeneratorStream _stream;
     private readonly Func<long> _now;
@@ -48,7 +48,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
     /// or did not within a minute.
     /// </summary>
     /// <param name="place">The generator.</param>
-    /// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
     /// <param name="now">The run's clock.</param>
     /// <param name="take">Takes its events, a batch at a time.</param>
     /// <param name="cancel">Gives up.</param>
@@ -69,10 +69,10 @@ internal sealed class GeneratorLink : IAsyncDisposable
                 throw new ClusterStartException(why);
             }
 
-            if (Stopwatch.GetElapsedTime(begun) > s_startLimit)
+            if (Stopwatch.GetElapsedTime(begun) > s_startTimeout)
             {
                 throw new ClusterStartException(
-                    $"nobody listens at {place.Address} within {s_startLimit.TotalSeconds:0} s");
+                    $"nothing listens at {place.Address} within {s_startTimeout.TotalSeconds:0} s");
             }
 
             await Task.Delay(s_poll, cancel).ConfigureAwait(false);
@@ -84,14 +84,14 @@ internal sealed class GeneratorLink : IAsyncDisposable
     /// </summary>
     /// <param name="job">The job.</param>
     /// <param name="cancel">Gives up.</param>
-    /// <param name="limit">How long it may say nothing; null: a minute.</param>
-    public async Task PrepareAsync(GeneratorJob job, CancellationToken cancel, TimeSpan? limit = null)
+    /// <param name="timeout">How long it may say nothing; null: a minute.</param>
+    public async Task PrepareAsync(GeneratorJob job, CancellationToken cancel, TimeSpan? timeout = null)
     {
         await TellAsync(() => _stream.SendAsync(
             MessageKind.Job, job, GeneratorJson.Default.GeneratorJob, cancel)).ConfigureAwait(false);
         try
         {
-            await Task.WhenAny(_ready.Task, _end.Task).WaitAsync(limit ?? s_startLimit, cancel)
+            await Task.WhenAny(_ready.Task, _end.Task).WaitAsync(timeout ?? s_startTimeout, cancel)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -110,19 +110,19 @@ internal sealed class GeneratorLink : IAsyncDisposable
     public async Task<IReadOnlyList<ClockAnswer>> AskClockAsync(int times, CancellationToken cancel)
     {
         var answers = new List<ClockAnswer>(times);
-        var question = new byte[sizeof(long)];
+        var probe = new byte[sizeof(long)];
         for (var i = 0; i < times && !_reading.IsCompleted; i++)
         {
             var answer = new TaskCompletionSource<(long Answered, long Theirs)>(
                 TaskCreationOptions.RunContinuationsAsynchronously);
             Volatile.Write(ref _clock, answer);
-            BinaryPrimitives.WriteInt64LittleEndian(question, Interlocked.Increment(ref _question));
+            BinaryPrimitives.WriteInt64LittleEndian(probe, Interlocked.Increment(ref _question));
             var asked = _now();
-            await TellAsync(() => _stream.SendAsync(MessageKind.Clock, question, cancel))
+            await TellAsync(() => _stream.SendAsync(MessageKind.Clock, probe, cancel))
                 .ConfigureAwait(false);
             try
             {
-                await Task.WhenAny(answer.Task, _reading).WaitAsync(s_clockLimit, cancel)
+                await Task.WhenAny(answer.Task, _reading).WaitAsync(s_clockTimeout, cancel)
                     .ConfigureAwait(false);
             }
             catch (TimeoutException)
@@ -161,19 +161,19 @@ internal sealed class GeneratorLink : IAsyncDisposable
     private static async Task<GeneratorStream?> TryConnectAsync(
         string address, string? certificates, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_greetingLimit);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(s_greetingTimeout);
         GeneratorStream? connection = null;
         try
         {
             connection = new GeneratorStream(
-                await ClusterCertificate.ConnectAsync(address, certificates, limit.Token)
+                await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
                     .ConfigureAwait(false));
 
             // What is between may take connections before anybody listens behind it: only an answer counts.
-            await connection.SendAsync(MessageKind.Clock, new byte[sizeof(long)], limit.Token)
+            await connection.SendAsync(MessageKind.Clock, new byte[sizeof(long)], timeout.Token)
                 .ConfigureAwait(false);
-            if (await connection.ReadAsync(limit.Token).ConfigureAwait(false) is not null)
+            if (await connection.ReadAsync(timeout.Token).ConfigureAwait(false) is not null)
             {
                 return connection;
             }

@@ -6,9 +6,9 @@ namespace Testbed.Harness.Generators;
 
 /// <summary>Generators as processes on this machine.</summary>
 /// <param name="count">How many there will be.</param>
-/// <param name="logFolder">Where their logs go.</param>
-/// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
-internal sealed class GeneratorProcesses(int count, string logFolder, string? certificates) : IGeneratorPlaces
+/// <param name="logDirectory">Where their logs go.</param>
+/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+internal sealed class GeneratorProcesses(int count, string logDirectory, string? certificates) : IGeneratorPlaces
 {
     private readonly IReadOnlyList<int> _ports = Ports.Choose(count);
     private readonly List<NodeProcess> _processes = [];
@@ -18,7 +18,7 @@ internal sealed class GeneratorProcesses(int count, string logFolder, string? ce
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"generator {generator}");
         var address = Ports.Loopback(_ports[generator]);
-        var log = Path.Combine(Path.GetFullPath(logFolder), name.Replace(' ', '-') + ".log");
+        var log = Path.Combine(Path.GetFullPath(logDirectory), name.Replace(' ', '-') + ".log");
         string[] words =
         [
             .. NodeProgram.In(AppContext.BaseDirectory, "harness"), "generator", "--listen", address,

@@ -28,7 +28,7 @@ internal sealed class GeneratorSession(
         "it is another build than this harness; if it comes from an image, make that anew: harness image";
 
     private const int PractisingClients = 8;
-    private const int MostPractice = 500;
+    private const int MaxPractice = 500;
     private static readonly TimeSpan s_practice = TimeSpan.FromSeconds(2);
 
     private Connections? _client;
@@ -37,11 +37,11 @@ internal sealed class GeneratorSession(
     private long _sentBytes;
 
     /// <summary>Works until the harness is gone; false when no job came in time.</summary>
-    public async Task<bool> RunAsync(TimeSpan patience, CancellationToken cancel)
+    public async Task<bool> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         using var idle = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        idle.CancelAfter(patience);
+        idle.CancelAfter(timeout);
         var running = Task.CompletedTask;
         try
         {
@@ -119,17 +119,17 @@ internal sealed class GeneratorSession(
         var begun = Stopwatch.GetTimestamp();
         await Task.WhenAll(Enumerable.Range(0, PractisingClients).Select(async _ =>
         {
-            for (var i = 0; i < MostPractice && Stopwatch.GetElapsedTime(begun) < s_practice; i++)
+            for (var i = 0; i < MaxPractice && Stopwatch.GetElapsedTime(begun) < s_practice; i++)
             {
                 await client.GetAsync("readiness"u8.ToArray()).ConfigureAwait(false);
             }
         })).ConfigureAwait(false);
     }
 
-    private async Task TellClockAsync(byte[] question)
+    private async Task TellClockAsync(byte[] probe)
     {
         var answer = new byte[ClockBytes];
-        question.CopyTo(answer, 20);
+        probe.CopyTo(answer, 20);
         BinaryPrimitives.WriteInt32LittleEndian(answer.AsSpan(8), _generator?.InFlight ?? 0);
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(12), _sentBytes);
         BinaryPrimitives.WriteInt64LittleEndian(answer, clock.Nanos);

@@ -35,7 +35,7 @@ internal enum MessageKind : byte
 internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
 {
     private const int HeaderBytes = 5;
-    private const int MostBytes = 256 << 20;
+    private const int MaxBytes = 256 << 20;
 
     private readonly SemaphoreSlim _turn = new(1);
 
@@ -74,7 +74,7 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
             var header = new byte[HeaderBytes];
             await stream.ReadExactlyAsync(header, cancel).ConfigureAwait(false);
             var length = BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1));
-            if (length is < 0 or > MostBytes)
+            if (length is < 0 or > MaxBytes)
             {
                 return null;
             }

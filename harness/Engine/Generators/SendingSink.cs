@@ -10,9 +10,9 @@ namespace Testbed.Harness.Generators;
 /// </summary>
 internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
 {
-    private const int MostBytes = 64 << 20;
+    private const int MaxBytes = 64 << 20;
 
-    // Each sending wakes threads here and in the harness, which take a processor from the load for a while.
+    // Each sending wakes threads here and in the harness, which take a CPU from the load for a while.
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
@@ -21,7 +21,7 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
     private bool _isBroken;
 
     /// <inheritdoc/>
-    public bool IsFull => Volatile.Read(ref _filling).Length > MostBytes;
+    public bool IsFull => Volatile.Read(ref _filling).Length > MaxBytes;
 
     /// <inheritdoc/>
     public void Completed(in CompletedOperation op)

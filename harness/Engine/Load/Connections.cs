@@ -9,8 +9,8 @@ namespace Testbed.Harness.Load;
 /// </summary>
 internal sealed class Connections : IKvClient
 {
-    /// <summary>Most of them in one process; each of ours has a thread.</summary>
-    public const int Most = 64;
+    /// <summary>The maximum in one process; each built-in one has a thread.</summary>
+    public const int Max = 64;
 
     // Generators count up the low bits of the seed.
     private const int SeedShift = 32;

@@ -11,7 +11,7 @@ namespace Testbed.Harness.Load;
 internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pauseMicros, int attempts)
     : ListPhase(engine, concurrency, pauseMicros, attempts)
 {
-    private const long PatienceNanos = 60_000_000_000;
+    private const long TimeoutNanos = 60_000_000_000;
 
     private readonly long _begunNanos = engine.Clock.NowNanos;
     private long _answeredNanos = engine.Clock.NowNanos;
@@ -30,7 +30,7 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
         }
 
         // Once a key was given up, further answers buy no more time.
-        if (slot.EndNanos - (Engine.Counters.Unfinished > 0 ? _begunNanos : _answeredNanos) > PatienceNanos)
+        if (slot.EndNanos - (Engine.Counters.Unfinished > 0 ? _begunNanos : _answeredNanos) > TimeoutNanos)
         {
             Stop();
         }

@@ -7,8 +7,8 @@ namespace Testbed.Harness.Load;
 /// </summary>
 internal sealed class KeyTable
 {
-    /// <summary>Most names kept (24 MB of the usual ones).</summary>
-    private const long MostKept = 512 * 1024;
+    /// <summary>Maximum names kept (24 MB of the usual ones).</summary>
+    private const long MaxKept = 512 * 1024;
 
     private readonly KeyFormat _format;
     private readonly byte[] _names;
@@ -17,7 +17,7 @@ internal sealed class KeyTable
     public KeyTable(KeyFormat format, long records)
     {
         _format = format;
-        _entries = new Entry[Math.Min(records, MostKept * 32 / Math.Max(32, format.MaxKeyBytes))];
+        _entries = new Entry[Math.Min(records, MaxKept * 32 / Math.Max(32, format.MaxKeyBytes))];
         _names = new byte[_entries.Length * format.MaxKeyBytes];
         var at = 0;
         for (var i = 0; i < _entries.Length; i++)

@@ -30,21 +30,21 @@ internal sealed class LoadGenerator
         Validate(options);
         _options = options;
         _spec = workload.Spec;
-        var most = (int)Math.Clamp(options.MaxBufferBytes / _spec.MaxValueBytes, 1, int.MaxValue);
-        _maxInFlight = Math.Min(most, options.MaxInFlight);
-        _clients = Math.Min(most, options.Clients);
-        _loadConcurrency = Math.Min(most, options.LoadConcurrency);
-        _engine = new LoadEngine(client, workload, options, sink, clock, MostInFlight);
+        var max = (int)Math.Clamp(options.MaxBufferBytes / _spec.MaxValueBytes, 1, int.MaxValue);
+        _maxInFlight = Math.Min(max, options.MaxInFlight);
+        _clients = Math.Min(max, options.Clients);
+        _loadConcurrency = Math.Min(max, options.LoadConcurrency);
+        _engine = new LoadEngine(client, workload, options, sink, clock, PeakInFlight);
         _stream = new StreamPart(workload.CreateStream(options.Seed), options.Part, options.Parts);
     }
 
     /// <summary>
-    /// Operations in flight now; the client must allow this many (<see cref="MostInFlight"/>).
+    /// Operations in flight now; the client must allow this many (<see cref="PeakInFlight"/>).
     /// </summary>
     public int InFlight => _engine.InFlight;
 
-    /// <summary>Most operations this generator has in flight at once.</summary>
-    public int MostInFlight => Math.Max(_loadConcurrency, IsOpenLoop ? _maxInFlight : _clients);
+    /// <summary>Maximum operations this generator has in flight at once.</summary>
+    public int PeakInFlight => Math.Max(_loadConcurrency, IsOpenLoop ? _maxInFlight : _clients);
 
     /// <summary>Records that are loaded before the first operation.</summary>
     public long InitialRecords => _spec.InsertCount;

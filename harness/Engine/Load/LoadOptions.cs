@@ -23,7 +23,7 @@ internal sealed record LoadOptions
     /// <summary>Clients of the closed loop, each with one operation outstanding.</summary>
     public int Clients { get; init; } = 64;
 
-    /// <summary>Most operations outstanding in the open loop; what comes on top is shed.</summary>
+    /// <summary>Maximum operations outstanding in the open loop; what comes on top is shed.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
     /// <summary>Operations outstanding while records are loaded and in the final read.</summary>
@@ -57,7 +57,7 @@ internal sealed record LoadOptions
     /// </summary>
     public long DrainGraceMicros { get; init; } = 10_000_000;
 
-    /// <summary>Most bytes in value buffers; the operations in flight are bounded to keep it.</summary>
+    /// <summary>Maximum bytes in value buffers; the operations in flight are bounded to keep it.</summary>
     public long MaxBufferBytes { get; init; } = 1L << 30;
 
     /// <summary>The schedule of the open loop; throws when there is none.</summary>

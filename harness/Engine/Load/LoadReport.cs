@@ -45,7 +45,7 @@ internal sealed record LoadReport
     /// </summary>
     public long TinyReadBytes { get; init; }
 
-    /// <summary>Most operations in flight at once.</summary>
+    /// <summary>Maximum operations in flight at once.</summary>
     public required int MaxInFlight { get; init; }
 
     /// <summary>When it began.</summary>

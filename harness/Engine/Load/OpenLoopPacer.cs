@@ -20,7 +20,7 @@ internal sealed class OpenLoopPacer
 
     private readonly LoadEngine _engine;
     private readonly OpenLoopPhase _phase;
-    private readonly long _leastSleepNanos;
+    private readonly long _minSleepNanos;
     private readonly Thread _thread;
     private Exception? _failure;
 
@@ -28,7 +28,7 @@ internal sealed class OpenLoopPacer
     {
         _engine = engine;
         _phase = phase;
-        _leastSleepNanos = ratePerSecond > 1e9 / BatchNanos / 2 ? BatchNanos : 0;
+        _minSleepNanos = ratePerSecond > 1e9 / BatchNanos / 2 ? BatchNanos : 0;
         _thread = new Thread(Run)
         {
             IsBackground = true,
@@ -69,9 +69,9 @@ internal sealed class OpenLoopPacer
                         Thread.Yield();
                     }
                 }
-                else if (wait >= SpinNanos || _leastSleepNanos > 0)
+                else if (wait >= SpinNanos || _minSleepNanos > 0)
                 {
-                    sleeper.Sleep(Math.Clamp(wait, _leastSleepNanos, LongestNanos));
+                    sleeper.Sleep(Math.Clamp(wait, _minSleepNanos, LongestNanos));
                 }
                 else
                 {

@@ -7,7 +7,7 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Load;
 
 /// <summary>
-/// Says what an ended request or operation means, to the counters, the figures and the history.
+/// Says what an ended request or operation means, to the counters, the metrics and the history.
 /// </summary>
 internal sealed class OperationReporter(IOperationSink sink)
 {
@@ -55,7 +55,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             Counters.TinyReadBytes += bytes <= KvClientOptions.WholeValueBytes ? bytes : 0;
         }
 
-        Figures(slot, outcome, slot.EndNanos, slot.Degraded || slot.FirstDegraded, slot.Reason);
+        Metrics(slot, outcome, slot.EndNanos, slot.Degraded || slot.FirstDegraded, slot.Reason);
         return outcome;
     }
 
@@ -63,7 +63,7 @@ internal sealed class OperationReporter(IOperationSink sink)
     public void Abandoned(LoadSlot slot, long nowNanos)
     {
         Record(slot, nowNanos, IsWrite(slot) ? Outcome.Unknown : Outcome.Failed);
-        Figures(slot, Outcome.Unknown, nowNanos, degraded: false, NeverEnded);
+        Metrics(slot, Outcome.Unknown, nowNanos, degraded: false, NeverEnded);
     }
 
     /// <summary>An operation was not sent because too many are in flight.</summary>
@@ -80,7 +80,7 @@ internal sealed class OperationReporter(IOperationSink sink)
         });
     }
 
-    private void Figures(LoadSlot slot, Outcome outcome, long endNanos, bool degraded, string? reason)
+    private void Metrics(LoadSlot slot, Outcome outcome, long endNanos, bool degraded, string? reason)
     {
         Counters.ByOutcome[(int)outcome]++;
         Counters.EndNanos = Math.Max(Counters.EndNanos, endNanos);

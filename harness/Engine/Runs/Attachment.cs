@@ -14,8 +14,8 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal static class Attachment
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
@@ -31,7 +31,7 @@ internal static class Attachment
         }
 
         using var probe = new GrpcNodeProbe(options.Certificates);
-        var resolved = await ResolveAsync(options, probe, AnswerLimit, cancel).ConfigureAwait(false);
+        var resolved = await ResolveAsync(options, probe, AnswerTimeout, cancel).ConfigureAwait(false);
         await WireCheck.RequireAsync(
             resolved.System, resolved.AttachTo, options.Certificates, any: true, cancel)
             .ConfigureAwait(false);
@@ -40,10 +40,10 @@ internal static class Attachment
 
     /// <summary>The same with another way to ask the nodes, for tests.</summary>
     internal static async Task<RunOptions> ResolveAsync(
-        RunOptions options, INodeProbe probe, TimeSpan patience, CancellationToken cancel)
+        RunOptions options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(
-            options.AttachTo.Select(a => AskAsync(a, probe, options.Certificates, patience, cancel)))
+            options.AttachTo.Select(a => AskAsync(a, probe, options.Certificates, timeout, cancel)))
             .ConfigureAwait(false);
         var strategy = Agreed(options.AttachTo, statuses, "strategy");
         var durability = Agreed(options.AttachTo, statuses, "durability");
@@ -82,7 +82,7 @@ internal static class Attachment
         var probe = options.System.CreateProbe(NodePlace.Of(options.AttachTo));
         using var connections = probe as IDisposable;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(AnswerLimit);
+        limit.CancelAfter(AnswerTimeout);
         foreach (var address in options.AttachTo)
         {
             try
@@ -95,7 +95,7 @@ internal static class Attachment
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
                 throw new AttachException(string.Create(CultureInfo.InvariantCulture,
-                    $"no node of {options.Strategy} is ready at {address} within {AnswerLimit.TotalSeconds} s; is it up?"));
+                    $"no node of {options.Strategy} is ready at {address} within {AnswerTimeout.TotalSeconds} s; is it up?"));
             }
         }
 
@@ -103,10 +103,10 @@ internal static class Attachment
     }
 
     private static async Task<NodeStatus> AskAsync(
-        string address, INodeProbe probe, string? certificates, TimeSpan patience, CancellationToken cancel)
+        string address, INodeProbe probe, string? certificates, TimeSpan timeout, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
             while (true)
@@ -124,7 +124,7 @@ internal static class Attachment
             throw new AttachException(
                 await ClusterCertificate.RefusalAsync(address, certificates, cancel).ConfigureAwait(false)
                 ?? string.Create(CultureInfo.InvariantCulture,
-                $"no testbed node answers at {address} within {patience.TotalSeconds} s; is the cluster up?"));
+                $"no testbed node answers at {address} within {timeout.TotalSeconds} s; is the cluster up?"));
         }
     }
 
@@ -132,7 +132,7 @@ internal static class Attachment
         string address, INodeProbe probe, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(AskLimit);
+        limit.CancelAfter(AskTimeout);
         try
         {
             return NodeStatus.Of(await probe.StatusAsync(address, limit.Token).ConfigureAwait(false));
@@ -156,7 +156,7 @@ internal static class Attachment
             {
                 Match(option.Name, typed.Said(option), actual);
             }
-            else if (!system.Options.Contains(option) && typed[option] != option.Usual)
+            else if (!system.Options.Contains(option) && typed[option] != option.Default)
             {
                 throw new UsageException($"{option.Name} is for {KnownSystems.OwnerOf(option).Cluster}; "
                     + $"this one is {system.Name}");
@@ -193,8 +193,8 @@ internal static class Attachment
     internal static void MatchCount(IReadOnlyList<string> addresses, string strategy, long? founders)
     {
         var grows = KnownSystems.Of(strategy).ChangesMembers;
-        if (founders is not { } least || addresses.Count < least
-            || addresses.Count > (grows ? MemberChanges.MostNodes : least))
+        if (founders is not { } min || addresses.Count < min
+            || addresses.Count > (grows ? MemberChanges.MaxNodes : min))
         {
             throw new UsageException(string.Create(CultureInfo.InvariantCulture,
                 $"--nodes: the cluster has {(grows ? "at least " : "")}{founders} nodes, ")

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Runs;
 internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
-    private const long PatienceNanos = 5_000_000_000;
+    private const long TimeoutNanos = 5_000_000_000;
 
     // By fault and node; null while a node has not.
     private readonly ConcurrentDictionary<(int Fault, int Node), long?> _caughtUpNanos = new();
@@ -87,7 +87,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
             var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
             var isCaughtUp = status is { IsCaughtUp: true };
             if (isCaughtUp || _isLost || status?.Rebuild is { IsLost: true }
-                || clock.NowNanos - begun > PatienceNanos)
+                || clock.NowNanos - begun > TimeoutNanos)
             {
                 return isCaughtUp;
             }
@@ -128,7 +128,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         }
         catch (OperationCanceledException)
         {
-            // Not caught up in time: the figure stays empty and the summary says so.
+            // Not caught up in time: the metric stays empty and the summary says so.
         }
     }
 }

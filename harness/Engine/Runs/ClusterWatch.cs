@@ -37,7 +37,7 @@ internal sealed class ClusterWatch : IDisposable
         };
         Tracker = new PhaseTracker(
             options.UpgradeTo is null ? plan : RollingUpgrade.PlanOf(options), view, recorder.SetPhase,
-            recording.Folder,
+            recording.DirectoryPath,
             record => record.Away(options.Nodes).ToList().ForEach(node => Healed(record.Fault.Id, node)),
             recorder.CountSuccesses);
         _budget = new BudgetWatch(options, () => cluster.LastStatuses, () => Tracker.Records);
@@ -91,7 +91,7 @@ internal sealed class ClusterWatch : IDisposable
             FaultRows = MeasuredFromNanos is { } origin ? Tracker.Rows(origin) : null,
             Usage = [.. Enumerable.Range(0, _options.Nodes).Select(Sampler.Of)],
             Budget = _budget.Finish(),
-            Upgrade = Upgrade?.Figures,
+            Upgrade = Upgrade?.Metrics,
         };
     }
 

@@ -25,7 +25,7 @@ internal interface IRunView : IAsyncDisposable
     /// <param name="text">What, and what shows it.</param>
     void FaultEvent(double seconds, string text);
 
-    /// <summary>A line worth keeping on the screen: a seed, a warning, a folder.</summary>
+    /// <summary>A line worth keeping on the screen: a seed, a warning, a directory.</summary>
     void Note(string text);
 
     /// <summary>What is done now and why, for whoever asked to be told everything.</summary>
@@ -35,7 +35,7 @@ internal interface IRunView : IAsyncDisposable
 
     /// <summary>The run is over: the live part ends, the summary goes to standard output.</summary>
     /// <param name="summary">All that is to be said.</param>
-    /// <param name="path">The folder that was written; null: none.</param>
+    /// <param name="path">The directory that was written; null: none.</param>
     /// <param name="line">The same in one line, for a view that shows no more; null: the first line says it.</param>
     void Done(string summary, string? path, string? line = null);
 }

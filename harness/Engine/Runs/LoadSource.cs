@@ -51,7 +51,7 @@ internal class LoadSource : IAsyncDisposable
         }
 
         var places = cluster.Generators
-            ?? new GeneratorProcesses(options.Generators, recording.Folder.LogFolder, certificates);
+            ?? new GeneratorProcesses(options.Generators, recording.DirectoryPath.LogDirectory, certificates);
         var group = new GeneratorGroup(
             options.Generators, places, () => clock.NowNanos, recorder.CreateWorker(), recording.History);
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);

@@ -5,19 +5,19 @@ using Testbed.Reports;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Which build of the node program a run uses; figures of different builds are not compared.
+/// Which build of the node program a run uses; metrics of different builds are not compared.
 /// </summary>
 internal static class NodeBuild
 {
     /// <summary>
-    /// How a program was compiled, see <see cref="ProgramBuild"/>; of null the one beside the harness.
+    /// How a program was compiled, see <see cref="ProgramBuild"/>; of null the one next to the harness.
     /// </summary>
     public static string Kind(string? nodeProgram)
     {
-        var folder = nodeProgram is null
-            ? NodeProgram.FolderOf("node")
+        var directory = nodeProgram is null
+            ? NodeProgram.DirectoryOf("node")
             : Path.GetDirectoryName(Path.GetFullPath(nodeProgram))!;
-        return ProgramBuild.Of(Path.Combine(folder, "testbed-node.dll"));
+        return ProgramBuild.Of(Path.Combine(directory, "testbed-node.dll"));
     }
 
     /// <summary>
@@ -30,7 +30,7 @@ internal static class NodeBuild
         {
             throw new UsageException(
                 $"the baseline's node program is {BuildWords.Of(one)}, the candidate's "
-                + $"{BuildWords.Of(other)}: the difference would be in the figures. Build both alike, or add "
+                + $"{BuildWords.Of(other)}: that would distort the results. Build both alike, or add "
                 + "--force");
         }
     }
@@ -48,13 +48,13 @@ internal static class NodeBuild
     }
 
     /// <summary>
-    /// On a busy machine a node that has just begun may leave the first question unanswered.
+    /// On a busy machine a node that has just begun may leave the first probe unanswered.
     /// </summary>
     private static async Task<NodeStatus?> StatusAsync(
         ICluster cluster, int node, CancellationToken cancel)
     {
-        const int mostQuestions = 5;
-        for (var i = 1; i < mostQuestions; i++)
+        const int maxQuestions = 5;
+        for (var i = 1; i < maxQuestions; i++)
         {
             if (await cluster.StatusAsync(node, cancel).ConfigureAwait(false) is { } status)
             {

@@ -39,12 +39,12 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
 
     /// <summary>
     /// Samples until every node that lives has told what it stores: a busy one may miss a sample, and a
-    /// figure that sums all nodes must not. Those of others never tell.
+    /// metric that sums all nodes must not. Those of others never tell.
     /// </summary>
     public async Task<IReadOnlyList<NodeRow>> SampleAllAsync(CancellationToken cancel)
     {
-        var mostSamples = cluster.TellsStored ? 5 : 1;
-        for (var i = 0; i < mostSamples; i++)
+        var maxSamples = cluster.TellsStored ? 5 : 1;
+        for (var i = 0; i < maxSamples; i++)
         {
             await SampleAsync(cancel).ConfigureAwait(false);
             if (Last.All(r => r.StorePayloadBytes is not null || r.State is not ("up" or "unknown")))
@@ -57,7 +57,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     }
 
     /// <summary>
-    /// Samples until cancelled, one node after the other: asked all at once, they would take the processors
+    /// Samples until cancelled, one node after the other: asked all at once, they would take the CPUs
     /// from the operations of that moment, and that would show in the run's p99.
     /// </summary>
     public async Task RunAsync(Action afterEach, CancellationToken cancel)
@@ -114,24 +114,24 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         }
     }
 
-    /// <summary>What one node used, by figure.</summary>
+    /// <summary>What one node used, by metric.</summary>
     internal sealed class Usage
     {
-        private readonly Dictionary<NodeFigure, double> _before = [];
-        private readonly Dictionary<NodeFigure, double> _sums = [];
+        private readonly Dictionary<NodeMetric, double> _before = [];
+        private readonly Dictionary<NodeMetric, double> _sums = [];
 
-        /// <summary>Growth of a counter, highest value of another figure.</summary>
-        public double this[NodeFigure figure] => _sums.GetValueOrDefault(figure);
+        /// <summary>Growth of a counter, highest value of another metric.</summary>
+        public double this[NodeMetric metric] => _sums.GetValueOrDefault(metric);
 
         /// <summary>The same, and null where no sample had it: it is not known.</summary>
-        public double? Known(NodeFigure figure) => _sums.TryGetValue(figure, out var sum) ? sum : null;
+        public double? Known(NodeMetric metric) => _sums.TryGetValue(metric, out var sum) ? sum : null;
 
         /// <summary>What the summary has no field for; null for nothing.</summary>
         public IReadOnlyDictionary<string, double>? More
         {
             get
             {
-                var more = _sums.Where(sum => NodeFigures.IsMore(sum.Key))
+                var more = _sums.Where(sum => NodeTotals.IsMore(sum.Key))
                     .ToDictionary(sum => sum.Key.SummaryName, sum => sum.Value);
                 return more.Count > 0 ? more : null;
             }
@@ -140,17 +140,17 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         /// <summary>Takes the next sample; one of a node that is down changes nothing.</summary>
         public void Add(NodeRow row, bool measuring)
         {
-            foreach (var figure in NodeFigure.All)
+            foreach (var metric in NodeMetric.All)
             {
-                if (figure.Of(row) is { } now)
+                if (metric.Of(row) is { } now)
                 {
                     if (measuring)
                     {
-                        _sums[figure] = figure.IsCounter
-                            ? this[figure] + Grown(figure, now) : Math.Max(this[figure], now);
+                        _sums[metric] = metric.IsCounter
+                            ? this[metric] + Grown(metric, now) : Math.Max(this[metric], now);
                     }
 
-                    _before[figure] = now;
+                    _before[metric] = now;
                 }
             }
 
@@ -161,9 +161,9 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
             }
         }
 
-        private double Grown(NodeFigure figure, double now)
+        private double Grown(NodeMetric metric, double now)
         {
-            var before = _before.GetValueOrDefault(figure);
+            var before = _before.GetValueOrDefault(metric);
             return now >= before ? now - before : now;
         }
     }

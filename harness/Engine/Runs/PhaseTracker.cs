@@ -13,11 +13,11 @@ namespace Testbed.Harness.Runs;
 /// <param name="plan">What is to happen.</param>
 /// <param name="view">Who is told.</param>
 /// <param name="setPhase">Takes each phase with its beginning.</param>
-/// <param name="folder">Where <c>faults.csv</c> lies.</param>
+/// <param name="directory">Where <c>faults.csv</c> lies.</param>
 /// <param name="healed">Called for each fault that was healed.</param>
 /// <param name="successes">Operations that succeeded so far.</param>
 internal sealed class PhaseTracker(
-    FaultPlan plan, IRunView view, Action<string, long> setPhase, RunFolder folder,
+    FaultPlan plan, IRunView view, Action<string, long> setPhase, RunDirectory directory,
     Action<FaultRecord> healed, Func<long> successes) : IFaultLog
 {
     /// <summary>How long after the last fault of a series its effect counts as new.</summary>
@@ -139,7 +139,7 @@ internal sealed class PhaseTracker(
     {
         try
         {
-            CsvRows.Write(folder.FaultsPath, rows);
+            CsvRows.Write(directory.FaultsPath, rows);
         }
         catch (Exception e) when (e is IOException or ResultsException)
         {

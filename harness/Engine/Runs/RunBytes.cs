@@ -9,26 +9,26 @@ internal static class RunBytes
     /// Logical bytes are those of the values that the read of all keys returned in the end, whatever their
     /// lengths.
     /// </summary>
-    public static ByteFigures Of(RunOptions options, RunFindings found, RunFigures figures)
+    public static ByteMetrics Of(RunOptions options, RunFindings found, RunMetrics metrics)
     {
         var logical = found.FinalRead?.ReadBytes ?? 0;
         var (payload, total) = options.System.HasStorageMetrics ? Stored(found) : ((long?)null, (long?)null);
-        var operations = figures.Attempted;
+        var operations = metrics.Attempted;
         var usage = found.Usage.ToList();
-        var sent = Sum(NodeFigure.Sent);
-        double? cpuSeconds = usage.Exists(u => u.Known(NodeFigure.Cpu) is not null)
-            ? usage.Sum(u => u[NodeFigure.Cpu]) : null;
-        return new ByteFigures(
+        var sent = Sum(NodeMetric.Sent);
+        double? cpuSeconds = usage.Exists(u => u.Known(NodeMetric.Cpu) is not null)
+            ? usage.Sum(u => u[NodeMetric.Cpu]) : null;
+        return new ByteMetrics(
             logical, payload, total, logical == 0 ? null : (double?)payload / logical,
             payload is null ? null : options.System.StoredPerByte(
                 options.Layout, logical == 0 ? 0 : (double)(found.FinalRead?.TinyReadBytes ?? 0) / logical),
-            found.ClientSentBytes, sent, Sum(NodeFigure.Received),
+            found.ClientSentBytes, sent, Sum(NodeMetric.Received),
             operations == 0 ? null : (double?)(sent + (found.ClientSentBytes ?? 0)) / operations,
             operations == 0 || usage.Count == 0 ? null : cpuSeconds * 1e6 / operations);
 
-        long? Sum(NodeFigure figure) =>
-            options.System.HasStorageMetrics || usage.Exists(u => u.Known(figure) is not null)
-            ? (long)usage.Sum(u => u[figure]) : null;
+        long? Sum(NodeMetric metric) =>
+            options.System.HasStorageMetrics || usage.Exists(u => u.Known(metric) is not null)
+            ? (long)usage.Sum(u => u[metric]) : null;
     }
 
     /// <summary>
@@ -45,19 +45,19 @@ internal static class RunBytes
     }
 
     /// <summary>Nothing of nodes that others use too: their memory is not this run's alone.</summary>
-    public static MemoryFigures? Memory(RunFindings found)
+    public static MemoryMetrics? Memory(RunFindings found)
     {
         if (!found.GarbageCollected || found.FinalSample.Count == 0)
         {
             return null;
         }
 
-        return new MemoryFigures(
+        return new MemoryMetrics(
             Sum(found.FinalSample, r => r.StoreTotalBytes), Sum(found.FinalSample, r => r.LogAllocatedBytes),
             Sum(found.FinalSample, r => r.GcHeapBytes), Sum(found.SampleBefore, r => r.GcHeapBytes),
             Sum(found.FinalSample, r => r.RssBytes), Sum(found.SampleBefore, r => r.RssBytes));
 
-        static long? Sum(IReadOnlyList<NodeRow> rows, Func<NodeRow, long?> figure) =>
-            rows.All(r => figure(r) is not null) ? rows.Sum(figure) : null;
+        static long? Sum(IReadOnlyList<NodeRow> rows, Func<NodeRow, long?> metric) =>
+            rows.All(r => metric(r) is not null) ? rows.Sum(metric) : null;
     }
 }

@@ -22,7 +22,7 @@ internal sealed record RunFindings
     /// <summary>When the measured time began; null when it never did.</summary>
     public long? MeasuredFromNanos { get; init; }
 
-    public RunFigures? Figures { get; init; }
+    public RunMetrics? Metrics { get; init; }
 
     /// <summary>The violation at which <c>--fail-fast</c> stopped the run; null for none.</summary>
     public StreamingViolation? StoppedBy { get; init; }
@@ -47,7 +47,7 @@ internal sealed record RunFindings
     public bool GarbageCollected { get; init; }
 
     /// <summary>What was sent during phases of one operation alone.</summary>
-    public IReadOnlyList<TrafficFigures> Traffic { get; init; } = [];
+    public IReadOnlyList<TrafficMetrics> Traffic { get; init; } = [];
 
     /// <summary>What the cluster has to say of where its nodes ran.</summary>
     public IReadOnlyList<string> ClusterNotes { get; init; } = [];
@@ -72,7 +72,7 @@ internal sealed record RunFindings
     public string? GeneratorNote { get; init; }
 
     /// <summary>Who had this machine's CPUs; null: not known, as of nodes that run elsewhere.</summary>
-    public ProcessorUse? Processors { get; init; }
+    public CpuUsage? Cpus { get; init; }
 
     /// <summary>True when links ran through the link proxy.</summary>
     public bool LinkProxy { get; init; }
@@ -93,7 +93,7 @@ internal sealed record RunFindings
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
     /// <summary>The restarts with another build; null: there were none.</summary>
-    public UpgradeFigures? Upgrade { get; init; }
+    public UpgradeMetrics? Upgrade { get; init; }
 
     /// <summary>With further reasons why the run proves nothing; null is none.</summary>
     public RunFindings Void(params IEnumerable<string?> reasons) =>
@@ -111,16 +111,16 @@ internal sealed record RunFindings
 /// <summary>What <see cref="CatchUpWatch"/> saw after one fault.</summary>
 internal readonly record struct CatchUp(long? AtNanos, bool BySnapshot, RebuildStatus? Rebuild);
 
-/// <summary>How many of a machine's processors were busy with what, over the measured time.</summary>
-/// <param name="All">Processors there are.</param>
+/// <summary>How many of a machine's CPUs were busy with what, over the measured time.</summary>
+/// <param name="All">CPUs there are.</param>
 /// <param name="Nodes">Busy with the nodes.</param>
 /// <param name="Generator">Busy with the load generator and all else that the harness does.</param>
-internal readonly record struct ProcessorUse(int All, double Nodes, double Generator)
+internal readonly record struct CpuUsage(int All, double Nodes, double Generator)
 {
-    /// <summary>With so much of all processors taken, whoever comes next has to wait.</summary>
+    /// <summary>With so much of all CPUs taken, whoever comes next has to wait.</summary>
     private const double Busy = 0.75;
 
-    /// <summary>Why load came late: whoever had the processors was the limit.</summary>
+    /// <summary>Why load came late: whoever had the CPUs was the limit.</summary>
     public string WhyLate(string system) =>
         Nodes + Generator < Busy * All
             ? $"the load came late though nodes and load generator took only {Text(Nodes + Generator)}"
@@ -129,5 +129,5 @@ internal readonly record struct ProcessorUse(int All, double Nodes, double Gener
         : $"the load generator was overloaded, for it took {Text(Generator)}";
 
     private string Text(double busy) =>
-        string.Create(CultureInfo.InvariantCulture, $"{busy:F1} of {All} processors");
+        string.Create(CultureInfo.InvariantCulture, $"{busy:F1} of {All} CPUs");
 }

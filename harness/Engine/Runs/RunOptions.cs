@@ -15,7 +15,7 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal sealed record RunOptions
 {
-    public const int MostGenerators = 100;
+    public const int MaxGenerators = 100;
 
     private readonly IReadOnlyList<string>? _argv;
     private RunSpec _spec = RunSpec.Empty;
@@ -38,7 +38,7 @@ internal sealed record RunOptions
     // The cluster. One that runs already says these itself, see Attachment.
 
     /// <summary>Name of the system under test.</summary>
-    public string Strategy { get; init; } = KnownSystems.Usual.Name;
+    public string Strategy { get; init; } = KnownSystems.Default.Name;
 
     /// <summary>The description, as where a file gives it; null: the one known by the name.</summary>
     public SystemDescription? Described { get; init; }
@@ -75,7 +75,7 @@ internal sealed record RunOptions
     public string? NodeBuild { get; init; }
 
     /// <summary>
-    /// Of a built-in store; null: the one beside the harness. Others: <see cref="System"/>.
+    /// Of a built-in store; null: the one next to the harness. Others: <see cref="System"/>.
     /// </summary>
     public string? NodeProgram
     {
@@ -248,7 +248,7 @@ internal sealed record RunOptions
     /// The store was there before the run, or may have been: of one that is reached by its client alone
     /// nobody knows.
     /// </summary>
-    public bool MayHoldOthersKeys => Kind == ClusterKind.Attach || System.MostNodes == 0;
+    public bool MayHoldOthersKeys => Kind == ClusterKind.Attach || System.MaxNodes == 0;
 
     /// <summary>How messages name the cluster: <c>raft (5 nodes)</c>, <c>ecc (5,3)</c>.</summary>
     public string ClusterName => System.NameOf(Layout);
@@ -299,8 +299,8 @@ internal sealed record RunOptions
         NodeImage = NodeImage,
         Kube = Kube,
         Platform = Platform,
-        LogFolder = "",
-        DataFolder = "",
+        LogDirectory = "",
+        DataDirectory = "",
     };
 
     /// <summary>Only for init accessors.</summary>
@@ -320,7 +320,7 @@ internal sealed record Thresholds
     public double? MinGoodput { get; init; }
 
     /// <summary>Limits that were given as expressions.</summary>
-    public IReadOnlyList<Limit> Limits { get; init; } = [];
+    public IReadOnlyList<Threshold> Limits { get; init; } = [];
 
     /// <summary>The file that some of them came from; null: none.</summary>
     public string? LimitsFile { get; init; }
@@ -331,7 +331,7 @@ internal sealed record Thresholds
     /// <summary>
     /// All limits; the three above are short for expressions, but kept where there are no such operations.
     /// </summary>
-    public IReadOnlyList<Limit> All =>
+    public IReadOnlyList<Threshold> All =>
     [
         .. Short("reads.p99", "<=", MaxReadP99Nanos / 1e3, MaxReadP99Nanos),
         .. Short("writes.p99", "<=", MaxWriteP99Nanos / 1e3, MaxWriteP99Nanos),
@@ -339,7 +339,7 @@ internal sealed record Thresholds
         .. Limits,
     ];
 
-    private static IEnumerable<Limit> Short(string figure, string comparison, double? bound, long? nanos)
+    private static IEnumerable<Threshold> Short(string metric, string comparison, double? bound, long? nanos)
     {
         if (bound is not { } value)
         {
@@ -348,6 +348,6 @@ internal sealed record Thresholds
 
         var shown = nanos is { } time
             ? DurationText.Format(time) : value.ToString(CultureInfo.InvariantCulture);
-        return [Limit.Of(figure, comparison, value, shown) with { MayLack = true }];
+        return [Threshold.Of(metric, comparison, value, shown) with { MayLack = true }];
     }
 }

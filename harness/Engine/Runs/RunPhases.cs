@@ -181,7 +181,7 @@ internal sealed class RunPhases(
             running.IsCompleted ? Math.Clamp(endNanos, _measuredFrom, MeasuredUntil) : MeasuredUntil);
         await watch.Sampler.SampleAsync(CancellationToken.None).ConfigureAwait(false);
         watch.Sampler.Measuring = false;
-        Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Processors = CpuUse() };
+        Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Cpus = CpuUse() };
     }
 
     /// <summary>Quiet period, catching up, and a read of every key.</summary>
@@ -225,16 +225,16 @@ internal sealed class RunPhases(
     }
 
     /// <summary>Over the measured time. What generators in other processes take is not known.</summary>
-    private ProcessorUse? CpuUse()
+    private CpuUsage? CpuUse()
     {
         var own = (Environment.CpuUsage.TotalTime - _cpuBefore).TotalSeconds;
         var seconds = (_clock.NowNanos - _measuredFrom) / 1e9;
         var nodes = Enumerable.Range(0, options.Nodes)
-            .Select(node => watch.Sampler.Of(node).Known(NodeFigure.Cpu)).OfType<double>().ToList();
+            .Select(node => watch.Sampler.Of(node).Known(NodeMetric.Cpu)).OfType<double>().ToList();
         var areHere = options.Generators == 0 && (options.Kind == ClusterKind.Process
             || (options.Kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere));
         return areHere && seconds > 0 && nodes.Count > 0 && nodes.Count == options.Nodes
-            ? new ProcessorUse(Environment.ProcessorCount, nodes.Sum() / seconds, own / seconds) : null;
+            ? new CpuUsage(Environment.ProcessorCount, nodes.Sum() / seconds, own / seconds) : null;
     }
 
     /// <summary>Notes why the run proves nothing. Returns false, as a phase does that ends the run.</summary>

@@ -9,21 +9,21 @@ internal sealed class RunRecording : IDisposable
     private readonly CsvAppender<NodeRow> _nodes;
     private readonly DiskGuard _disk;
 
-    public RunRecording(RunOptions options, FaultPlan plan, RunFolder folder, RunClock clock, DiskGuard disk)
+    public RunRecording(RunOptions options, FaultPlan plan, RunDirectory directory, RunClock clock, DiskGuard disk)
     {
-        (Folder, Clock, _disk) = (folder, clock, disk);
+        (DirectoryPath, Clock, _disk) = (directory, clock, disk);
         FailFast = options.FailFast ? new FailFast() : null;
-        Recorder = new RunRecorder(folder, clock.StartedUtc, () => clock.NowNanos)
+        Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
             KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
         };
-        History = new HistoryWriter(folder.HistoryPath, FailFast);
-        _nodes = new CsvAppender<NodeRow>(folder.NodesPath);
+        History = new HistoryWriter(directory.HistoryPath, FailFast);
+        _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);
         Recorder.Start();
     }
 
-    public RunFolder Folder { get; }
+    public RunDirectory DirectoryPath { get; }
 
     public RunClock Clock { get; }
 
@@ -45,7 +45,7 @@ internal sealed class RunRecording : IDisposable
     });
 
     /// <summary>Completes the files, once the load has ended.</summary>
-    public RunFigures Finish()
+    public RunMetrics Finish()
     {
         _disk.Try(_nodes.Complete);
         _disk.Try(History.Complete);

@@ -13,7 +13,7 @@ namespace Testbed.Harness.Runs;
 /// a node), what was measured until then is kept and judged.
 /// </summary>
 internal sealed class RunSession(
-    RunOptions options, IWorkload workload, FaultPlan plan, RunFolder folder, Manifest manifest,
+    RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, Manifest manifest,
     IRunView view, RunClock clock, Func<ClusterOptions, INodeHost>? host)
 {
     private readonly NodeCrashes _crashes = new(options.Tolerance);
@@ -22,25 +22,25 @@ internal sealed class RunSession(
     /// <summary>Makes the run; returns its summary, also when it was cut short.</summary>
     public async Task<Summary> RunAsync(CancellationToken cancel)
     {
-        using var recording = new RunRecording(options, plan, folder, clock, _disk);
+        using var recording = new RunRecording(options, plan, directory, clock, _disk);
         var found = await DriveAsync(recording, cancel).ConfigureAwait(false);
-        var figures = recording.Finish();
+        var metrics = recording.Finish();
         view.Phase("check");
         found = Check(found with
         {
-            Figures = figures,
+            Metrics = metrics,
             Interrupted = cancel.IsCancellationRequested,
             StoppedBy = recording.FailFast?.Found,
             VoidReasons = [.. found.VoidReasons, .. _crashes.Told],
             LinkProxy = plan.Faults.Any(fault => fault.Kind.NeedsLinkProxy),
-        }, figures.Corrupt);
-        return RunSummary.Build(options, folder, found, _disk);
+        }, metrics.Corrupt);
+        return RunSummary.Build(options, directory, found, _disk);
     }
 
     /// <summary>All that needs the cluster, which is gone afterwards.</summary>
     private async Task<RunFindings> DriveAsync(RunRecording recording, CancellationToken cancel)
     {
-        using var ownCertificates = options.Tls ? new CertificateFolder() : null;
+        using var ownCertificates = options.Tls ? new CertificateDirectory() : null;
         var certificates = options.Certificates ?? ownCertificates?.Path;
         RunPhases? phases = null;
         try
@@ -72,7 +72,7 @@ internal sealed class RunSession(
 
     private RunFindings Check(RunFindings found, long corruptReads)
     {
-        var history = _disk.Try(() => HistoryReader.Read(folder.HistoryPath));
+        var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
         var check = HistoryCheck.Run([], corruptReads) with { Missing = "the history cannot be read" };
         var wrongBeforeLoss = false;
         if (history is not null)
@@ -87,12 +87,12 @@ internal sealed class RunSession(
                     == VerdictKind.Invalid;
         }
 
-        _disk.Try(() => folder.Write(check.ToFile()));
+        _disk.Try(() => directory.Write(check.ToFile()));
         return found with { Check = check, WrongBeforeLoss = wrongBeforeLoss };
     }
 
     /// <summary>Adds to the manifest what only the running cluster knows.</summary>
-    private async Task DescribeAsync(ICluster cluster, CancellationToken cancel) => folder.Write(manifest with
+    private async Task DescribeAsync(ICluster cluster, CancellationToken cancel) => directory.Write(manifest with
     {
         ClusterFacts = cluster.Facts,
         NodeBuild = cluster.NodeBuild ?? manifest.NodeBuild,
@@ -108,9 +108,9 @@ internal sealed class RunSession(
         var cluster = await ClusterFactory.StartAsync(options.Kind, options.ForCluster(plan) with
         {
             Certificates = certificates,
-            LogFolder = folder.LogFolder,
-            DataFolder = folder.In("data"),
-            Owner = folder.RunId,
+            LogDirectory = directory.LogDirectory,
+            DataDirectory = directory.In("data"),
+            Owner = directory.RunId,
             Tell = line => view.Detail(options.System.Redact(line)),
             Warn = line => view.Note(options.System.Redact(line)),
             Time = clock.Time,

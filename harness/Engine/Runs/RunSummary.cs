@@ -10,43 +10,43 @@ namespace Testbed.Harness.Runs;
 internal static class RunSummary
 {
     /// <summary>The summary; the same for complete runs and for those cut short.</summary>
-    public static Summary Build(RunOptions options, RunFolder folder, RunFindings found, DiskGuard disk)
+    public static Summary Build(RunOptions options, RunDirectory directory, RunFindings found, DiskGuard disk)
     {
-        var figures = found.Figures ?? throw new InvalidOperationException("the recorder was not finished");
+        var metrics = found.Metrics ?? throw new InvalidOperationException("the recorder was not finished");
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
         var rows = found.FaultRows ?? [];
-        var faults = found.FaultRows is null ? [] : Faults(folder, disk, found, rows);
-        var keyOutage = KeyOutage(folder, disk, found, figures, rows);
-        var budget = Budget(folder, disk, found, figures);
-        var notes = Notes(options, found, figures);
+        var faults = found.FaultRows is null ? [] : Faults(directory, disk, found, rows);
+        var keyOutage = KeyOutage(directory, disk, found, metrics, rows);
+        var budget = Budget(directory, disk, found, metrics);
+        var notes = Notes(options, found, metrics);
         var loss = Loss(options, found, check);
         var (verdict, reason, exitCode) =
-            RunVerdict.Of(options, found with { DiskProblem = disk.Problem }, figures, check, loss);
+            RunVerdict.Of(options, found with { DiskProblem = disk.Problem }, metrics, check, loss);
         if (check.Counterexamples.Count > 0)
         {
             disk.Try(() => CounterexampleReport.Write(
-                folder.RunId, verdict, check.Counterexamples, folder.TimelinePath,
+                directory.RunId, verdict, check.Counterexamples, directory.TimelinePath,
                 found.MeasuredFromNanos ?? 0));
         }
 
         var summary = new Summary
         {
-            RunId = folder.RunId,
+            RunId = directory.RunId,
             Complete = !found.Interrupted && found.FinalRead is not null,
             Verdict = verdict,
             VerdictReason = options.System.Redact(reason),
             ExitCode = exitCode,
-            MeasuredNs = figures.MeasuredNs,
-            Downtime = figures.Downtime,
-            Phases = figures.Phases,
-            Operations = figures.Operations,
-            ScheduleLagP99Ns = options.RatePerSecond is null ? null : figures.ScheduleLagP99Ns,
-            AttemptedShare = options.RatePerSecond is null || figures.Offered == 0
-                ? null : (double)figures.Attempted / figures.Offered,
-            Check = check.ToFigures(),
+            MeasuredNs = metrics.MeasuredNs,
+            Downtime = metrics.Downtime,
+            Phases = metrics.Phases,
+            Operations = metrics.Operations,
+            ScheduleLagP99Ns = options.RatePerSecond is null ? null : metrics.ScheduleLagP99Ns,
+            AttemptedShare = options.RatePerSecond is null || metrics.Offered == 0
+                ? null : (double)metrics.Attempted / metrics.Offered,
+            Check = check.ToMetrics(),
             ReadBack = found.FinalRead is { } final
-                ? new ReadBackFigures(final.Ok + final.NotFound, final.Unfinished) : null,
-            Bytes = RunBytes.Of(options, found, figures),
+                ? new ReadBackMetrics(final.Ok + final.NotFound, final.Unfinished) : null,
+            Bytes = RunBytes.Of(options, found, metrics),
             Memory = RunBytes.Memory(found),
             Traffic = found.Traffic.Count == 0 ? null : found.Traffic,
             Faults = faults,
@@ -59,31 +59,31 @@ internal static class RunSummary
             ClientCounters = found.ClientCounters,
             Notes = [.. notes.Select(options.System.Redact)],
         };
-        return LimitCheck.Judge(summary with
+        return ThresholdCheck.Judge(summary with
         {
-            WhileDown = figures.Times is { } times
+            WhileDown = metrics.Times is { } times
                 ? Downtime.WhileDown(summary, rows, options.Nodes, () => times) : null,
         }, options.Thresholds.All);
     }
 
     /// <summary>Only the history has keys; it is read again where there is something to find.</summary>
-    private static KeyOutageFigures? KeyOutage(
-        RunFolder folder, DiskGuard disk, RunFindings found, RunFigures figures,
+    private static KeyOutageMetrics? KeyOutage(
+        RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics,
         IReadOnlyList<FaultRow> faults) =>
         faults.Min(fault => fault.AppliedNs) is { } first && found.MeasuredFromNanos is { } from
-        && SuccessRule.Failures(figures.Operations) is not null
+        && SuccessRule.Failures(metrics.Operations) is not null
             ? disk.Try(() => KeyOutages.Longest(
-                HistoryReader.Read(folder.HistoryPath).Operations, Math.Max(first, from),
-                from + figures.MeasuredNs))
+                HistoryReader.Read(directory.HistoryPath).Operations, Math.Max(first, from),
+                from + metrics.MeasuredNs))
             : null;
 
-    private static List<FaultFigures> Faults(
-        RunFolder folder, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
+    private static List<FaultMetrics> Faults(
+        RunDirectory directory, DiskGuard disk, RunFindings found, IReadOnlyList<FaultRow> rows)
     {
-        disk.Try(() => CsvRows.Write(folder.FaultsPath, rows));
+        disk.Try(() => CsvRows.Write(directory.FaultsPath, rows));
         return [.. Availability.Compute(
-            disk.Try(folder.ReadWindows) ?? [], rows,
-            row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Figures?.Times)
+            disk.Try(directory.ReadWindows) ?? [], rows,
+            row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Metrics?.Times)
             .Select(f => f with
             {
                 CaughtUpNs = found.CatchUps.GetValueOrDefault(f.Id).AtNanos,
@@ -95,27 +95,27 @@ internal static class RunSummary
     }
 
     /// <summary>Null: the nodes do not say what they hold, or nothing was measured.</summary>
-    private static BudgetFigures? Budget(
-        RunFolder folder, DiskGuard disk, RunFindings found, RunFigures figures)
+    private static BudgetMetrics? Budget(
+        RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
         if (found.Budget is not { Count: > 0 } budget)
         {
             return null;
         }
 
-        disk.Try(() => CsvRows.Write(folder.BudgetPath, budget));
+        disk.Try(() => CsvRows.Write(directory.BudgetPath, budget));
         return found.MeasuredFromNanos is { } from
-            ? BudgetFigures.Of(budget, from, from + figures.MeasuredNs) : null;
+            ? BudgetMetrics.Of(budget, from, from + metrics.MeasuredNs) : null;
     }
 
-    private static List<RebuildFigures> Rebuilds(RunFindings found)
+    private static List<RebuildMetrics> Rebuilds(RunFindings found)
     {
-        var list = new List<RebuildFigures>();
+        var list = new List<RebuildMetrics>();
         foreach (var record in found.Faults.Where(r => r.Fault.Kind.EndsNode))
         {
             if (record.Node is { } node && found.CatchUps[record.Fault.Id].Rebuild is { } rebuild)
             {
-                list.Add(new RebuildFigures(
+                list.Add(new RebuildMetrics(
                     record.Fault.Id, string.Create(CultureInfo.InvariantCulture, $"n{node}"),
                     rebuild.Standing,
                     rebuild.SlotsReady, rebuild.Slots,
@@ -131,27 +131,27 @@ internal static class RunSummary
     /// <summary>
     /// Null: nothing was declared. The tolerance is that of data, whatever writes need to go on.
     /// </summary>
-    private static LossFigures? Loss(RunOptions options, RunFindings found, HistoryCheck check) =>
+    private static LossMetrics? Loss(RunOptions options, RunFindings found, HistoryCheck check) =>
         found is { IsLost: true, FinalRead: { } final }
-            ? new LossFigures(
+            ? new LossMetrics(
                 found.FinalSample.Count(r => r.Standing is not ("ready" or "")),
                 options.System.Survives(options.Nodes, options.DataElements),
                 final.Unfinished, final.Ok + final.NotFound,
                 final.Ok + final.NotFound == 0 ? check.Result.Counts.AcknowledgedWrites : 0)
             : null;
 
-    private static List<NodeFigures> Nodes(RunOptions options, RunFindings found)
+    private static List<NodeTotals> Nodes(RunOptions options, RunFindings found)
     {
-        var list = new List<NodeFigures>();
+        var list = new List<NodeTotals>();
         for (var i = 0; i < options.Nodes; i++)
         {
             var usage = found.Usage.ElementAtOrDefault(i);
             var restarts = found.Faults.Count(r =>
                 r.Node == i && r.Fault.Kind.EndsNode && r.State == FaultState.Healed);
-            list.Add(new NodeFigures(
-                string.Create(CultureInfo.InvariantCulture, $"n{i}"), usage?.Known(NodeFigure.Cpu),
-                (long?)usage?.Known(NodeFigure.Rss), (long?)usage?.Known(NodeFigure.Received),
-                (long?)usage?.Known(NodeFigure.Sent), (long?)usage?.Known(NodeFigure.DiskWritten), restarts,
+            list.Add(new NodeTotals(
+                string.Create(CultureInfo.InvariantCulture, $"n{i}"), usage?.Known(NodeMetric.Cpu),
+                (long?)usage?.Known(NodeMetric.Rss), (long?)usage?.Known(NodeMetric.Received),
+                (long?)usage?.Known(NodeMetric.Sent), (long?)usage?.Known(NodeMetric.DiskWritten), restarts,
                 found.CaughtUp.ElementAtOrDefault(i),
                 found.FinalSample.Count > i ? found.FinalSample[i].State : "unknown")
             {
@@ -162,7 +162,7 @@ internal static class RunSummary
         return list;
     }
 
-    private static List<string> Notes(RunOptions options, RunFindings found, RunFigures figures)
+    private static List<string> Notes(RunOptions options, RunFindings found, RunMetrics metrics)
     {
         var notes = new List<string>();
         if (found.StoppedBy is { } violation)
@@ -170,15 +170,15 @@ internal static class RunSummary
             notes.Add("stopped by --fail-fast: " + FailFast.Describe(violation, found.MeasuredFromNanos));
         }
 
-        if (figures.Problem is { } problem)
+        if (metrics.Problem is { } problem)
         {
             notes.Add(problem);
         }
 
-        if (figures.Clamped > 0)
+        if (metrics.Clamped > 0)
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"{figures.Clamped} times were outside 1 ns .. 1 h and were clamped"));
+                $"{metrics.Clamped} times were outside 1 ns .. 1 h and were clamped"));
         }
 
         if (options.RatePerSecond is null)
@@ -205,7 +205,7 @@ internal static class RunSummary
             notes.Add("not caught up when the run ended: " + names);
         }
 
-        foreach (var reason in figures.Reasons.Take(5))
+        foreach (var reason in metrics.Reasons.Take(5))
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture, $"{reason.Value:N0} x {reason.Key}"));
         }

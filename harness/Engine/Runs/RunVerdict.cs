@@ -17,7 +17,7 @@ internal static class RunVerdict
     /// is what the run found.
     /// </summary>
     public static (VerdictKind Verdict, string Reason, int ExitCode) Of(
-        RunOptions options, RunFindings found, RunFigures figures, HistoryCheck check, LossFigures? loss)
+        RunOptions options, RunFindings found, RunMetrics metrics, HistoryCheck check, LossMetrics? loss)
     {
         var facts = options.System.Facts;
         var beyond = found.WrongBeforeLoss ? null : BeyondLevel(options, found)?.Fault.Kind;
@@ -38,12 +38,12 @@ internal static class RunVerdict
                 + check.Verdict.Word(), ExitCodes.Interrupted);
         }
 
-        if (VoidReasons(options, found, figures, isFound) is { Count: > 0 } reasons)
+        if (VoidReasons(options, found, metrics, isFound) is { Count: > 0 } reasons)
         {
             return (VerdictKind.Void, string.Join("; ", reasons), ExitCodes.Void);
         }
 
-        var failures = SuccessRule.Failures(figures.Operations) is { } failed ? "; " + failed : "";
+        var failures = SuccessRule.Failures(metrics.Operations) is { } failed ? "; " + failed : "";
         if (isFound)
         {
             var promise = beyond is null ? $"{facts.Title} does not promise linearizability"
@@ -69,9 +69,9 @@ internal static class RunVerdict
                 check.Missing ?? "the checker reached its limit before it could decide", ExitCodes.Undecided);
         }
 
-        if (!options.AllowOutage && SuccessRule.WhyNoProof(figures.Operations) is { } noProof)
+        if (!options.AllowOutage && SuccessRule.WhyNoProof(metrics.Operations) is { } noProof)
         {
-            var advice = figures.Offered == 0 ? "; raise --rate or --duration"
+            var advice = metrics.Offered == 0 ? "; raise --rate or --duration"
                 : ", and no outage was allowed";
             return (VerdictKind.Void, $"in the measured time {noProof}{advice}", ExitCodes.Void);
         }
@@ -107,7 +107,7 @@ internal static class RunVerdict
 
     /// <summary>The reasons that were found on the way, and what only the whole run shows.</summary>
     private static List<string> VoidReasons(
-        RunOptions options, RunFindings found, RunFigures figures, bool isWrongExpected)
+        RunOptions options, RunFindings found, RunMetrics metrics, bool isWrongExpected)
     {
         List<string> reasons = [.. found.VoidReasons];
         if (found.StoppedBy is { } wrong && !isWrongExpected)
@@ -117,7 +117,7 @@ internal static class RunVerdict
                 + "one of the two is mistaken; " + FailFast.Describe(wrong, found.MeasuredFromNanos));
         }
 
-        if ((found.DiskProblem ?? figures.Problem) is { } problem)
+        if ((found.DiskProblem ?? metrics.Problem) is { } problem)
         {
             reasons.Add("the run's files are not whole: " + problem);
         }
@@ -125,14 +125,14 @@ internal static class RunVerdict
         reasons.AddRange(FaultEffects.Missing(found.Faults));
         if (options.RatePerSecond is not null)
         {
-            reasons.AddRange(LoadLimits(options, found.Processors, figures));
+            reasons.AddRange(LoadLimits(options, found.Cpus, metrics));
         }
 
         return reasons;
     }
 
     /// <summary>What the cluster said it had lost, in words that stand in a sentence.</summary>
-    private static string Declared(LossFigures loss, RunOptions options) => string.Create(
+    private static string Declared(LossMetrics loss, RunOptions options) => string.Create(
         CultureInfo.InvariantCulture,
         $"the cluster declared its data LOST, for {loss.EmptyNodes} of {options.Nodes} nodes came back "
         + $"empty and it survives {loss.Tolerance}: it refused {loss.RefusedKeys:N0} of "
@@ -142,20 +142,20 @@ internal static class RunVerdict
     /// Whether the load came as it was offered, over the measured time alone; if not, who was the limit.
     /// </summary>
     private static IEnumerable<string> LoadLimits(
-        RunOptions options, ProcessorUse? processors, RunFigures figures)
+        RunOptions options, CpuUsage? cpus, RunMetrics metrics)
     {
         var system = options.System.Facts.Title;
-        var isLate = figures.ScheduleLagP99Ns > options.MaxLagNanos;
+        var isLate = metrics.ScheduleLagP99Ns > options.MaxLagNanos;
         if (isLate)
         {
-            yield return (processors?.WhyLate(system) ?? "the load generator was late")
+            yield return (cpus?.WhyLate(system) ?? "the load generator was late")
                 + string.Create(CultureInfo.InvariantCulture,
-                    $": schedule lag p99 {figures.ScheduleLagP99Ns / 1e6:F1} ms, allowed ")
+                    $": schedule lag p99 {metrics.ScheduleLagP99Ns / 1e6:F1} ms, allowed ")
                 + string.Create(
                     CultureInfo.InvariantCulture, $"{options.MaxLagNanos / 1e6:F0} ms; lower --rate");
         }
 
-        var share = figures.Offered == 0 ? 1 : (double)figures.Attempted / figures.Offered;
+        var share = metrics.Offered == 0 ? 1 : (double)metrics.Attempted / metrics.Offered;
         if (share < MinAttemptedShare)
         {
             // An operation is left out only while thousands of others wait for their answers.

@@ -13,7 +13,7 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
     private long _clientBytes;
     private long? _nodeBytes;
 
-    public List<TrafficFigures> Phases { get; } = [];
+    public List<TrafficMetrics> Phases { get; } = [];
 
     /// <summary>The phase begins.</summary>
     public async Task BeginAsync(CancellationToken cancel)
@@ -31,7 +31,7 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
         var nodeBytes = await NodeBytesAsync(cancel).ConfigureAwait(false) - _nodeBytes;
         if (nodeBytes >= 0 && report.Attempted > 0)
         {
-            Phases.Add(new TrafficFigures(phase, operation, report.Attempted, clientBytes, nodeBytes.Value));
+            Phases.Add(new TrafficMetrics(phase, operation, report.Attempted, clientBytes, nodeBytes.Value));
         }
     }
 

@@ -21,7 +21,7 @@ internal static class WorkloadChoice
     /// with a line for each thing that is wrong.
     /// </summary>
     public static (WorkloadSpec Spec, IReadOnlyList<string> Warnings) Resolve(
-        RunOptions options, string folder)
+        RunOptions options, string directory)
     {
         var (shipped, properties) = (WorkloadFile.Shipped(options.Workload), options.Properties);
         var overrides = properties.Select(p => $"{p.Key}={p.Value}").ToList();
@@ -39,7 +39,7 @@ internal static class WorkloadChoice
         }
 
         var result = WorkloadSpec.Parse(
-            shipped ?? Read(options.Workload, folder), overrides, path => ReadText(path, folder));
+            shipped ?? Read(options.Workload, directory), overrides, path => ReadText(path, directory));
         return (result.Spec ?? throw new UsageException(string.Join('\n', result.Errors)), result.Warnings);
     }
 
@@ -49,18 +49,18 @@ internal static class WorkloadChoice
     public static bool SaysOperationCount(RunOptions options) =>
         options.Properties.ContainsKey("operationcount") || WorkloadFile.Shipped(options.Workload) is null;
 
-    private static WorkloadFile Read(string path, string folder) => ReadText(path, folder) is { } text
+    private static WorkloadFile Read(string path, string directory) => ReadText(path, directory) is { } text
         ? new WorkloadFile(path, text)
         : throw new UsageException($"--workload: '{path}' is neither a shipped workload ("
             + string.Join(", ", WorkloadFile.ShippedNames) + ") nor a file that can be read");
 
     /// <summary>The text of a file that options or a workload name; null: it cannot be read.</summary>
-    public static string? ReadText(string path, string folder)
+    public static string? ReadText(string path, string directory)
     {
         try
         {
             // It is read again when the run begins, and whenever somebody repeats the run.
-            return SavedText.ReadShort(Path.GetFullPath(path, folder), MaxFileKibibytes,
+            return SavedText.ReadShort(Path.GetFullPath(path, directory), MaxFileKibibytes,
                 why => new UsageException($"--workload: {path} {why}"), takesPipes: false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

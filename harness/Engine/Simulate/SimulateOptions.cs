@@ -20,10 +20,10 @@ internal sealed record SimulateOptions
     /// <summary>Prints one line per event.</summary>
     public bool Trace { get; init; }
 
-    /// <summary>Most simulations spent on making a failing one small; 0: none.</summary>
+    /// <summary>Maximum simulations spent on making a failing one small; 0: none.</summary>
     public int ShrinkRuns { get; init; }
 
-    /// <summary>Faults instead of those the seeds draw.</summary>
+    /// <summary>Faults instead of the seeds' random ones.</summary>
     public SimulatedPlan Plan { get; init; } = SimulatedPlan.None;
 
     /// <summary>What every simulation has beside its strategy and seed.</summary>

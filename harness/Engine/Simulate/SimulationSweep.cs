@@ -35,7 +35,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SimulatedStrategy
     public TimeSpan Elapsed { get; private set; }
 
     /// <summary>CPU time that the whole process took meanwhile.</summary>
-    public TimeSpan Processor { get; private set; }
+    public TimeSpan Cpu { get; private set; }
 
     /// <summary>The violation of the lowest seed among those found; null when there is none.</summary>
     public SimulationResult? Failing { get; private set; }
@@ -44,7 +44,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SimulatedStrategy
     public void Run(CancellationToken cancel)
     {
         var started = Stopwatch.GetTimestamp();
-        var processor = Environment.CpuUsage.TotalTime;
+        var cpu = Environment.CpuUsage.TotalTime;
         var workers = new Thread[options.Jobs];
         Exception? fault = null;
         for (var i = 0; i < workers.Length; i++)
@@ -70,7 +70,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SimulatedStrategy
         }
 
         Elapsed = Stopwatch.GetElapsedTime(started);
-        Processor = Environment.CpuUsage.TotalTime - processor;
+        Cpu = Environment.CpuUsage.TotalTime - cpu;
         if (fault is not null)
         {
             throw new InvalidOperationException("a simulation could not be carried out", fault);

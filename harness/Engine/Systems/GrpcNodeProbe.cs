@@ -7,7 +7,7 @@ namespace Testbed.Harness.Systems;
 /// <summary>
 /// Asks real nodes over gRPC, over one kept connection each, so that a sample costs one small round trip.
 /// </summary>
-/// <param name="certificates">Folder with the cluster's certificate; null: no TLS.</param>
+/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
 internal sealed class GrpcNodeProbe(string? certificates = null) : INodeProbe, IDisposable
 {
     private readonly ConcurrentDictionary<string, NodeProbe> _probes = new(StringComparer.Ordinal);
@@ -62,5 +62,5 @@ internal sealed class GrpcNodeProbe(string? certificates = null) : INodeProbe, I
     }
 
     private NodeProbe ProbeOf(string address) => _probes.GetOrAdd(
-        address, static (at, folder) => new NodeProbe(at, folder), certificates);
+        address, static (at, directory) => new NodeProbe(at, directory), certificates);
 }

@@ -10,13 +10,13 @@ namespace Testbed.Harness.Systems;
 internal static class KnownSystems
 {
     /// <summary>The one that runs where none is named.</summary>
-    public static SystemDescription Usual { get; } = new Ecc.EccSystem();
+    public static SystemDescription Default { get; } = new Ecc.EccSystem();
 
     /// <summary>The built-in ones.</summary>
     public static IReadOnlyList<SystemDescription> All { get; } =
     [
         new Raft.RaftSystem(),
-        Usual,
+        Default,
     ];
 
     /// <summary>Their names.</summary>

@@ -23,7 +23,7 @@ internal sealed record NodeStart
     public required Durability Durability { get; init; }
 
     /// <summary>Directory of its data.</summary>
-    public required string DataFolder { get; init; }
+    public required string DataDirectory { get; init; }
 
     /// <summary>Seed of its random choices.</summary>
     public required ulong Seed { get; init; }

@@ -51,13 +51,13 @@ internal abstract class OwnNodeSystem : SystemDescription
         [
             "--id", Text(node.Node), "--strategy", Name, "--nodes", string.Join(',', node.Addresses),
             "--data-elements", Text(node.Layout.DataElements), "--durability", node.Durability.Word(),
-            "--data", node.DataFolder, "--seed", node.Seed.ToString(CultureInfo.InvariantCulture),
+            "--data", node.DataDirectory, "--seed", node.Seed.ToString(CultureInfo.InvariantCulture),
             "--metrics", node.Metrics,
         ];
         foreach (var option in Options)
         {
             // Defaults are left out: node programs of earlier versions do not know every option.
-            if (node.Layout.Settings[option] is { } value && value != option.Usual)
+            if (node.Layout.Settings[option] is { } value && value != option.Default)
             {
                 words.AddRange([option.Name, value]);
             }

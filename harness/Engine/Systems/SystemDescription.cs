@@ -48,8 +48,8 @@ internal abstract class SystemDescription
     public Durability DefaultDurability =>
         DurabilityLevels.Contains(Durability.Memory) ? Durability.Memory : DurabilityLevels[0];
 
-    /// <summary>Most nodes of a cluster; 0: there are none to be started.</summary>
-    public virtual int MostNodes => 32;
+    /// <summary>Maximum nodes of a cluster; 0: there are none to be started.</summary>
+    public virtual int MaxNodes => 32;
 
     /// <summary>A node is one program, and needs no files of its own: it can run in a container.</summary>
     public virtual bool CanBeContained => true;

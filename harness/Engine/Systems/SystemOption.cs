@@ -32,10 +32,10 @@ internal sealed record SystemOption
     public IReadOnlyList<string> Words { get; init; } = [];
 
     /// <summary>The smallest number of bytes.</summary>
-    public long Least { get; init; } = 1;
+    public long Min { get; init; } = 1;
 
     /// <summary>The largest number of bytes.</summary>
-    public long Most { get; init; } = 1L << 40;
+    public long Max { get; init; } = 1L << 40;
 
     /// <summary>One line for whoever gives it to another system.</summary>
     public required string Refusal { get; init; }
@@ -44,5 +44,5 @@ internal sealed record SystemOption
     public AttachRule OnAttach { get; init; }
 
     /// <summary>What holds where nothing was said; null: what the nodes take by themselves.</summary>
-    public string? Usual => Words.Count > 0 ? Words[0] : null;
+    public string? Default => Words.Count > 0 ? Words[0] : null;
 }

@@ -17,7 +17,7 @@ internal sealed class SystemSettings : IEquatable<SystemSettings>
         new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
 
     /// <summary>What holds for an option: what was said, or else the usual.</summary>
-    public string? this[SystemOption option] => Said(option) ?? option.Usual;
+    public string? this[SystemOption option] => Said(option) ?? option.Default;
 
     /// <summary>What was said for an option; null: nothing.</summary>
     public string? Said(SystemOption option) => _said.GetValueOrDefault(option.Key);

@@ -100,7 +100,7 @@ internal sealed class YcsbWorkload(WorkloadSpec spec) : IWorkload
             var check = RecordCheck.Whole;
             for (var i = 0; i < entries.Count && check == RecordCheck.Whole; i++)
             {
-                // Past the last key of this run, what others wrote need not look like ours.
+                // Past the last key of this run, what others wrote need not look like this run's.
                 var entry = entries[i];
                 if (keys.IsOwn(entry.Key.Span))
                 {

@@ -18,7 +18,7 @@ internal readonly record struct EngineOptions
     internal required bool FixedWidth { get; init; }
 
     /// <summary>Least time until a hedge or a message sent again.</summary>
-    internal required long LeastHedgeMicros { get; init; }
+    internal required long MinHedgeMicros { get; init; }
 
     /// <summary>
     /// A scan of several keys ends once it has gathered more bytes than this, whatever follows: its asker has

@@ -433,8 +433,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     {
         var others = Health.Up & ~slot.Full;
         var newest = slot.Gens[slot.GenCount - 1].Version.Width;
-        var least = rounds.Options.FixedWidth ? newest : Math.Min(newest, 1);
-        if (slot.Full == 0 || BitOperations.PopCount(others) >= Code.Need(least) || CanComplete(slot, others))
+        var min = rounds.Options.FixedWidth ? newest : Math.Min(newest, 1);
+        if (slot.Full == 0 || BitOperations.PopCount(others) >= Code.Need(min) || CanComplete(slot, others))
         {
             return;
         }

@@ -21,10 +21,10 @@ internal sealed class Rounds
 
     internal Rounds(EccCode code, in EngineOptions options, EngineCounters counters, IEnginePort port)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(options.LeastHedgeMicros);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.MinHedgeMicros);
         (Code, Options, Counters, _port) = (code, options, counters, port);
         Needs = new Needs(code, options.Mutants);
-        Health = new PeerHealth(code.Nodes, options.LeastHedgeMicros);
+        Health = new PeerHealth(code.Nodes, options.MinHedgeMicros);
         _incarnations = new uint[code.Nodes];
     }
 
@@ -40,7 +40,7 @@ internal sealed class Rounds
 
     internal long NowMicros { get; set; }
 
-    private long ResendMicros => FirstResendMicros + Options.LeastHedgeMicros;
+    private long ResendMicros => FirstResendMicros + Options.MinHedgeMicros;
 
     internal bool IsPlanted(EccMutants bug) => (Options.Mutants & bug) != 0;
 

@@ -122,8 +122,8 @@ internal sealed class Rebuild
         }
 
         var behind = begin;
-        var most = Math.Min(begin + ((free + _lanes.Length - 1) / _lanes.Length), Readiness.Slots);
-        while (behind < most && IsFree(behind, lane))
+        var max = Math.Min(begin + ((free + _lanes.Length - 1) / _lanes.Length), Readiness.Slots);
+        while (behind < max && IsFree(behind, lane))
         {
             behind++;
         }

@@ -21,7 +21,7 @@ internal sealed class Checkpoint
     /// But one of so many bytes logged meanwhile is always its own: otherwise the log could grow to many
     /// times the live data.
     /// </summary>
-    private const int LeastShare = 8;
+    private const int MinShare = 8;
 
     private readonly EccOptions _options;
     private readonly Replica _replica;
@@ -86,7 +86,7 @@ internal sealed class Checkpoint
     private bool IsDiskBehind()
     {
         _bytesAhead = _replica.Gate.Durable.Value >= _last.Value ? 0 : _bytesAhead;
-        return _bytesAhead >= MaxBytesAhead && LeastShare * _written >= LogBytes - _bytesAtBegin;
+        return _bytesAhead >= MaxBytesAhead && MinShare * _written >= LogBytes - _bytesAtBegin;
     }
 
     private void Begin()

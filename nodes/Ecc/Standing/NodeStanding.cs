@@ -41,7 +41,7 @@ internal sealed class NodeStanding(
         // If every node has lost its memory, nobody knows which incarnations there were (E7), not even those
         // of an earlier reset. The clock gives one above them all.
         var seconds = (uint)Math.Clamp(
-            (wallMicros / 1_000_000) - Year2020, 0, EccRegister.MostIncarnations / 2);
+            (wallMicros / 1_000_000) - Year2020, 0, EccRegister.MaxIncarnations / 2);
         var incarnation = Math.Max(readiness.Incarnation + 1, seconds);
         var nonce = new SplitMix64(readiness.Nonce + options.Nonce + incarnation).Next();
         registration.Begin(rejoins: false, incarnation, nonce);

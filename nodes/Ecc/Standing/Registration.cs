@@ -77,7 +77,7 @@ internal sealed class Registration(
     /// <summary>
     /// Begins anew, with an incarnation not below the given one; a node that rejoins never founds.
     /// </summary>
-    internal void Begin(bool rejoins, uint least, ulong nonce)
+    internal void Begin(bool rejoins, uint min, ulong nonce)
     {
         log.Rejoins = rejoins;
         _founders = [];
@@ -85,7 +85,7 @@ internal sealed class Registration(
         Array.Clear(_answers);
         (_askedAt, _hopelessSince) = (-PeriodMicros, long.MaxValue);
         _isLost = _claims = _isFounder = false;
-        readiness.Begin(Math.Max(known[Self] + (known.ProcessOf(Self).Nonce != 0 ? 1u : 0), least), nonce);
+        readiness.Begin(Math.Max(known[Self] + (known.ProcessOf(Self).Nonce != 0 ? 1u : 0), min), nonce);
         log.AppendIdentity();
     }
 
@@ -156,7 +156,7 @@ internal sealed class Registration(
     internal StandingChange OnReply(int node, in EccRegisterReply reply, long now)
     {
         if (reply.Asked.Nonce != readiness.Nonce || reply.Nodes != code.Nodes
-            || reply.KnownOf(Self) >= EccRegister.MostIncarnations)
+            || reply.KnownOf(Self) >= EccRegister.MaxIncarnations)
         {
             return StandingChange.None;
         }

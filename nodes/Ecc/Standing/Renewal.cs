@@ -94,7 +94,7 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
     /// <summary>Somebody knows of that incarnation of this node.</summary>
     internal void HeardOf(uint incarnation)
     {
-        if (incarnation <= readiness.Incarnation || incarnation + 1 >= EccRegister.MostIncarnations)
+        if (incarnation <= readiness.Incarnation || incarnation + 1 >= EccRegister.MaxIncarnations)
         {
             return;
         }

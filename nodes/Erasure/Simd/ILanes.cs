@@ -28,7 +28,7 @@ internal interface ILanes<TVector, TFactor> : IVectors<TVector, TFactor>
     /// <summary>Bytes of a vector.</summary>
     static abstract int Bytes { get; }
 
-    /// <summary>Most coefficients that are fetched once, before the loop over a tile's bytes.</summary>
+    /// <summary>Maximum coefficients that are fetched once, before the loop over a tile's bytes.</summary>
     static abstract int Hoisted { get; }
 
     /// <summary>Vectors of each output, 2 or 4, for which a coefficient is fetched otherwise.</summary>

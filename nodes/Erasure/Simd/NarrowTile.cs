@@ -20,7 +20,7 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
     private readonly ulong[] _cells = VectorKernel<TLanes, TVector, TFactor>.CellsOf(matrix);
 
     /// <inheritdoc/>
-    public override int MostSliceBytes => int.MaxValue;
+    public override int MaxSliceBytes => int.MaxValue;
 
     private static bool IsRest
     {

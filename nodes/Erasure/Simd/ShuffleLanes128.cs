@@ -7,7 +7,7 @@ namespace Testbed.Erasure.Simd;
 
 /// <summary>
 /// Look-ups in tables of one 128-bit register, see <see cref="ShuffleTables"/>: TBL of AdvSimd, PSHUFB of
-/// SSSE3. One source for both, so that the tests on either processor run it; every look-up is below 16, where
+/// SSSE3. One source for both, so that the tests on either CPU run it; every look-up is below 16, where
 /// the two instructions agree.
 /// </summary>
 internal readonly struct ShuffleLanes128 : ILanes<Vector128<byte>, ShuffleLanes128.Tables>
@@ -50,7 +50,7 @@ internal readonly struct ShuffleLanes128 : ILanes<Vector128<byte>, ShuffleLanes1
         LookUp(factor.Lower, bytes & Vector128.Create((byte)15))
             ^ LookUp(factor.Upper, Vector128.ShiftRightLogical(bytes, 4));
 
-    // Built ahead of time for any x64 processor, only the named instruction is compiled as one.
+    // Built with Native AOT for any x64 CPU, only the named instruction is compiled as one.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> LookUp(Vector128<byte> table, Vector128<byte> indices) =>
         Ssse3.IsSupported ? Ssse3.Shuffle(table, indices) : Vector128.ShuffleNative(table, indices);

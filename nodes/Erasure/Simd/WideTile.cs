@@ -18,7 +18,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
     private readonly int _columns = matrix.Columns;
 
     /// <inheritdoc/>
-    public override int MostSliceBytes => 512;
+    public override int MaxSliceBytes => 512;
 
     private static bool IsAdded
     {

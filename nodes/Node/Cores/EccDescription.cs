@@ -33,7 +33,7 @@ internal sealed class EccDescription : CoreDescription
             """,
     };
 
-    /// <summary>Most bytes per second read from others to rebuild what an earlier process held.</summary>
+    /// <summary>Maximum bytes per second read from others to rebuild what an earlier process held.</summary>
     public static CoreOption RebuildRate { get; } = new("--rebuild-rate", "134217728")
     {
         Min = 1,
@@ -100,7 +100,7 @@ internal sealed class EccDescription : CoreDescription
             RebuildBytesPerSecond = options.Number(RebuildRate),
             OrphanAgeMicros = 1_000_000 * options.Number(OrphanAge),
             FixedWidth = options[Width] == FixedWidth,
-            LeastHedgeMicros = 1_000 * options.Number(HedgeAfter),
+            MinHedgeMicros = 1_000 * options.Number(HedgeAfter),
             TestLie = options.TestLie,
             TestRot = options.TestRot,
         }.WithPlant(options.TestPlant),

@@ -40,7 +40,7 @@ internal sealed class RaftDescription : CoreDescription
 
     /// <inheritdoc/>
     public override string KeepsData =>
-        "a raft cluster is not reset: stop all nodes, empty their folders, start them again";
+        "a raft cluster is not reset: stop all nodes, empty their directories, start them again";
 
     /// <inheritdoc/>
     public override ReadOnlyMemory<byte> AskMembers(

@@ -22,14 +22,14 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
     private FaultyDisk? _disk;
 
     /// <summary>The time that the core sees.</summary>
-    public ToldClock Clock { get; } = new(TimeProvider.System);
+    public FaultyClock Clock { get; } = new(TimeProvider.System);
 
     /// <summary>Puts a disk that can be told between the log and its own.</summary>
     public ILogDirectory Over(ILogDirectory disk) =>
         _disk = new FaultyDisk(disk, isSynced, new SplitMix64(seed), s_syncTimeout);
 
     /// <summary>Does what is asked for; throws <see cref="RpcException"/> where it cannot.</summary>
-    public async Task<HarmReply> HarmAsync(HarmRequest request)
+    public async Task<HarmReply> InjectAsync(HarmRequest request)
     {
         if (request.SyncMicros > LongestSyncMicros || request.PowerOffMillis > LongestDeathMillis
             || Math.Abs((long)request.ClockFasterPpm) > MaxPpm

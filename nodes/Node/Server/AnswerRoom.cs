@@ -27,7 +27,7 @@ internal interface IAnswerReader
 /// </summary>
 internal sealed class AnswerRoom(TimeProvider time) : IOutboxRoom
 {
-    /// <summary>Most bytes that wait; a transport's buffers come on top.</summary>
+    /// <summary>Maximum bytes that wait; a transport's buffers come on top.</summary>
     public const long LimitBytes = 256L * 1024 * 1024;
 
     /// <summary>Who reads at all takes something within this time.</summary>

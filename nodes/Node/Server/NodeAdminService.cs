@@ -50,9 +50,9 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
     }
 
     public override Task<HarmReply> Harm(HarmRequest request, ServerCallContext context) =>
-        node.Faults is { } faults ? faults.HarmAsync(request)
+        node.Faults is { } faults ? faults.InjectAsync(request)
             : throw new RpcException(new Status(
-                StatusCode.PermissionDenied, "nobody may harm this node: it was started without --allow-faults"));
+                StatusCode.PermissionDenied, "fault injection is off; start the node with --allow-faults"));
 
     private static void Refuse(string? why)
     {

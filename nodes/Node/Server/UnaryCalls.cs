@@ -18,7 +18,7 @@ internal readonly record struct Call(KvKind Kind, ReadOnlyMemory<byte> Key)
     /// <summary>The value it must hold then; empty otherwise.</summary>
     public ReadOnlyMemory<byte> Expected { get; init; }
 
-    /// <summary>Most keys of a scan.</summary>
+    /// <summary>Maximum keys of a scan.</summary>
     public int ScanLimit { get; init; }
 }
 

@@ -40,7 +40,7 @@ public sealed record RaftClientOptions
     /// <summary>Test only: planted bugs.</summary>
     internal RaftMutants Mutants { get; init; }
 
-    /// <summary>Test only: with the bug of this name planted, see docs/SIMULATION.md; null: none.</summary>
+    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
     public RaftClientOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 
     internal void Validate()

@@ -11,7 +11,7 @@ namespace Testbed.Raft;
 internal sealed class Checkpoints(
     RaftOptions options, RaftProtocol raft, SnapshotMaker maker, SnapshotBacklog backlog, Traffic traffic)
 {
-    /// <summary>Most record bytes that one mark stands for.</summary>
+    /// <summary>Maximum record bytes that one mark stands for.</summary>
     private const int MarkBytes = 64 * 1024;
 
     /// <summary>Marks that stand for a checkpoint's log at least, where that is short.</summary>

@@ -10,13 +10,13 @@ namespace Testbed.Raft;
 internal sealed class SnapshotBacklog
 {
     /// <summary>A disk that writes 50 MB/s has taken them after 80 ms.</summary>
-    private const long MostBytes = 4 * 1024 * 1024;
+    private const long MaxBytes = 4 * 1024 * 1024;
 
     private LogSequence _last;
     private long _bytes;
 
     /// <summary>True from so many bytes on, until the disk has taken all pieces.</summary>
-    public bool IsLong => _bytes >= MostBytes;
+    public bool IsLong => _bytes >= MaxBytes;
 
     /// <summary>A piece was given to the log under this sequence.</summary>
     public void Add(LogSequence sequence, int bytes) => (_last, _bytes) = (sequence, _bytes + bytes);

@@ -29,8 +29,8 @@ internal sealed class SnapshotSender(
     {
         var elapsed = long.Min(nowMicros - _nowMicros, 1_000_000);
         _nowMicros = nowMicros;
-        var most = long.Max(options.SnapshotBytesPerSecond / 20, 2L * options.SnapshotChunkBytes);
-        _allowance = long.Min(most, _allowance + (options.SnapshotBytesPerSecond / 1000 * elapsed / 1000));
+        var max = long.Max(options.SnapshotBytesPerSecond / 20, 2L * options.SnapshotChunkBytes);
+        _allowance = long.Min(max, _allowance + (options.SnapshotBytesPerSecond / 1000 * elapsed / 1000));
     }
 
     /// <summary>Sends what may leave; begins with the next member when nobody is served.</summary>

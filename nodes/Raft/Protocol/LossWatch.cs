@@ -5,7 +5,7 @@ namespace Testbed.Raft;
 
 /// <summary>
 /// Finds out whether a quorum that remembers can ever form again, from what nodes answer about themselves
-/// (R16; the argument is in docs/RAFT.md). A life is over when its node answers as a later process: the
+/// (R16; the argument is in docs/design/raft.md). A life is over when its node answers as a later process: the
 /// question must have been asked after it was known that this life votes. Silence proves nothing.
 /// </summary>
 internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)

@@ -14,7 +14,7 @@ namespace Testbed.Raft;
 internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercent)
 {
     /// <summary>Rounds whose departure is remembered; those beyond confirm nothing.</summary>
-    private const int MostRounds = 64;
+    private const int MaxRounds = 64;
 
     private readonly RingQueue<(ulong Round, long SentMicros)> _sent = new();
     private readonly long _durationMicros = electionTimeoutMicros * 100 / (100 + clockDriftPercent);
@@ -48,7 +48,7 @@ internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercen
     public void Sent(ulong round, long nowMicros)
     {
         _lastSentMicros = nowMicros;
-        if (_sent.Count < MostRounds)
+        if (_sent.Count < MaxRounds)
         {
             _sent.Add() = (round, nowMicros);
         }

@@ -34,7 +34,7 @@ internal enum SessionVerdict : byte
 /// </remarks>
 internal sealed class SessionTable
 {
-    /// <summary>Most sessions a table may be made for.</summary>
+    /// <summary>Maximum sessions a table may be made for.</summary>
     public const int MaxSessions = 65_536;
 
     private const int HeadBytes = 8;
@@ -48,7 +48,7 @@ internal sealed class SessionTable
     /// <summary>An empty table.</summary>
     public SessionTable(int capacity) => Capacity = capacity;
 
-    /// <summary>Most sessions held. The same on every node.</summary>
+    /// <summary>Maximum sessions held. The same on every node.</summary>
     public int Capacity { get; }
 
     /// <summary>Sessions held.</summary>

@@ -11,11 +11,11 @@ public static class EccFences
     /// <summary>Bytes of one fence.</summary>
     public const int EntryBytes = 12;
 
-    /// <summary>Most fences a node keeps.</summary>
-    public const int Most = 4_096;
+    /// <summary>Maximum fences a node keeps.</summary>
+    public const int Max = 4_096;
 
     /// <summary>Bytes of the longest list.</summary>
-    public const int MaxBytes = Most * EntryBytes;
+    public const int MaxBytes = Max * EntryBytes;
 
     /// <summary>Writes one fence.</summary>
     public static void Write(Span<byte> destination, uint client, ulong hlc)

@@ -58,7 +58,7 @@ public readonly record struct EccProcess(uint Incarnation, ulong Nonce, uint Sin
 public readonly record struct EccRegister(EccProcess Process, bool HasMemory)
 {
     /// <summary>No node restarts that often; a higher number is refused.</summary>
-    public const uint MostIncarnations = 1 << 30;
+    public const uint MaxIncarnations = 1 << 30;
 
     /// <summary>Bytes of the message.</summary>
     public const int Bytes = 2 + EccProcess.Bytes;
@@ -79,7 +79,7 @@ public readonly record struct EccRegister(EccProcess Process, bool HasMemory)
         var reader = new WireReader(message);
         var type = reader.U8();
         register = new EccRegister(EccProcess.Read(ref reader), reader.U8() != 0);
-        return reader.Complete && type == EccTypes.Register && register.Process.Incarnation < MostIncarnations
+        return reader.Complete && type == EccTypes.Register && register.Process.Incarnation < MaxIncarnations
             && register.Process.Since <= register.Process.Incarnation;
     }
 }

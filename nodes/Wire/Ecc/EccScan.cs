@@ -6,7 +6,7 @@ namespace Testbed.Wire;
 /// <param name="OperationId">Comes back in the reply.</param>
 /// <param name="Start">First key.</param>
 /// <param name="AfterStart">True to begin behind <paramref name="Start"/>.</param>
-/// <param name="Limit">Most keys.</param>
+/// <param name="Limit">Maximum keys.</param>
 /// <param name="NodeMask">As in <see cref="EccFetch"/>.</param>
 public readonly record struct EccScan(
     ulong OperationId, ReadOnlyMemory<byte> Start, bool AfterStart, int Limit, uint NodeMask)

@@ -86,7 +86,7 @@ public static class RaftEntryCodec
     /// <summary>Largest index or term anyone accepts, far from overflow.</summary>
     public const ulong Largest = 1UL << 62;
 
-    /// <summary>Most bytes of a configuration.</summary>
+    /// <summary>Maximum bytes of a configuration.</summary>
     public const int ConfigurationBytes = 64 * 1024;
 
     private const int HeadBytes = 21;
@@ -238,7 +238,7 @@ public static class RaftEntryCodec
             Kind = kind, Stamp = stamp, Key = key, Value = body, ExpectsValue = expectsValue,
             Expected = expected,
         };
-        return kind <= RaftEntryKind.OpenSession && body.Length <= MostValueBytes(kind) - expected.Length
+        return kind <= RaftEntryKind.OpenSession && body.Length <= MaxValueBytes(kind) - expected.Length
             && (kind != RaftEntryKind.OpenSession || body.Length == KvRequest.NonceBytes);
     }
 
@@ -275,7 +275,7 @@ public static class RaftEntryCodec
     private static bool HasKey(RaftEntryKind kind) =>
         kind is RaftEntryKind.Put or RaftEntryKind.Delete or RaftEntryKind.CompareAndSet;
 
-    private static int MostValueBytes(RaftEntryKind kind) => kind switch
+    private static int MaxValueBytes(RaftEntryKind kind) => kind switch
     {
         RaftEntryKind.Put or RaftEntryKind.CompareAndSet => Limits.ValueBytes,
         RaftEntryKind.Configuration => ConfigurationBytes,

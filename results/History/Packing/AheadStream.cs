@@ -6,18 +6,18 @@ namespace Testbed.Results;
 
 /// <summary>
 /// Reads another stream on a thread of its own, a few pieces ahead: to unpack a long history keeps one
-/// processor busy, and to understand its lines another.
+/// CPU busy, and to understand its lines another.
 /// </summary>
 internal sealed class AheadStream : ForwardStream
 {
     private const int PieceBytes = 1 << 18;
-    private const int MostPieces = 4;
+    private const int MaxPieces = 4;
 
     /// <summary>How long the thread is waited for at the end: a pipe may give nothing for ever.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Stream _inner;
-    private readonly BlockingCollection<ArraySegment<byte>> _pieces = new(MostPieces);
+    private readonly BlockingCollection<ArraySegment<byte>> _pieces = new(MaxPieces);
     private readonly CancellationTokenSource _stop = new();
     private readonly Thread _thread;
     private ArraySegment<byte> _piece;
@@ -51,7 +51,7 @@ internal sealed class AheadStream : ForwardStream
         if (disposing && !_stop.IsCancellationRequested)
         {
             _stop.Cancel();
-            if (_thread.Join(Patience))
+            if (_thread.Join(WaitTimeout))
             {
                 _inner.Dispose();
                 _pieces.Dispose();

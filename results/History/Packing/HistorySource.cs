@@ -9,7 +9,7 @@ namespace Testbed.Results;
 /// </summary>
 internal static class HistorySource
 {
-    private const int MostLayers = 4;
+    private const int MaxLayers = 4;
 
     private static readonly (byte[] Magic, string Name, string Unpack)[] Others =
     [
@@ -25,7 +25,7 @@ internal static class HistorySource
     /// </summary>
     public static Stream Open(Stream raw, string name)
     {
-        for (var layer = 0; layer < MostLayers; layer++)
+        for (var layer = 0; layer < MaxLayers; layer++)
         {
             var peeked = new PeekedStream(raw);
             var head = peeked.Head;
@@ -48,7 +48,7 @@ internal static class HistorySource
             return layer > 0 ? new AheadStream(text) : text;
         }
 
-        throw new ResultsException($"{name} is compressed more than {MostLayers - 1} times over.");
+        throw new ResultsException($"{name} is compressed more than {MaxLayers - 1} times over.");
     }
 
     private static void RefuseOthers(ReadOnlySpan<byte> head, string name)

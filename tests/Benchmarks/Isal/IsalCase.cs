@@ -18,7 +18,7 @@ internal enum IsalTask
     RebuildOneAny,
 
     /// <summary>As many data blocks as there are parity blocks.</summary>
-    RebuildMost,
+    RebuildMax,
 }
 
 /// <summary>
@@ -61,7 +61,7 @@ internal sealed class IsalCase
         var lost = task switch
         {
             IsalTask.Encode => 0,
-            IsalTask.RebuildMost => Math.Min(dataBlocks, parityBlocks),
+            IsalTask.RebuildMax => Math.Min(dataBlocks, parityBlocks),
             _ => 1,
         };
         byte[] wanted = _isEncode

@@ -10,7 +10,7 @@ namespace Testbed.Benchmarks.Isal;
 /// </param>
 internal sealed record IsalOptions(IReadOnlyList<int> BlockBytes, bool IsApart)
 {
-    private const int MostBlockBytes = 1 << 24;
+    private const int MaxBlockBytes = 1 << 24;
 
     // At 64 B a call is all there is.
     public static IsalOptions Default { get; } = new([64, 342, 1024, 4096, 65536, 1 << 20], IsApart: false);
@@ -44,7 +44,7 @@ internal sealed record IsalOptions(IReadOnlyList<int> BlockBytes, bool IsApart)
         foreach (var part in word.Split(','))
         {
             if (!int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var size)
-                || size is < 1 or > MostBlockBytes)
+                || size is < 1 or > MaxBlockBytes)
             {
                 return false;
             }

@@ -11,7 +11,7 @@ namespace Testbed.Benchmarks.Stores;
 internal static class StoreRun
 {
     private const int Rounds = 5;
-    private const int MostOperations = 500_000;
+    private const int MaxOperations = 500_000;
 
     // An element of a coded value has all the fields of a header; a replicated value has few.
     private const int CodedPayloadBytes = 342;
@@ -24,7 +24,7 @@ internal static class StoreRun
         ["insert", "get", "miss", "same size", "other size"];
 
     /// <summary>Measures all stores with one size of payload.</summary>
-    public static IReadOnlyList<StoreFigures> Measure(int keys, byte[] payload, CancellationToken cancel)
+    public static IReadOnlyList<StoreMetrics> Measure(int keys, byte[] payload, CancellationToken cancel)
     {
         var header = payload.Length == CodedPayloadBytes
             ? CodedHeader
@@ -32,14 +32,14 @@ internal static class StoreRun
         Func<StoreSubject>[] make =
             [() => new SlabSubject(), () => new BytesSubject(), () => new StringsSubject()];
         var subjects = new StoreSubject[make.Length];
-        var filled = new StoreFigures[make.Length];
+        var filled = new StoreMetrics[make.Length];
         for (var i = 0; i < make.Length; i++)
         {
             var (heap, resident) = Memory();
             subjects[i] = make[i]();
             var insert = CpuNanos(keys, cancel, n => subjects[i].Put(n, header, payload));
             var (heapAfter, residentAfter) = Memory();
-            filled[i] = new StoreFigures(subjects[i].Name, keys, payload.Length,
+            filled[i] = new StoreMetrics(subjects[i].Name, keys, payload.Length,
                 (double?)subjects[i].OwnBytes / keys, (heapAfter - heap) / (double)keys,
                 (residentAfter - resident) / (double)keys, [insert]);
         }
@@ -58,16 +58,16 @@ internal static class StoreRun
             }
         }
 
-        return [.. filled.Select((figures, i) => figures with
+        return [.. filled.Select((metrics, i) => metrics with
         {
-            CpuNanos = [.. figures.CpuNanos, .. Medians(turns[i])],
+            CpuNanos = [.. metrics.CpuNanos, .. Medians(turns[i])],
         })];
     }
 
     private static double[] Turn(StoreSubject subject, int keys, RecordHeader header, byte[] payload,
         CancellationToken cancel)
     {
-        var operations = Math.Min(keys, MostOperations);
+        var operations = Math.Min(keys, MaxOperations);
         long Scattered(int i) => i * 7919L % keys;
         return
         [

@@ -9,7 +9,7 @@ using Testbed.Operations;
 namespace Testbed.Benchmarks.Support;
 
 /// <summary>
-/// Node processes with a client, loaded with records, in a temporary folder that goes with them.
+/// Node processes with a client, loaded with records, in a temporary directory that goes with them.
 /// </summary>
 internal sealed class BenchmarkCluster : IAsyncDisposable
 {
@@ -17,19 +17,19 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     private const int SampleAttempts = 20;
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly ICluster _cluster;
 
-    private BenchmarkCluster(string folder, ICluster cluster, IKvClient client, IKvClient direct)
+    private BenchmarkCluster(string directory, ICluster cluster, IKvClient client, IKvClient direct)
     {
-        _folder = folder;
+        _directory = directory;
         _cluster = cluster;
         Client = client;
         Direct = direct;
     }
 
     /// <summary>
-    /// The node program, from the same variable as for runs; null for the one beside the harness.
+    /// The node program, from the same variable as for runs; null for the one next to the harness.
     /// </summary>
     public static string? NamedProgram =>
         Environment.GetEnvironmentVariable(RunEnvironment.NodeProgramVariable) is { Length: > 0 } named
@@ -40,7 +40,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     /// <summary>A client past the link proxy; the same as <see cref="Client"/> without one.</summary>
     public IKvClient Direct { get; }
 
-    /// <summary>Processor time of the link proxy so far.</summary>
+    /// <summary>CPU time of the link proxy so far.</summary>
     public TimeSpan LinkProxyCpu()
     {
         using var process = Process.GetProcessById(((ProcessHost)((Cluster)_cluster).Host).Proxy!.Pid);
@@ -52,16 +52,16 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         byte[] value, CancellationToken cancel, string kind = "process", string access = "auto",
         bool linkProxy = false, string durability = "memory")
     {
-        var folder = Path.Combine(durability == "fsync" ? DiskFolder.Find() : Path.GetTempPath(),
+        var directory = Path.Combine(durability == "fsync" ? DiskDirectory.Find() : Path.GetTempPath(),
             "testbed-benchmark-" + Guid.NewGuid().ToString("N"));
-        Directory.CreateDirectory(folder);
+        Directory.CreateDirectory(directory);
         var options = new ClusterOptions
         {
             Strategy = strategy,
             Nodes = nodes,
             Durability = DurabilityWords.Parse(durability)!.Value,
-            LogFolder = Path.Combine(folder, "logs"),
-            DataFolder = Path.Combine(folder, "data"),
+            LogDirectory = Path.Combine(directory, "logs"),
+            DataDirectory = Path.Combine(directory, "data"),
             Seed = 1,
             Faults = linkProxy ? [FaultKinds.Partition] : [],
             NodeAccess = access,
@@ -77,13 +77,13 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         }
         catch
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
             throw;
         }
 
         var client = Connect(cluster.Addresses);
         var started = new BenchmarkCluster(
-            folder, cluster, client,
+            directory, cluster, client,
             linkProxy ? Connect([.. ((Cluster)cluster).Site.Nodes.Select(node => node.Address)]) : client);
         try
         {
@@ -114,7 +114,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
     public IReadOnlyList<string> Addresses => _cluster.Addresses;
 
     /// <summary>The node that leads; throws when none does in time.</summary>
-    public Task<int> LeaderAsync(CancellationToken cancel) => Patience.AskAsync(
+    public Task<int> LeaderAsync(CancellationToken cancel) => Polling.AskAsync(
         async () => NodeStatus.Leader(
             await Task.WhenAll(
                 Enumerable.Range(0, Addresses.Count).Select(node => _cluster.StatusAsync(node, cancel)))
@@ -138,7 +138,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         throw new TimeoutException("a node does not tell what it has sent");
     }
 
-    /// <summary>Processor seconds of all nodes so far; null where they cannot be had.</summary>
+    /// <summary>CPU seconds of all nodes so far; null where they cannot be had.</summary>
     public async Task<double?> NodeCpuSecondsAsync(CancellationToken cancel)
     {
         var samples = await _cluster.SampleAsync(cancel).ConfigureAwait(false);
@@ -151,7 +151,7 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
         await Client.DisposeAsync().ConfigureAwait(false);
         await Direct.DisposeAsync().ConfigureAwait(false);
         await _cluster.DisposeAsync().ConfigureAwait(false);
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private async Task LoadAsync(int records, byte[] value)

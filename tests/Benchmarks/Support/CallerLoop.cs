@@ -14,7 +14,7 @@ internal static class CallerLoop
     public const int CallersPerConnection = 16;
 
     // A caller that only fails waits a little, and gives up after that many: the cell is void then.
-    private const int MostFailuresInRow = 200;
+    private const int MaxFailuresInRow = 200;
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Connections that so many callers use.</summary>
@@ -65,7 +65,7 @@ internal static class CallerLoop
         public async Task RunAsync(long until, CancellationToken cancel)
         {
             var inRow = 0;
-            for (var count = 0L; Stopwatch.GetTimestamp() < until && inRow < MostFailuresInRow; count++)
+            for (var count = 0L; Stopwatch.GetTimestamp() < until && inRow < MaxFailuresInRow; count++)
             {
                 cancel.ThrowIfCancellationRequested();
                 var begun = Stopwatch.GetTimestamp();

@@ -11,7 +11,7 @@ namespace Testbed.Benchmarks.Support;
 /// <param name="P99Micros">99th percentile of the latency.</param>
 /// <param name="Failed">Operations that ended otherwise.</param>
 /// <param name="Operations">All that ended, those of the warm-up too.</param>
-/// <param name="CpuMicrosPerOperation">Processor time of this process.</param>
+/// <param name="CpuMicrosPerOperation">CPU time of this process.</param>
 /// <param name="AllocatedBytesPerOperation">Managed bytes allocated by this process.</param>
 internal readonly record struct ClosedLoopResult(
     double PerSecond, double P50Micros, double P99Micros, long Failed, long Operations,
@@ -20,7 +20,7 @@ internal readonly record struct ClosedLoopResult(
 /// <summary>N clients of which each submits its next operation when its last one has ended.</summary>
 internal sealed class ClosedLoop
 {
-    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(15);
 
     private readonly IKvClient _client;
     private readonly TimeProvider _time;
@@ -32,7 +32,7 @@ internal sealed class ClosedLoop
     private long _completed;
     private long _failed;
 
-    // Those of the warm-up too: processor time and allocations are taken over all of it.
+    // Those of the warm-up too: CPU time and allocations are taken over all of it.
     private long _all;
 
     private ClosedLoop(IKvClient client, TimeProvider time)
@@ -62,7 +62,7 @@ internal sealed class ClosedLoop
             new Worker(loop, i, prepare).SubmitNext();
         }
 
-        await loop._ended.Task.WaitAsync(warmup + measured + DrainLimit).ConfigureAwait(false);
+        await loop._ended.Task.WaitAsync(warmup + measured + DrainTimeout).ConfigureAwait(false);
         var all = Math.Max(1, loop._all);
         cpu = Process.GetCurrentProcess().TotalProcessorTime - cpu;
         allocated = GC.GetTotalAllocatedBytes() - allocated;

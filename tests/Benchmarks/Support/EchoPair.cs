@@ -13,7 +13,7 @@ namespace Testbed.Benchmarks.Support;
 internal sealed class EchoPair : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly string _folder = Directory.CreateTempSubdirectory("testbed-benchmark-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("testbed-benchmark-").FullName;
     private readonly string[] _addresses = [.. Ports.Choose(2).Select(Ports.Loopback)];
     private readonly NodeProcess _proxy;
     private readonly byte[] _buffer;
@@ -23,7 +23,7 @@ internal sealed class EchoPair : IAsyncDisposable
         _buffer = new byte[messageBytes];
         _listener.Start();
         var plan = new LinkPlan([_listener.LocalEndpoint.ToString()!], _ => _addresses[0]);
-        var log = Path.Combine(_folder, "links.log");
+        var log = Path.Combine(_directory, "links.log");
         string[] words = [.. LinkProgram.Command(), .. plan.Arguments(_addresses[1], exitWithParent: true)];
         _proxy = new NodeProcess("the link proxy", NodeProgram.StartInfo(words, log, tied: true), log);
     }
@@ -46,7 +46,7 @@ internal sealed class EchoPair : IAsyncDisposable
         return pair;
     }
 
-    /// <summary>Processor time of the proxy so far.</summary>
+    /// <summary>CPU time of the proxy so far.</summary>
     public TimeSpan ProxyCpu()
     {
         using var process = Process.GetProcessById(_proxy.Pid);
@@ -79,7 +79,7 @@ internal sealed class EchoPair : IAsyncDisposable
         Proxied.Dispose();
         _listener.Dispose();
         await _proxy.DisposeAsync().ConfigureAwait(false);
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     private static Socket New() =>

@@ -17,8 +17,8 @@ namespace Testbed.Benchmarks.Support;
 /// </summary>
 internal static class EchoStore
 {
-    /// <summary>The verb that starts one; its arguments are the kind of client and an address.</summary>
-    public const string Verb = "echo";
+    /// <summary>The command that starts one; its arguments are the kind of client and an address.</summary>
+    public const string CliCommand = "echo";
 
     public const int ValueBytes = 1024;
 

@@ -28,6 +28,6 @@ internal sealed record InTurns(double First, double Second, double Ratio)
 
     /// <summary>For people.</summary>
     public override string ToString() =>
-        $"{FigureTable.Number(First)} and {FigureTable.Number(Second)} gets/s in {Pairs} turns, "
-        + $"ratio {FigureTable.Number(Ratio, 2)}";
+        $"{MetricTable.Number(First)} and {MetricTable.Number(Second)} gets/s in {Pairs} turns, "
+        + $"ratio {MetricTable.Number(Ratio, 2)}";
 }

@@ -13,7 +13,7 @@ namespace Testbed.Benchmarks.Support;
 /// </summary>
 internal abstract class KvCalls : IDisposable
 {
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
     private readonly GrpcChannel _channel;
     private readonly ByteCounters _network = new();
@@ -30,10 +30,10 @@ internal abstract class KvCalls : IDisposable
     public long SentBytes => _network.Sent;
 
     /// <summary>Writes a key.</summary>
-    public abstract Task PutAsync(ByteString key, ByteString value, TimeSpan limit, CancellationToken cancel);
+    public abstract Task PutAsync(ByteString key, ByteString value, TimeSpan timeout, CancellationToken cancel);
 
     /// <summary>Reads a key linearizably; returns the bytes of its value, -1 when it is not there.</summary>
-    public abstract Task<int> GetAsync(ByteString key, TimeSpan limit, CancellationToken cancel);
+    public abstract Task<int> GetAsync(ByteString key, TimeSpan timeout, CancellationToken cancel);
 
     public void Dispose() => _channel.Dispose();
 
@@ -46,14 +46,14 @@ internal abstract class KvCalls : IDisposable
             {
                 UseProxy = false,
                 EnableMultipleHttp2Connections = false,
-                ConnectTimeout = ConnectLimit,
+                ConnectTimeout = ConnectTimeout,
                 ConnectCallback = (context, cancel) =>
                     CountingStream.ConnectAsync(context.DnsEndPoint, _network, cancel),
             },
         });
 
-    private protected static CallOptions Options(TimeSpan limit, CancellationToken cancel) =>
-        new(deadline: TimeProvider.System.GetUtcNow().UtcDateTime + limit, cancellationToken: cancel);
+    private protected static CallOptions Options(TimeSpan timeout, CancellationToken cancel) =>
+        new(deadline: TimeProvider.System.GetUtcNow().UtcDateTime + timeout, cancellationToken: cancel);
 }
 
 /// <summary>Calls to a node of ours.</summary>
@@ -65,13 +65,13 @@ internal sealed class TestbedCalls : KvCalls
         : base(address) => _client = new KvStore.KvStoreClient(Invoker);
 
     public override async Task PutAsync(
-        ByteString key, ByteString value, TimeSpan limit, CancellationToken cancel) =>
-        await _client.PutAsync(new PutRequest { Key = key, Value = value }, Options(limit, cancel))
+        ByteString key, ByteString value, TimeSpan timeout, CancellationToken cancel) =>
+        await _client.PutAsync(new PutRequest { Key = key, Value = value }, Options(timeout, cancel))
             .ConfigureAwait(false);
 
-    public override async Task<int> GetAsync(ByteString key, TimeSpan limit, CancellationToken cancel)
+    public override async Task<int> GetAsync(ByteString key, TimeSpan timeout, CancellationToken cancel)
     {
-        var reply = await _client.GetAsync(new GetRequest { Key = key }, Options(limit, cancel))
+        var reply = await _client.GetAsync(new GetRequest { Key = key }, Options(timeout, cancel))
             .ConfigureAwait(false);
         return reply.Found ? reply.Value.Length : -1;
     }
@@ -86,13 +86,13 @@ internal sealed class EtcdCalls : KvCalls
         : base(address) => _client = new Etcd.KV.KVClient(Invoker);
 
     public override async Task PutAsync(
-        ByteString key, ByteString value, TimeSpan limit, CancellationToken cancel) =>
-        await _client.PutAsync(new Etcd.PutRequest { Key = key, Value = value }, Options(limit, cancel))
+        ByteString key, ByteString value, TimeSpan timeout, CancellationToken cancel) =>
+        await _client.PutAsync(new Etcd.PutRequest { Key = key, Value = value }, Options(timeout, cancel))
             .ConfigureAwait(false);
 
-    public override async Task<int> GetAsync(ByteString key, TimeSpan limit, CancellationToken cancel)
+    public override async Task<int> GetAsync(ByteString key, TimeSpan timeout, CancellationToken cancel)
     {
-        var reply = await _client.RangeAsync(new Etcd.RangeRequest { Key = key }, Options(limit, cancel))
+        var reply = await _client.RangeAsync(new Etcd.RangeRequest { Key = key }, Options(timeout, cancel))
             .ConfigureAwait(false);
         return reply.Kvs.Count == 1 ? reply.Kvs[0].Value.Length : -1;
     }

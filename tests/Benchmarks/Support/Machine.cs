@@ -6,11 +6,11 @@ using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Support;
 
-/// <summary>Says on what a figure was measured.</summary>
+/// <summary>Says on what a metric was measured.</summary>
 internal static class Machine
 {
     /// <summary>
-    /// One line each: processor, memory, software, how nodes were compiled, and how busy the machine is.
+    /// One line each: CPU, memory, software, how nodes were compiled, and how busy the machine is.
     /// </summary>
     public static IReadOnlyList<string> Describe()
     {
@@ -18,10 +18,10 @@ internal static class Machine
         return
         [
             string.Create(CultureInfo.InvariantCulture,
-                $"processor  {Processor()}, {Environment.ProcessorCount} logical, {Vectors()}"),
+                $"CPU        {Cpu()}, {Environment.ProcessorCount} logical, {Vectors()}"),
             string.Create(CultureInfo.InvariantCulture, $"memory     {memory:F1} GiB"),
             $"software   {RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}, " +
-            RuntimeInformation.ProcessArchitecture + (IsOptimised() ? ", Release" : ", Debug: void figures"),
+            RuntimeInformation.ProcessArchitecture + (IsOptimised() ? ", Release" : ", Debug: void metrics"),
             "nodes      " + BuildWords.Of(NodeBuild.Kind(BenchmarkCluster.NamedProgram)),
             $"load       {LoadAverage()} before the first measurement",
         ];
@@ -35,7 +35,7 @@ internal static class Machine
         .GetCustomAttributes(typeof(System.Diagnostics.DebuggableAttribute), false)
         .Cast<System.Diagnostics.DebuggableAttribute>().Any(attribute => attribute.IsJITOptimizerDisabled);
 
-    private static string Processor()
+    private static string Cpu()
     {
         const string path = "/proc/cpuinfo";
         var line = File.Exists(path)
@@ -43,7 +43,7 @@ internal static class Machine
                 line.StartsWith("model name", StringComparison.Ordinal))
             : null;
         return line is null
-            ? Environment.GetEnvironmentVariable("PROCESSOR_IDENTIFIER") ?? "unknown processor"
+            ? Environment.GetEnvironmentVariable("PROCESSOR_IDENTIFIER") ?? "unknown CPU"
             : line[(line.IndexOf(':', StringComparison.Ordinal) + 1)..].Trim();
     }
 

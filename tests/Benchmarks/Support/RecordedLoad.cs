@@ -6,18 +6,18 @@ using Testbed.Results;
 namespace Testbed.Benchmarks.Support;
 
 /// <summary>
-/// Records a load as a run does: figures, histograms and history, in a folder that goes with it.
+/// Records a load as a run does: metrics, histograms and history, in a directory that goes with it.
 /// </summary>
 internal sealed class RecordedLoad : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("testbed-load-");
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("testbed-load-");
     private readonly RunRecorder _recorder;
     private readonly HistoryWriter _history;
 
     public RecordedLoad()
     {
         var begun = DateTimeOffset.UtcNow;
-        var run = RunFolder.Create(_folder.FullName, begun, "none", "b", "none");
+        var run = RunDirectory.Create(_directory.FullName, begun, "none", "b", "none");
         _recorder = new RunRecorder(run, begun, () => Clock.NowNanos);
         _history = new HistoryWriter(run.HistoryPath);
         _recorder.SetPhase(PhaseNames.Steady, 0);
@@ -41,6 +41,6 @@ internal sealed class RecordedLoad : IDisposable
     {
         _history.Dispose();
         _recorder.Dispose();
-        _folder.Delete(recursive: true);
+        _directory.Delete(recursive: true);
     }
 }

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Testbed.Benchmarks.Support;
 
-/// <summary>Own timing loop for figures that shall be there in seconds.</summary>
+/// <summary>Own timing loop for metrics that shall be there in seconds.</summary>
 internal static class Timing
 {
     private const int Samples = 9;

@@ -5,7 +5,7 @@ namespace Testbed.Benchmarks.Support;
 /// <summary>Unary puts and gets of keys that are there already, by any number of callers.</summary>
 internal sealed class UnaryLoad(int records, byte[] value, CancellationToken cancel)
 {
-    private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ByteString[] _keys =
         [.. Enumerable.Range(0, records).Select(i => ByteString.CopyFrom(BenchmarkData.Key(i)))];
@@ -18,11 +18,11 @@ internal sealed class UnaryLoad(int records, byte[] value, CancellationToken can
         CallerLoop.RunAsync(connections, callers, duration, isPut ? PutAsync : GetAsync, cancel);
 
     private Task PutAsync(KvCalls calls, int caller, long count) =>
-        calls.PutAsync(Key(caller, count), _value, CallLimit, cancel);
+        calls.PutAsync(Key(caller, count), _value, CallTimeout, cancel);
 
     private async Task GetAsync(KvCalls calls, int caller, long count)
     {
-        var bytes = await calls.GetAsync(Key(caller, count), CallLimit, cancel).ConfigureAwait(false);
+        var bytes = await calls.GetAsync(Key(caller, count), CallTimeout, cancel).ConfigureAwait(false);
         if (bytes != _value.Length)
         {
             throw new InvalidDataException($"a get returned {bytes} bytes where {_value.Length} were put");

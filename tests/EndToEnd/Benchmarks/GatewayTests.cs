@@ -1,4 +1,4 @@
-using Testbed.Benchmarks.Verbs;
+using Testbed.Benchmarks.Commands;
 
 namespace Testbed.Tests.EndToEnd.Benchmarks;
 
@@ -8,7 +8,7 @@ namespace Testbed.Tests.EndToEnd.Benchmarks;
 public sealed class GatewayTests
 {
     [Fact]
-    public async Task Both_ways_into_both_clusters_have_every_figure()
+    public async Task Both_ways_into_both_clusters_have_every_metric()
     {
         using var output = new StringWriter();
         var options = new GatewayOptions
@@ -16,7 +16,7 @@ public sealed class GatewayTests
             Records = 100, Clients = [2], Rounds = 1, Warmup = TimeSpan.FromMilliseconds(50),
             Measured = TimeSpan.FromMilliseconds(300),
         };
-        var cells = await GatewayVerb.RunAsync(output, options, TestContext.Current.CancellationToken);
+        var cells = await GatewayCommand.RunAsync(output, options, TestContext.Current.CancellationToken);
 
         Assert.Equal(8, cells.Count);
         Assert.All(cells, cell =>

@@ -1,4 +1,4 @@
-using Testbed.Benchmarks.Verbs;
+using Testbed.Benchmarks.Commands;
 
 namespace Testbed.Tests.EndToEnd.Benchmarks;
 
@@ -11,7 +11,7 @@ public sealed class RecoveryTests
     public async Task Nodes_come_back_by_their_log_and_by_a_snapshot()
     {
         using var output = new StringWriter();
-        var (logs, snapshots) = await RecoveryVerb.RunAsync(
+        var (logs, snapshots) = await RecoveryCommand.RunAsync(
             output, records: 500, rounds: 1, TimeSpan.FromMilliseconds(300),
             TestContext.Current.CancellationToken);
 

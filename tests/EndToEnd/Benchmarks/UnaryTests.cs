@@ -1,4 +1,4 @@
-using Testbed.Benchmarks.Verbs;
+using Testbed.Benchmarks.Commands;
 using Testbed.Tests.EndToEnd.Clients;
 
 namespace Testbed.Tests.EndToEnd.Benchmarks;
@@ -9,7 +9,7 @@ namespace Testbed.Tests.EndToEnd.Benchmarks;
 public sealed class UnaryTests
 {
     [Fact]
-    public async Task Both_clusters_answer_unary_calls_and_every_figure_is_there()
+    public async Task Both_clusters_answer_unary_calls_and_every_metric_is_there()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "what servers use is read from /proc");
         RealStore.Require("etcd", "etcd-server");
@@ -19,7 +19,7 @@ public sealed class UnaryTests
             Nodes = [3], Clients = [2], Rounds = 1, Records = 100, Heat = TimeSpan.FromMilliseconds(100),
             Measured = TimeSpan.FromMilliseconds(500),
         };
-        var cells = await UnaryVerb.RunAsync(output, options, TestContext.Current.CancellationToken);
+        var cells = await UnaryCommand.RunAsync(output, options, TestContext.Current.CancellationToken);
 
         Assert.Equal(
             ["etcd put", "etcd get", "raft put", "raft get"],

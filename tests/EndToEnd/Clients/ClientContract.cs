@@ -8,7 +8,7 @@ namespace Testbed.Tests.EndToEnd.Clients;
 internal static class ClientContract
 {
     // Long enough for a server to start: what is submitted before it serves waits.
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     public static async Task HoldsAsync(IKvClient client, bool canScan, bool canCompareAndSet = true)
     {
@@ -27,51 +27,51 @@ internal static class ClientContract
 
     private static async Task CanReadWhatWasWrittenAsync(IKvClient client)
     {
-        Assert.Equal(Outcome.NotFound, (await client.GetAsync(Bytes("absent"), Limit)).Outcome);
+        Assert.Equal(Outcome.NotFound, (await client.GetAsync(Bytes("absent"), WaitTimeout)).Outcome);
         byte[][] values = [Bytes("text, ü"), [0, 255, 10, 13], Bytes("base64:"), [], new byte[100_000]];
         foreach (var value in values)
         {
-            await SucceedsAsync(client.PutAsync(Bytes("key"), value, Limit));
+            await SucceedsAsync(client.PutAsync(Bytes("key"), value, WaitTimeout));
             await HasAsync(client, Bytes("key"), value);
         }
 
         byte[] odd = [1, 254, 0, 32];
-        await SucceedsAsync(client.PutAsync(odd, odd, Limit));
+        await SucceedsAsync(client.PutAsync(odd, odd, WaitTimeout));
         await HasAsync(client, odd, odd);
 
-        await SucceedsAsync(client.DeleteAsync(Bytes("key"), Limit));
-        Assert.Equal(Outcome.NotFound, (await client.GetAsync(Bytes("key"), Limit)).Outcome);
-        Assert.True((await client.DeleteAsync(Bytes("key"), Limit)).Outcome is Outcome.Ok or Outcome.NotFound);
+        await SucceedsAsync(client.DeleteAsync(Bytes("key"), WaitTimeout));
+        Assert.Equal(Outcome.NotFound, (await client.GetAsync(Bytes("key"), WaitTimeout)).Outcome);
+        Assert.True((await client.DeleteAsync(Bytes("key"), WaitTimeout)).Outcome is Outcome.Ok or Outcome.NotFound);
     }
 
     private static async Task CanCompareAndSetAsync(IKvClient client)
     {
         var (key, one, two) = (Bytes("swapped"), Bytes("1"), Bytes("2"));
         Assert.Equal(
-            Outcome.PreconditionFailed, (await client.CompareAndSetAsync(key, one, two, Limit)).Outcome);
-        await SucceedsAsync(client.PutIfAbsentAsync(key, one, Limit));
-        Assert.Equal(Outcome.PreconditionFailed, (await client.PutIfAbsentAsync(key, two, Limit)).Outcome);
+            Outcome.PreconditionFailed, (await client.CompareAndSetAsync(key, one, two, WaitTimeout)).Outcome);
+        await SucceedsAsync(client.PutIfAbsentAsync(key, one, WaitTimeout));
+        Assert.Equal(Outcome.PreconditionFailed, (await client.PutIfAbsentAsync(key, two, WaitTimeout)).Outcome);
         Assert.Equal(
-            Outcome.PreconditionFailed, (await client.CompareAndSetAsync(key, two, two, Limit)).Outcome);
+            Outcome.PreconditionFailed, (await client.CompareAndSetAsync(key, two, two, WaitTimeout)).Outcome);
         await HasAsync(client, key, one);
-        await SucceedsAsync(client.CompareAndSetAsync(key, one, two, Limit));
+        await SucceedsAsync(client.CompareAndSetAsync(key, one, two, WaitTimeout));
         await HasAsync(client, key, two);
     }
 
     private static async Task CanCarryOutManyAtOnceAsync(IKvClient client)
     {
         var keys = Enumerable.Range(0, 500).Select(i => Bytes($"many{i:D3}")).ToArray();
-        await Task.WhenAll(keys.Select(key => SucceedsAsync(client.PutAsync(key, key, Limit))));
+        await Task.WhenAll(keys.Select(key => SucceedsAsync(client.PutAsync(key, key, WaitTimeout))));
         await Task.WhenAll(keys.Select(key => HasAsync(client, key, key)));
     }
 
     private static async Task CanScanAsync(IKvClient client)
     {
-        var found = await client.ScanAsync(Bytes("many100"), 3, Limit);
+        var found = await client.ScanAsync(Bytes("many100"), 3, WaitTimeout);
         Assert.Equal(Outcome.Ok, found.Outcome);
         Assert.Equal(["many100", "many101", "many102"], found.Entries!.Select(entry => Text(entry.Key)));
         Assert.All(found.Entries!, entry => Assert.Equal(Text(entry.Key), Text(entry.Value)));
-        var all = await client.ScanAsync(default, 10_000, Limit);
+        var all = await client.ScanAsync(default, 10_000, WaitTimeout);
         var keys = all.Entries!.Select(entry => Convert.ToHexString(entry.Key.Span)).ToList();
         Assert.Equal(502, keys.Count);
         Assert.Equal(keys.Order(StringComparer.Ordinal), keys);
@@ -85,7 +85,7 @@ internal static class ClientContract
 
     private static async Task HasAsync(IKvClient client, byte[] key, byte[] value)
     {
-        var found = await client.GetAsync(key, Limit);
+        var found = await client.GetAsync(key, WaitTimeout);
         Assert.True(found.Outcome == Outcome.Ok, $"{found.Outcome}: {found.Reason}");
         Assert.Equal(value, found.Value.ToArray());
     }

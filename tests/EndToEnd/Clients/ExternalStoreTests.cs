@@ -13,7 +13,7 @@ namespace Testbed.Tests.EndToEnd.Clients;
 /// <summary>Operations mean the same in every store, and the examples are stores, too.</summary>
 public sealed class ExternalStoreTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
     private static readonly byte[] Key = "k"u8.ToArray();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -54,7 +54,7 @@ public sealed class ExternalStoreTests
         }
 
         await using var lonely = Connect(ClientKind.Resp, nodes, ("wait", "1"));
-        var put = await lonely.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var put = await lonely.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "too few replicas have it"), (put.Outcome, put.Reason));
     }
 
@@ -71,14 +71,14 @@ public sealed class ExternalStoreTests
             await PutOnceReplicatedAsync(waiting);
         }
 
-        Assert.Equal(Key, (await client.GetAsync(Key, Patience)).Value.ToArray());
+        Assert.Equal(Key, (await client.GetAsync(Key, WaitTimeout)).Value.ToArray());
         primary.Kill();
         var lost = await client.PutAsync(Key, Key, TimeSpan.FromMilliseconds(200));
         Assert.True(lost.Outcome is Outcome.Failed or Outcome.Unknown, $"{lost.Outcome} without a primary");
         await SendAsync(nodes[1], "REPLICAOF NO ONE");
-        var put = await client.PutAsync(Key, "new"u8.ToArray(), Patience).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, "new"u8.ToArray(), WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.True(put.Outcome == Outcome.Ok, $"{put.Outcome}: {put.Reason}");
-        Assert.Equal("new"u8.ToArray(), (await client.GetAsync(Key, Patience)).Value.ToArray());
+        Assert.Equal("new"u8.ToArray(), (await client.GetAsync(Key, WaitTimeout)).Value.ToArray());
     }
 
     [Fact]
@@ -93,33 +93,33 @@ public sealed class ExternalStoreTests
             await PutOnceReplicatedAsync(waiting);
         }
 
-        using var files = new TemporaryFolder();
+        using var files = new ScratchDirectory();
         var configuration = Path.Combine(files.Path, "sentinel.conf");
         await File.WriteAllTextAsync(configuration,
             $"bind 127.0.0.1\nport {nodes[2].Split(':')[1]}\nsentinel monitor main {nodes[0].Replace(':', ' ')} 1\n", Cancel);
         using var sentinel = new RealStore("redis-server", configuration, "--sentinel");
         await using var client = Connect(ClientKind.Resp, nodes[..2], ("sentinels", nodes[2]), ("service", "main"));
-        Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, Patience)).Outcome);
+        Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, WaitTimeout)).Outcome);
 
         // The former primary is told only after eight seconds. Until then, each has a value of its own.
         var clock = Stopwatch.StartNew();
         while (await AskAsync(nodes[2], "SENTINEL FAILOVER main") != "+OK\r\n")
         {
-            Assert.True(clock.Elapsed < Patience, "the Sentinel found no replica");
+            Assert.True(clock.Elapsed < WaitTimeout, "the Sentinel found no replica");
         }
 
         while (await AskAsync(nodes[1], "SET k new") != "+OK\r\n")
         {
-            Assert.True(clock.Elapsed < Patience, "the replica was not promoted");
+            Assert.True(clock.Elapsed < WaitTimeout, "the replica was not promoted");
         }
 
-        while (!(await client.GetAsync(Key, Patience)).Value.Span.SequenceEqual("new"u8))
+        while (!(await client.GetAsync(Key, WaitTimeout)).Value.Span.SequenceEqual("new"u8))
         {
-            Assert.True(clock.Elapsed < Patience, "the client did not follow");
+            Assert.True(clock.Elapsed < WaitTimeout, "the client did not follow");
         }
 
         await SendAsync(nodes[0], "SET k deposed");
-        Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, "next"u8.ToArray(), Patience)).Outcome);
+        Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, "next"u8.ToArray(), WaitTimeout)).Outcome);
         Assert.Equal("$4\r\nnext\r\n", await AskAsync(nodes[1], "GET k"));
     }
 
@@ -132,7 +132,7 @@ public sealed class ExternalStoreTests
             "--cluster-enabled", "yes", "--cluster-port", nodes[1].Split(':')[1]);
         await using var client = Connect(ClientKind.Resp, nodes[..1], ("wait", "1"));
         for (var clock = Stopwatch.StartNew();
-            client.Fault is null && clock.Elapsed < Patience;)
+            client.Fault is null && clock.Elapsed < WaitTimeout;)
         {
             Assert.Equal(
                 Outcome.Failed, (await client.PutAsync(Key, Key, TimeSpan.FromSeconds(0.1))).Outcome);
@@ -224,9 +224,9 @@ public sealed class ExternalStoreTests
     {
         var clock = Stopwatch.StartNew();
         var outcome = Outcome.Unknown;
-        while (outcome == Outcome.Unknown && clock.Elapsed < Patience)
+        while (outcome == Outcome.Unknown && clock.Elapsed < WaitTimeout)
         {
-            outcome = (await waiting.PutAsync(Key, Key, Patience)).Outcome;
+            outcome = (await waiting.PutAsync(Key, Key, WaitTimeout)).Outcome;
         }
 
         Assert.Equal(Outcome.Ok, outcome);

@@ -3,21 +3,21 @@ using Testbed.Tests.EndToEnd.Nodes;
 
 namespace Testbed.Tests.EndToEnd.Clients;
 
-/// <summary>A server of another store as it is installed here, with a folder of its own.</summary>
+/// <summary>A server of another store as it is installed here, with a directory of its own.</summary>
 internal sealed class RealStore : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
     private readonly Process _process;
 
-    /// <summary>Starts it; <c>{data}</c> in an argument stands for its folder.</summary>
+    /// <summary>Starts it; <c>{data}</c> in an argument stands for its directory.</summary>
     public RealStore(string program, params string[] arguments)
     {
         // Its output would stand between the results of the tests.
-        var info = new ProcessStartInfo("/bin/sh") { UseShellExecute = false, WorkingDirectory = _folder.Path };
+        var info = new ProcessStartInfo("/bin/sh") { UseShellExecute = false, WorkingDirectory = _directory.Path };
         string[] words = ["-c", "exec \"$@\" >log 2>&1", "store", program, .. arguments];
         foreach (var word in words)
         {
-            info.ArgumentList.Add(word.Replace("{data}", _folder.Path, StringComparison.Ordinal));
+            info.ArgumentList.Add(word.Replace("{data}", _directory.Path, StringComparison.Ordinal));
         }
 
         _process = Process.Start(info)!;
@@ -31,7 +31,7 @@ internal sealed class RealStore : IDisposable
     public static void Require(string program, string package) =>
         Installed.Require(IsInstalled(program), $"{program} is not installed (package {package})");
 
-    /// <summary>Ends the store as a crash would; its folder stays.</summary>
+    /// <summary>Ends the store as a crash would; its directory stays.</summary>
     public void Kill()
     {
         _process.Kill();
@@ -42,6 +42,6 @@ internal sealed class RealStore : IDisposable
     {
         Kill();
         _process.Dispose();
-        _folder.Dispose();
+        _directory.Dispose();
     }
 }

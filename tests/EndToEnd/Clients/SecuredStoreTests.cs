@@ -16,7 +16,7 @@ public sealed class SecuredStoreTests : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly byte[] Key = "k"u8.ToArray();
 
-    private readonly TemporaryFolder _files = new();
+    private readonly ScratchDirectory _files = new();
     private readonly string[] _addresses = StartedNode.FreeAddresses(3);
 
     public SecuredStoreTests()

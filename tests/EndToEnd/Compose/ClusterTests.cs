@@ -12,7 +12,7 @@ public sealed class ClusterTests
         Installed.Program("docker-compose");
         DockerEngine.Require();
         var image = await ImageAsync();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         IReadOnlyList<string> leftovers;
         await using (var project = await ComposeProject.UpAsync("ecc.yml", image))
         {

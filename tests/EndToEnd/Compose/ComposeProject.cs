@@ -12,7 +12,7 @@ namespace Testbed.Tests.EndToEnd.Compose;
 internal sealed class ComposeProject : IAsyncDisposable
 {
     private const int Nodes = 5;
-    private static readonly TimeSpan HealthyLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan HealthyTimeout = TimeSpan.FromMinutes(2);
 
     private readonly string _file;
     private readonly string _project;
@@ -76,7 +76,7 @@ internal sealed class ComposeProject : IAsyncDisposable
     private async Task HealthyAsync()
     {
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
-        var until = DateTime.UtcNow + HealthyLimit;
+        var until = DateTime.UtcNow + HealthyTimeout;
         var filter = $"label=com.docker.compose.project={_project}";
         IReadOnlyList<string> seen;
         do
@@ -97,7 +97,7 @@ internal sealed class ComposeProject : IAsyncDisposable
             await pause.WaitForNextTickAsync(Cancel);
         }
         while (DateTime.UtcNow < until);
-        Assert.Fail($"not healthy within {HealthyLimit}: {string.Join(", ", seen)}");
+        Assert.Fail($"not healthy within {HealthyTimeout}: {string.Join(", ", seen)}");
     }
 
     /// <summary>

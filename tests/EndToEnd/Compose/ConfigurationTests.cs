@@ -5,7 +5,7 @@ namespace Testbed.Tests.EndToEnd.Compose;
 /// <summary>The files of <c>compose/</c>, as far as they can be judged without starting anything.</summary>
 public sealed partial class ConfigurationTests
 {
-    private static readonly string Folder = Repository.Of("compose");
+    private static readonly string DirectoryPath = Repository.Of("compose");
 
     public static TheoryData<string> Combinations() =>
         ["raft.yml", "ecc.yml", "raft.yml monitoring.yml", "ecc.yml monitoring.yml"];
@@ -15,7 +15,7 @@ public sealed partial class ConfigurationTests
     public async Task Compose_accepts_the_files_and_publishes_to_this_machine_only(string files)
     {
         Installed.Program("docker-compose");
-        var words = files.Split(' ').SelectMany(f => new[] { "-f", Path.Combine(Folder, f) }).ToList();
+        var words = files.Split(' ').SelectMany(f => new[] { "-f", Path.Combine(DirectoryPath, f) }).ToList();
         var resolved = await Tool.MustAsync("docker-compose", [.. words, "config"]);
         var published = Published().Matches(resolved).Select(m => m.Groups[1].Value).ToList();
         Assert.NotEmpty(published);
@@ -31,7 +31,7 @@ public sealed partial class ConfigurationTests
         foreach (var file in new[] { "raft.yml", "ecc.yml" })
         {
             var resolved = await Tool.MustAsync(
-                "docker-compose", ["-f", Path.Combine(Folder, file), "config"]);
+                "docker-compose", ["-f", Path.Combine(DirectoryPath, file), "config"]);
             ports.AddRange(Published().Matches(resolved).Select(m => m.Groups[1].Value.Split(':')[1]));
         }
 
@@ -49,7 +49,7 @@ public sealed partial class ConfigurationTests
             .Replace(":-711}", ":-710}", StringComparison.Ordinal));
         Assert.Equal(Services("raft.yml"), ecc);
 
-        static IEnumerable<string> Services(string file) => File.ReadLines(Path.Combine(Folder, file))
+        static IEnumerable<string> Services(string file) => File.ReadLines(Path.Combine(DirectoryPath, file))
             .Where(line => !line.StartsWith('#'));
     }
 
@@ -58,20 +58,20 @@ public sealed partial class ConfigurationTests
     [InlineData("check", "rules", "rules.yml")]
     [InlineData("test", "rules", "rules.test.yml")]
     public async Task Promtool_accepts_the_configuration_and_the_rules_do_what_their_tests_say(
-        string verb, string noun, string file)
+        string command, string noun, string file)
     {
         Installed.Program("promtool");
-        await Tool.MustAsync("promtool", [verb, noun, file], folder: Path.Combine(Folder, "prometheus"));
+        await Tool.MustAsync("promtool", [command, noun, file], directory: Path.Combine(DirectoryPath, "prometheus"));
     }
 
     [Fact]
     public void Every_file_that_a_container_is_given_exists()
     {
-        var mounts = Mounted().Matches(File.ReadAllText(Path.Combine(Folder, "monitoring.yml")));
+        var mounts = Mounted().Matches(File.ReadAllText(Path.Combine(DirectoryPath, "monitoring.yml")));
         Assert.Equal(3, mounts.Count);
         Assert.All(
-            mounts, m => Assert.True(Directory.Exists(Path.Combine(Folder, m.Groups[1].Value)), m.Value));
-        Assert.True(File.Exists(Path.Combine(Folder, "grafana", "dashboards", "testbed.json")));
+            mounts, m => Assert.True(Directory.Exists(Path.Combine(DirectoryPath, m.Groups[1].Value)), m.Value));
+        Assert.True(File.Exists(Path.Combine(DirectoryPath, "grafana", "dashboards", "testbed.json")));
     }
 
     /// <summary>
@@ -82,7 +82,7 @@ public sealed partial class ConfigurationTests
     public async Task The_sources_that_the_Dockerfile_copies_are_all_that_its_build_needs()
     {
         var dockerfile = await File.ReadAllTextAsync(
-            Path.Combine(Folder, "Dockerfile"), TestContext.Current.CancellationToken);
+            Path.Combine(DirectoryPath, "Dockerfile"), TestContext.Current.CancellationToken);
         Assert.Contains(
             "dotnet publish nodes/Node -c Release -r \"$runtime\" -p:PublishAot=true -o /publish", dockerfile,
             StringComparison.Ordinal);
@@ -110,7 +110,7 @@ public sealed partial class ConfigurationTests
         .Where(file => Path.GetExtension(file) is ".csproj" or ".props" or ".targets")
         .Where(file => !file.Split(Path.DirectorySeparatorChar).Any(name => name is "bin" or "obj"));
 
-    /// <summary>What a project file names outside of its folder, or by the folder that it lies in.</summary>
+    /// <summary>What a project file names outside of its directory, or by the directory that it lies in.</summary>
     private static IEnumerable<string> FilesNamedIn(string projectFile) =>
         NamedFile().Matches(File.ReadAllText(projectFile)).Select(match => Path.GetFullPath(
             match.Value.Replace("$(MSBuildThisFileDirectory)", "", StringComparison.Ordinal),

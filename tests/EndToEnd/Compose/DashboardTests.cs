@@ -14,22 +14,22 @@ public sealed partial class DashboardTests : IDisposable
 {
     private const int Nodes = 3;
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Every_figure_of_the_dashboard_and_of_the_rules_is_one_that_nodes_export()
+    public async Task Every_metric_of_the_dashboard_and_of_the_rules_is_one_that_nodes_export()
     {
         var exported = new HashSet<string>(StringComparer.Ordinal);
         foreach (var strategy in new[] { "raft", "ecc" })
         {
-            // One node of a cluster is enough: it exports all of its figures, alone or not.
+            // One node of a cluster is enough: it exports all of its metrics, alone or not.
             var addresses = StartedNode.FreeAddresses(3);
             await using var node = await StartedNode.StartAsync(
-                strategy, addresses[..2], 0, _folder.Of(strategy == "raft" ? 0 : 1), "--metrics",
+                strategy, addresses[..2], 0, _directory.Of(strategy == "raft" ? 0 : 1), "--metrics",
                 addresses[2]);
             using var http = new HttpClient();
             var text = await http.GetStringAsync($"http://{addresses[2]}/metrics", Cancel);
@@ -65,11 +65,11 @@ public sealed partial class DashboardTests : IDisposable
         Installed.Program("prometheus");
         var addresses = StartedNode.FreeAddresses(Nodes * 2);
         var nodes = await Task.WhenAll(Enumerable.Range(0, Nodes).Select(id => StartedNode.StartAsync(
-            strategy, addresses[..Nodes], id, _folder.Of(id), "--metrics", addresses[Nodes + id])));
+            strategy, addresses[..Nodes], id, _directory.Of(id), "--metrics", addresses[Nodes + id])));
         try
         {
             await using var client = NodeTests.Connect(strategy, addresses[..Nodes]);
-            await using var prometheus = await PrometheusServer.StartAsync(_folder.Path, addresses[Nodes..]);
+            await using var prometheus = await PrometheusServer.StartAsync(_directory.Path, addresses[Nodes..]);
             using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
             var key = "a key"u8.ToArray();
             while (await prometheus.FirstAsync("testbed:operations:rate10s") is not > 0)

@@ -9,7 +9,7 @@ namespace Testbed.Tests.EndToEnd.Compose;
 internal sealed class PrometheusServer : IAsyncDisposable
 {
     private const string Targets = "[\"n0:9100\", \"n1:9100\", \"n2:9100\", \"n3:9100\", \"n4:9100\"]";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Process _process;
     private readonly HttpClient _http;
@@ -22,24 +22,24 @@ internal sealed class PrometheusServer : IAsyncDisposable
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public static async Task<PrometheusServer> StartAsync(string folder, string[] metricsAddresses)
+    public static async Task<PrometheusServer> StartAsync(string directory, string[] metricsAddresses)
     {
         var text = await File.ReadAllTextAsync(
             Repository.Of("compose", "prometheus", "prometheus.yml"), Cancel);
         Assert.Contains(Targets, text, StringComparison.Ordinal);
         var own = "[" + string.Join(", ", metricsAddresses.Select(a => $"\"{a}\"")) + "]";
-        var config = Path.Combine(folder, "prometheus.yml");
+        var config = Path.Combine(directory, "prometheus.yml");
 
         // On this machine nodes differ by their ports only, which the relabelling takes away.
         await File.WriteAllTextAsync(config, text.Replace(Targets, own, StringComparison.Ordinal)
             .Replace("\"(.*):.*\"", "\".*:(.*)\"", StringComparison.Ordinal), Cancel);
-        File.Copy(Repository.Of("compose", "prometheus", "rules.yml"), Path.Combine(folder, "rules.yml"));
+        File.Copy(Repository.Of("compose", "prometheus", "rules.yml"), Path.Combine(directory, "rules.yml"));
         var address = StartedNode.FreeAddresses(1)[0];
         var start = new ProcessStartInfo(
             "prometheus") { RedirectStandardError = true, RedirectStandardOutput = true };
         foreach (var word in new[]
         {
-            $"--config.file={config}", $"--storage.tsdb.path={Path.Combine(folder, "tsdb")}",
+            $"--config.file={config}", $"--storage.tsdb.path={Path.Combine(directory, "tsdb")}",
             $"--web.listen-address={address}",
         })
         {
@@ -105,7 +105,7 @@ internal sealed class PrometheusServer : IAsyncDisposable
             }
 
             Assert.False(_process.HasExited, "prometheus ended");
-            Assert.True(until.Elapsed < Patience, "prometheus is not ready");
+            Assert.True(until.Elapsed < WaitTimeout, "prometheus is not ready");
             await pause.WaitForNextTickAsync(Cancel);
         }
     }

@@ -8,7 +8,7 @@ namespace Testbed.Tests.EndToEnd.Compose;
 /// </summary>
 internal static class Tool
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(4);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -16,13 +16,13 @@ internal static class Tool
     public static async Task<(int ExitCode, string Out, string Error)> RunAsync(
         string program, IReadOnlyList<string> arguments,
         IReadOnlyDictionary<string, string>? environment = null,
-        string? folder = null)
+        string? directory = null)
     {
         var start = new ProcessStartInfo(program)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            WorkingDirectory = folder ?? Repository.Root,
+            WorkingDirectory = directory ?? Repository.Root,
         };
         foreach (var argument in arguments)
         {
@@ -36,7 +36,7 @@ internal static class Tool
 
         using var process = Process.Start(start)!;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(WaitTimeout);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync(limit.Token);
@@ -55,9 +55,9 @@ internal static class Tool
     public static async Task<string> MustAsync(
         string program, IReadOnlyList<string> arguments,
         IReadOnlyDictionary<string, string>? environment = null,
-        string? folder = null)
+        string? directory = null)
     {
-        var (exitCode, output, error) = await RunAsync(program, arguments, environment, folder);
+        var (exitCode, output, error) = await RunAsync(program, arguments, environment, directory);
         Assert.True(
             exitCode == 0, $"{program} {string.Join(' ', arguments)}: exit {exitCode}\n{output}\n{error}");
         return output;
@@ -67,21 +67,21 @@ internal static class Tool
 /// <summary>The source tree the tests were built from.</summary>
 internal static class Repository
 {
-    /// <summary>Its root: the folder of the solution.</summary>
+    /// <summary>Its root: the directory of the solution.</summary>
     public static string Root { get; } = Find();
 
-    /// <summary>A file or folder in it.</summary>
+    /// <summary>A file or directory in it.</summary>
     public static string Of(params ReadOnlySpan<string> parts) => Path.Combine([Root, .. parts]);
 
     private static string Find()
     {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "Testbed.sln")))
+        var directory = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(directory.FullName, "Testbed.sln")))
         {
-            folder = folder.Parent
+            directory = directory.Parent
                 ?? throw new InvalidOperationException("the tests do not lie in the source tree");
         }
 
-        return folder.FullName;
+        return directory.FullName;
     }
 }

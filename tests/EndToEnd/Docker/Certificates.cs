@@ -11,18 +11,18 @@ internal static class Certificates
     /// Writes <c>ca.pem</c>, and <c>cert.pem</c> with <c>key.pem</c> for a client; returns what a server
     /// called localhost shows, which only an intermediate authority has signed.
     /// </summary>
-    public static SslStreamCertificateContext Write(string folder)
+    public static SslStreamCertificateContext Write(string directory)
     {
         var until = DateTimeOffset.UtcNow.AddDays(1);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=authority", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         using var authority = request.CreateSelfSigned(until.AddDays(-2), until);
-        File.WriteAllText(Path.Combine(folder, "ca.pem"), authority.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(directory, "ca.pem"), authority.ExportCertificatePem());
         using var client = Signed("client", authority, until);
-        File.WriteAllText(Path.Combine(folder, "cert.pem"), client.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(directory, "cert.pem"), client.ExportCertificatePem());
         using var clientKey = client.GetECDsaPrivateKey()!;
-        File.WriteAllText(Path.Combine(folder, "key.pem"), clientKey.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(Path.Combine(directory, "key.pem"), clientKey.ExportPkcs8PrivateKeyPem());
         var intermediate = Signed("intermediate", authority, until, isAuthority: true);
         return SslStreamCertificateContext.Create(
             Signed("localhost", intermediate, until), [intermediate], offline: true);

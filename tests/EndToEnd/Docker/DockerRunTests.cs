@@ -28,7 +28,7 @@ public sealed class DockerRunTests
         string strategy, string options, params string[] faults)
     {
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var summary = await RunFaultsAsync(results, strategy, options, faults);
 
         var kills = summary.Faults.Where(f => f.Kind == "kill").ToList();
@@ -45,11 +45,11 @@ public sealed class DockerRunTests
                 InterfaceTxBytes: > 0,
                 NetworkTxBytes: > 0, DiskWriteBytes: not null,
             });
-            Assert.True(File.Exists(Path.Combine(results.Run.LogFolder, node.Key + ".log")));
+            Assert.True(File.Exists(Path.Combine(results.Run.LogDirectory, node.Key + ".log")));
         }
 
         var events = await File.ReadAllTextAsync(
-            Path.Combine(results.Run.LogFolder, "engine-events.log"), TestContext.Current.CancellationToken);
+            Path.Combine(results.Run.LogDirectory, "engine-events.log"), TestContext.Current.CancellationToken);
         Assert.All(
             kills, f => Assert.Contains($"{f.Node} die exitCode=137", events, StringComparison.Ordinal));
     }
@@ -72,7 +72,7 @@ public sealed class DockerRunTests
         var lack = faults[0].StartsWith("lossy", StringComparison.Ordinal)
             ? TrafficControl.Missing("docker") : null;
         Assert.SkipWhen(lack is not null, lack ?? "");
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await RunFaultsAsync(results, strategy, options, faults);
     }
 
@@ -80,7 +80,7 @@ public sealed class DockerRunTests
     public async Task Limits_published_ports_and_a_kernel_that_is_forced_are_honoured()
     {
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             [
                 .. Common, "--strategy", "ecc", "--node-cpus", "0.75", "--node-memory", "300MiB",
@@ -108,8 +108,8 @@ public sealed class DockerRunTests
     public async Task Processes_and_containers_get_the_same_operations_and_give_the_same_columns()
     {
         DockerEngine.Require();
-        using var processes = new ResultsFolder();
-        using var containers = new ResultsFolder();
+        using var processes = new ResultsDirectory();
+        using var containers = new ResultsDirectory();
         string[] arguments =
         [
             "--strategy", "raft", "--workload", "a", "--duration", "3s", "--kill", "1", "--seed", "11",
@@ -131,7 +131,7 @@ public sealed class DockerRunTests
             Assert.Equal(await HeaderAsync(processes.Run, file), await HeaderAsync(containers.Run, file));
         }
 
-        Assert.Equal(Files(processes.Run.ReportFolder), Files(containers.Run.ReportFolder));
+        Assert.Equal(Files(processes.Run.ReportDirectory), Files(containers.Run.ReportDirectory));
     }
 
     [Theory]
@@ -140,7 +140,7 @@ public sealed class DockerRunTests
     public async Task Ctrl_C_leaves_nothing_in_the_engine(string phase)
     {
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = Start(results, "--strategy", "ecc", "--pause", "1", "--duration", "5s");
         await harness.WaitForAsync(phase);
 
@@ -154,7 +154,7 @@ public sealed class DockerRunTests
     public async Task Nodes_without_enough_memory_make_the_run_void_and_leave_nothing()
     {
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         // The smallest memory a node may be given. Where .NET comes up in it, the values are too much.
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             [
@@ -163,7 +163,7 @@ public sealed class DockerRunTests
                 "--nodes", "3", "--records", "20", "--rate", "300", "--warmup", "0s", "--duration", "2s",
                 "--results", results.Root,
             ],
-            HarnessProcess.UsualNodes);
+            HarnessProcess.DefaultNodes);
         Assert.True(exitCode == 4, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains("VOID", output, StringComparison.Ordinal);
         Assert.Contains("OOM", output, StringComparison.Ordinal);
@@ -174,7 +174,7 @@ public sealed class DockerRunTests
     public async Task What_a_killed_harness_left_is_found_by_label_and_removed()
     {
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         // What others left on this machine would be counted too.
         await HarnessProcess.RunAsync("cluster", "prune");
         await using var harness = Start(
@@ -193,10 +193,10 @@ public sealed class DockerRunTests
         Assert.Empty(await DockerEngine.LeftOfAsync(runId));
     }
 
-    private static HarnessProcess Start(ResultsFolder results, params string[] arguments) =>
+    private static HarnessProcess Start(ResultsDirectory results, params string[] arguments) =>
         HarnessProcess.Start([.. Common, .. arguments, "--results", results.Root]);
 
-    private static async Task RunAsync(ResultsFolder results, params string[] arguments)
+    private static async Task RunAsync(ResultsDirectory results, params string[] arguments)
     {
         await using var harness = Start(results, arguments);
         var exitCode = await harness.WaitAsync();
@@ -206,7 +206,7 @@ public sealed class DockerRunTests
 
     /// <summary>Makes a run; each of its faults shows what it did, and that it is undone.</summary>
     private static async Task<Summary> RunFaultsAsync(
-        ResultsFolder results, string strategy, string options, string[] faults)
+        ResultsDirectory results, string strategy, string options, string[] faults)
     {
         await RunAsync(results,
         [
@@ -242,7 +242,7 @@ public sealed class DockerRunTests
         _ => ("held back", "bytes flow"),
     };
 
-    private static async Task<IReadOnlyList<string>> OperationsAsync(RunFolder run)
+    private static async Task<IReadOnlyList<string>> OperationsAsync(RunDirectory run)
     {
         using var text = new StreamReader(new System.IO.Compression.GZipStream(
             File.OpenRead(run.HistoryPath), System.IO.Compression.CompressionMode.Decompress));
@@ -255,10 +255,10 @@ public sealed class DockerRunTests
             .Order(StringComparer.Ordinal)];
     }
 
-    private static async Task<string> HeaderAsync(RunFolder run, string file) =>
+    private static async Task<string> HeaderAsync(RunDirectory run, string file) =>
         (await File.ReadAllLinesAsync(
             Path.Combine(run.FullPath, file), TestContext.Current.CancellationToken))[0];
 
-    private static IEnumerable<string?> Files(string folder) =>
-        Directory.EnumerateFiles(folder).Select(Path.GetFileName).Order(StringComparer.Ordinal);
+    private static IEnumerable<string?> Files(string directory) =>
+        Directory.EnumerateFiles(directory).Select(Path.GetFileName).Order(StringComparer.Ordinal);
 }

@@ -10,10 +10,10 @@ public sealed class HarnessImageTests
     private const string Image = "testbed-harness:test";
 
     [Fact]
-    public async Task A_run_in_the_image_of_the_harness_leaves_its_folder_to_whoever_started_it()
+    public async Task A_run_in_the_image_of_the_harness_leaves_its_directory_to_whoever_started_it()
     {
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         if (Environment.UserName == "root")
         {
             await Tool.MustAsync("chown", ["12345:23456", results.Root]);
@@ -29,9 +29,9 @@ public sealed class HarnessImageTests
             "--rate", "150", "--duration", "4s", "--warmup", "200ms", "--max-lag", "10s");
 
         Assert.Contains(said, line => line.Contains("VALID", StringComparison.Ordinal));
-        var run = Assert.Single(RunFolder.List(Path.Combine(results.Root, "results", "runs")));
+        var run = Assert.Single(RunDirectory.List(Path.Combine(results.Root, "results", "runs")));
         Assert.Equal(VerdictKind.Valid, run.ReadSummary()!.Verdict);
-        Assert.True(File.Exists(Path.Combine(run.ReportFolder, "timeline.png")));
+        Assert.True(File.Exists(Path.Combine(run.ReportDirectory, "timeline.png")));
         Assert.Equal(await OwnerAsync(results.Root), await OwnerAsync(run.SummaryPath));
     }
 
@@ -43,7 +43,7 @@ public sealed class HarnessImageTests
             ENTRYPOINT ["/bin/sh", "-c", "p=/app/node/testbed-node; [ -x $p ] || p=\"/dotnet/dotnet $p.dll\"; $p \"$@\"; exit", "sh"]
             """;
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         Assert.Equal(0, (await HarnessProcess.RunAsync("image", "--tag", Image)).ExitCode);
         var container = Assert.Single(await DockerEngine.LinesAsync("create", Image));
         await DockerEngine.LinesAsync("commit", "--change", Entrypoint, container, Wrapped);

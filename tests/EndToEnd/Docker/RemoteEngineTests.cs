@@ -18,7 +18,7 @@ public sealed class RemoteEngineTests
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
             TestContext.Current.CancellationToken);
         var forwarding = ForwardAsync(listener, stop.Token);
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             [
                 "run", "--cluster", "docker", "--strategy", "raft", "--workload", "a", "--records", "300",
@@ -44,7 +44,7 @@ public sealed class RemoteEngineTests
     [InlineData("nonsense", "DOCKER_HOST")]
     public async Task An_engine_that_is_not_there_is_one_clear_line(string host, string line)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             ["cluster", "prune"], ("DOCKER_HOST", host));
 
@@ -80,9 +80,9 @@ public sealed class RemoteEngineTests
     [InlineData("127.0.0.1", "is not for that name")]
     public async Task TLS_is_spoken_as_the_docker_command_does(string host, string line)
     {
-        using var folder = new ResultsFolder();
-        Directory.CreateDirectory(folder.Root);
-        var server = Certificates.Write(folder.Root);
+        using var directory = new ResultsDirectory();
+        Directory.CreateDirectory(directory.Root);
+        var server = Certificates.Write(directory.Root);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
@@ -93,7 +93,7 @@ public sealed class RemoteEngineTests
         await using var harness = HarnessProcess.Start(
             ["cluster", "prune"],
             ("DOCKER_HOST", $"tcp://{host}:{((IPEndPoint)listener.LocalEndpoint).Port}"),
-            ("DOCKER_TLS_VERIFY", "1"), ("DOCKER_CERT_PATH", folder.Root));
+            ("DOCKER_TLS_VERIFY", "1"), ("DOCKER_CERT_PATH", directory.Root));
 
         Assert.Equal(4, await harness.WaitAsync());
         await stop.CancelAsync();

@@ -31,12 +31,12 @@ public sealed class CostTests(ITestOutputHelper output)
             Count = () => Task.FromResult(client.Counters()),
             Put = async (key, value) =>
             {
-                var put = await client.PutAsync(key, value, EccCluster.Patience);
+                var put = await client.PutAsync(key, value, EccCluster.WaitTimeout);
                 Assert.Equal((Outcome.Ok, 2, false), (put.Outcome, put.Rounds, put.Degraded));
             },
             Get = async key =>
             {
-                var get = await client.GetAsync(key, EccCluster.Patience);
+                var get = await client.GetAsync(key, EccCluster.WaitTimeout);
                 Assert.Equal((Outcome.Ok, 1, false), (get.Outcome, get.Rounds, get.Degraded));
                 return get.Value;
             },
@@ -50,10 +50,10 @@ public sealed class CostTests(ITestOutputHelper output)
             Count = () => cluster.NumbersAsync(1),
             Put = async (key, value) => await store.PutAsync(
                 new PutRequest { Key = ByteString.CopyFrom(key), Value = ByteString.CopyFrom(value) },
-                deadline: DateTime.UtcNow + EccCluster.Patience, cancellationToken: Cancel),
+                deadline: DateTime.UtcNow + EccCluster.WaitTimeout, cancellationToken: Cancel),
             Get = async key => (await store.GetAsync(
                 new GetRequest { Key = ByteString.CopyFrom(key) },
-                deadline: DateTime.UtcNow + EccCluster.Patience, cancellationToken: Cancel)).Value.Memory,
+                deadline: DateTime.UtcNow + EccCluster.WaitTimeout, cancellationToken: Cancel)).Value.Memory,
         });
     }
 

@@ -18,7 +18,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     public async Task While_one_node_is_paused_gets_take_one_round_and_up_to_three_puts_pay_the_hedge_before_width_two()
     {
         await using var cluster = await EccCluster.StartAsync("memory");
-        await using var client = await cluster.ConnectAsync(leastHedge: TimeSpan.FromSeconds(2));
+        await using var client = await cluster.ConnectAsync(minHedge: TimeSpan.FromSeconds(2));
         var names = Names("slow", 20);
         await Measured.PutsAsync(client, names, ValueBytes);
 

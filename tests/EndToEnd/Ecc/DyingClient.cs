@@ -23,7 +23,7 @@ internal sealed class DyingClient : IClientOutput
             Nodes = EccCluster.Nodes,
             DataElements = EccCluster.DataElements,
             Seed = seed,
-            LeastHedgeMicros = (long)EccCluster.NoHedge.TotalMicroseconds,
+            MinHedgeMicros = (long)EccCluster.NoHedge.TotalMicroseconds,
             MaxInFlight = 1,
         });
         _core.Tick(

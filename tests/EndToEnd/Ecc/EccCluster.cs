@@ -18,9 +18,9 @@ internal sealed class EccCluster : IAsyncDisposable
     public static readonly TimeSpan NoHedge = TimeSpan.FromMinutes(1);
 
     /// <summary>Until a condition that must come has come, and for operations that must succeed.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(40);
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
     private readonly StartedNode?[] _nodes = new StartedNode?[Nodes];
     private readonly NodeProbe[] _probes;
     private readonly string[] _options;
@@ -63,7 +63,7 @@ internal sealed class EccCluster : IAsyncDisposable
     {
         var id = node.ToString(CultureInfo.InvariantCulture);
         _nodes[node] = StartedNode.Launch(
-            Addresses[node], ["--id", id, "--data", _folder.Of(node), .. _options, .. more]);
+            Addresses[node], ["--id", id, "--data", _directory.Of(node), .. _options, .. more]);
         await _nodes[node]!.ServingAsync();
     }
 
@@ -80,7 +80,7 @@ internal sealed class EccCluster : IAsyncDisposable
     public Task ResumeAsync(int node) => _nodes[node]!.ResumeAsync();
 
     /// <summary>A client that sees so many nodes; it hedges after that time, not sooner.</summary>
-    public async Task<IKvClient> ConnectAsync(TimeSpan leastHedge, int live = Nodes)
+    public async Task<IKvClient> ConnectAsync(TimeSpan minHedge, int live = Nodes)
     {
         var client = KvClients.Connect(new KvClientOptions
         {
@@ -88,7 +88,7 @@ internal sealed class EccCluster : IAsyncDisposable
             Nodes = Addresses,
             DataElements = DataElements,
             Seed = 100 + _clients++,
-            LeastHedge = leastHedge,
+            MinHedge = minHedge,
         });
         await SeesAsync(client, live);
         return client;
@@ -129,7 +129,7 @@ internal sealed class EccCluster : IAsyncDisposable
                         pair => pair.Key, pair => long.Parse(pair.Value, CultureInfo.InvariantCulture));
             }
 
-            Assert.True(clock.Elapsed < Patience, $"n{node} does not answer: {_nodes[node]?.Errors}");
+            Assert.True(clock.Elapsed < WaitTimeout, $"n{node} does not answer: {_nodes[node]?.Errors}");
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed class EccCluster : IAsyncDisposable
         var clock = Stopwatch.StartNew();
         while (await whatIsMissing() is { } missing)
         {
-            Assert.True(clock.Elapsed < Patience, missing);
+            Assert.True(clock.Elapsed < WaitTimeout, missing);
             await pause.WaitForNextTickAsync(Cancel);
         }
     }
@@ -176,6 +176,6 @@ internal sealed class EccCluster : IAsyncDisposable
             }
         }
 
-        _folder.Dispose();
+        _directory.Dispose();
     }
 }

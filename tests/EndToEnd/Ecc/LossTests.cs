@@ -21,10 +21,10 @@ public sealed class LossTests(ITestOutputHelper output)
     {
         await using var cluster = await EccCluster.StartAsync("memory");
         await using var client = await cluster.ConnectAsync(EccCluster.NoHedge);
-        await using var reader = await cluster.ConnectAsync(leastHedge: TimeSpan.Zero);
+        await using var reader = await cluster.ConnectAsync(minHedge: TimeSpan.Zero);
         string[] names = [.. Enumerable.Range(0, 2_000).Select(i => $"key {i:D4}")];
         var puts = await Task.WhenAll(names.Select(name => client.PutAsync(
-            Measured.Key(name), Measured.Value(name, ValueBytes), EccCluster.Patience)));
+            Measured.Key(name), Measured.Value(name, ValueBytes), EccCluster.WaitTimeout)));
         Assert.All(puts, put => Assert.Equal(Outcome.Ok, put.Outcome));
         await cluster.WholeAsync();
         var lostBytes = (await cluster.NumbersAsync(Restarted))["store_payload_bytes"];
@@ -136,7 +136,7 @@ public sealed class LossTests(ITestOutputHelper output)
         await cluster.WholeAsync();
         for (var i = 0; i < names.Length; i++)
         {
-            var get = await client.GetAsync(Measured.Key(names[i]), EccCluster.Patience);
+            var get = await client.GetAsync(Measured.Key(names[i]), EccCluster.WaitTimeout);
             var expected = Measured.Value(i < EccCluster.Nodes ? names[i] : "died", ValueBytes);
             Assert.True(get.Value.Span.SequenceEqual(expected), names[i]);
         }

@@ -41,7 +41,7 @@ internal sealed class Measured
     /// <summary>Writes each key's value; all must be ok.</summary>
     public static Task<Measured> PutsAsync(IKvClient client, IReadOnlyList<string> names, int valueBytes) =>
         RunAsync(client, names, valueBytes, name =>
-            client.PutAsync(Key(name), Value(name, valueBytes), EccCluster.Patience));
+            client.PutAsync(Key(name), Value(name, valueBytes), EccCluster.WaitTimeout));
 
     /// <summary>Reads each key; all must be ok and have their values.</summary>
     public static async Task<Measured> GetsAsync(
@@ -58,7 +58,7 @@ internal sealed class Measured
 
     /// <summary>Reads each key; all must be ok, whatever their values.</summary>
     public static Task<Measured> ReadAsync(IKvClient client, IReadOnlyList<string> names, int valueBytes) =>
-        RunAsync(client, names, valueBytes, name => client.GetAsync(Key(name), EccCluster.Patience));
+        RunAsync(client, names, valueBytes, name => client.GetAsync(Key(name), EccCluster.WaitTimeout));
 
     /// <summary>A row of the failure table.</summary>
     public string Row(string failure, string operation, string stored = "")

@@ -17,7 +17,7 @@ internal sealed class NodeStream : IAsyncDisposable
     private NodeStream(string address)
     {
         _channel = GrpcChannel.ForAddress($"http://{address}");
-        _call = new KvStore.KvStoreClient(_channel).Stream(deadline: DateTime.UtcNow + EccCluster.Patience);
+        _call = new KvStore.KvStoreClient(_channel).Stream(deadline: DateTime.UtcNow + EccCluster.WaitTimeout);
         _frames = new GrpcStream(_call.ResponseStream, _call.RequestStream);
     }
 

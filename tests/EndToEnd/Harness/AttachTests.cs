@@ -11,11 +11,11 @@ public sealed class AttachTests : IDisposable
 {
     private const int Nodes = 5;
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     /// <summary>
     /// With a workload twice, and with scans, which meet keys of others. The rest is shared out, also with
@@ -27,7 +27,7 @@ public sealed class AttachTests : IDisposable
     public async Task Run_after_run_against_the_same_cluster_is_valid(
         string strategy, params string[] workloads)
     {
-        await using var cluster = await RunningCluster.StartAsync(strategy, _folder);
+        await using var cluster = await RunningCluster.StartAsync(strategy, _directory);
         await using (var client = NodeTests.Connect(strategy, cluster.Addresses))
         {
             // Foreign keys all around the run's own: none of them is a record of a workload.
@@ -39,7 +39,7 @@ public sealed class AttachTests : IDisposable
             }
         }
 
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         foreach (var workload in workloads)
         {
             var (exitCode, output, error) =
@@ -47,7 +47,7 @@ public sealed class AttachTests : IDisposable
             Assert.True(exitCode == 0, $"{workload}: exit {exitCode}\n{output}\n{error}");
         }
 
-        var runs = RunFolder.List(results.Root)
+        var runs = RunDirectory.List(results.Root)
             .OrderBy(r => r.ReadManifest()!.StartedUtc, StringComparer.Ordinal).ToList();
         Assert.Equal(workloads.Length, runs.Count);
         var manifests = runs.Select(r => r.ReadManifest()!).ToList();
@@ -75,25 +75,25 @@ public sealed class AttachTests : IDisposable
     [Fact]
     public async Task What_does_not_fit_is_one_clear_line()
     {
-        await using var cluster = await RunningCluster.StartAsync("raft", _folder);
-        using var results = new ResultsFolder();
+        await using var cluster = await RunningCluster.StartAsync("raft", _directory);
+        using var results = new ResultsDirectory();
         await RefusedAsync(
             64, "--strategy ecc: the cluster says raft; leave the option out", "--strategy", "ecc");
         await RefusedAsync(
             64, "--durability os: the cluster says fsync; leave the option out", "--durability", "os");
         await RefusedAsync(
-            64, "--kill 1: a cluster that is only attached to is not ours to harm; leave faults out",
+            64, "--kill 1: faults cannot be injected into an attached cluster; leave faults out",
             "--kill", "1");
         await RefusedAsync(
             64,
-            "--fault \"pause:n1@1s for 1s\": a cluster that is only attached to is not ours "
-                + "to harm; leave faults out",
+            "--fault \"pause:n1@1s for 1s\": faults cannot be injected into an attached "
+                + "cluster; leave faults out",
             "--fault", "pause:n1@1s for 1s");
         await cluster.Processes[3].KillAsync();
         await RefusedAsync(
             4, $"no testbed node answers at {cluster.Addresses[3]} within 5 s; is the cluster up?",
             "--workload", "c");
-        Assert.Empty(RunFolder.List(results.Root));
+        Assert.Empty(RunDirectory.List(results.Root));
 
         async Task RefusedAsync(int expected, string line, params string[] words)
         {
@@ -109,15 +109,15 @@ public sealed class AttachTests : IDisposable
 
         public StartedNode[] Processes => processes;
 
-        public static async Task<RunningCluster> StartAsync(string strategy, TemporaryFolder folder)
+        public static async Task<RunningCluster> StartAsync(string strategy, ScratchDirectory directory)
         {
             var addresses = StartedNode.FreeAddresses(Nodes);
             return new RunningCluster(addresses, await Task.WhenAll(Enumerable.Range(0, Nodes).Select(id =>
-                StartedNode.StartAsync(strategy, addresses, id, folder.Of(id), "--durability", "fsync"))));
+                StartedNode.StartAsync(strategy, addresses, id, directory.Of(id), "--durability", "fsync"))));
         }
 
         public Task<(int ExitCode, string Out, string Error)> RunAsync(
-            ResultsFolder results, params string[] words) =>
+            ResultsDirectory results, params string[] words) =>
             HarnessProcess.RunAsync(
             [
                 "run", "--cluster", "attach", "--nodes", string.Join(',', addresses), "--records", "200",

@@ -5,7 +5,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>Faults that nobody wrote one by one, on real clusters.</summary>
 public sealed class ChaosTests
 {
-    private static readonly string[] Usual =
+    private static readonly string[] Defaults =
     [
         "--workload", "a", "--records", "300", "--rate", "200", "--max-lag", "10s", "--no-report",
     ];
@@ -13,11 +13,11 @@ public sealed class ChaosTests
     [Fact]
     public async Task A_run_under_drawn_faults_is_valid_and_its_plan_runs_in_the_simulator()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", "raft", "--durability", "os", "--chaos", "rough", "--seed", "7",
-            "--duration", "12s", "--warmup", "1s", "--results", results.Root, .. Usual,
+            "--duration", "12s", "--warmup", "1s", "--results", results.Root, .. Defaults,
         ]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
@@ -34,13 +34,13 @@ public sealed class ChaosTests
     [Fact]
     public async Task Faults_come_again_and_in_load_warm_up_and_drain()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", "ecc", "--durability", "os", "--fault", "pause:any@0s for 300ms in load",
             "--fault", "kill:any@100ms for 300ms in warm-up", "--fault", "kill:any@1s for 500ms every 2s",
             "--fault", "pause:any@0s for 300ms in drain", "--duration", "5s", "--warmup", "2s",
-            "--results", results.Root, .. Usual,
+            "--results", results.Root, .. Defaults,
         ]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
@@ -56,11 +56,11 @@ public sealed class ChaosTests
     [Fact]
     public async Task A_run_that_needs_no_fault_to_be_wrong_is_found_to_need_none()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", "raft", "--test-lying-node", "all", "--fault", "pause:any@1s for 500ms",
-            "--duration", "3s", "--warmup", "500ms", "--results", results.Root, .. Usual,
+            "--duration", "3s", "--warmup", "500ms", "--results", results.Root, .. Defaults,
         ]);
         Assert.True(exitCode == 2, $"exit {exitCode}\n{output}\n{error}");
 
@@ -70,9 +70,9 @@ public sealed class ChaosTests
         Assert.StartsWith(
             "wrong answers: seen with 0 of 1 faults, in 1 of 1 runs\nagain: harness rerun ", output,
             StringComparison.Ordinal);
-        var folder = Assert.Single(Directory.GetDirectories(results.Root, "shrink-*"));
-        var kept = Assert.Single(RunFolder.List(folder));
-        Assert.Equal(kept.FullPath, RunFolder.Open(Path.Combine(folder, RunFolder.LatestName)).FullPath);
+        var directory = Assert.Single(Directory.GetDirectories(results.Root, "shrink-*"));
+        var kept = Assert.Single(RunDirectory.List(directory));
+        Assert.Equal(kept.FullPath, RunDirectory.Open(Path.Combine(directory, RunDirectory.LatestName)).FullPath);
         Assert.Equal(VerdictKind.Invalid, kept.ReadSummary()!.Verdict);
     }
 }

@@ -7,7 +7,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>A store that is not ours, under the same load, faults and checks.</summary>
 public sealed class EtcdTests
 {
-    private static readonly string[] Usual =
+    private static readonly string[] Defaults =
     [
         "--system", "etcd", "--workload", "a", "--records", "300", "--rate", "200", "--warmup", "200ms",
         "--max-lag", "10s", "--durability", "os",
@@ -17,10 +17,10 @@ public sealed class EtcdTests
     public async Task Its_nodes_are_killed_cut_off_and_slowed_and_every_answer_is_checked()
     {
         RequireEtcd();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
-            "run", .. Usual, "--nodes", "3", "--duration", "12s", "--fault", "kill:leader@1s for 3s",
+            "run", .. Defaults, "--nodes", "3", "--duration", "12s", "--fault", "kill:leader@1s for 3s",
             "--fault", "partition:leader@6s for 3s", "--fault", "slow-link:follower@10s for 1s delay 20ms",
             "--results", results.Root,
         ]);
@@ -53,10 +53,10 @@ public sealed class EtcdTests
     {
         RequireEtcd();
         DockerEngine.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
-            "run", .. Usual, "--cluster", "docker", "--nodes", "3", "--duration", "6s", "--no-report",
+            "run", .. Defaults, "--cluster", "docker", "--nodes", "3", "--duration", "6s", "--no-report",
             "--fault", "kill:leader@1s for 3s", "--results", results.Root,
         ]);
 
@@ -74,7 +74,7 @@ public sealed class EtcdTests
         string right, string wrong, string line)
     {
         RequireEtcd();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var path = Path.Combine(results.Root, "mine.json");
         var text = ExternalSystems.TextOf("etcd")!;
         await File.WriteAllTextAsync(

@@ -14,7 +14,7 @@ public sealed class FailureTests
     [InlineData("recrodcount=100\n", "recordcount")]
     public async Task A_wrong_property_file_is_one_clear_line(string text, string expected)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var file = Path.Combine(results.Root, "mine.properties");
         await File.WriteAllTextAsync(file, text, TestContext.Current.CancellationToken);
 
@@ -28,9 +28,9 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task A_results_folder_that_cannot_be_written_is_one_clear_line()
+    public async Task A_results_directory_that_cannot_be_written_is_one_clear_line()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var file = Path.Combine(results.Root, "a-file");
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
 
@@ -42,9 +42,9 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task A_results_folder_that_goes_while_it_runs_makes_it_void_and_shows_what_was_measured()
+    public async Task A_results_directory_that_goes_while_it_runs_makes_it_void_and_shows_what_was_measured()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var runs = Path.Combine(results.Root, "runs");
         await using var harness = HarnessProcess.Start(
             "run", "--strategy", "raft", "--nodes", "3", "--workload", "a", "--records", "200", "--rate", "200",
@@ -62,7 +62,7 @@ public sealed class FailureTests
     [Fact]
     public async Task A_port_in_use_makes_the_run_void_and_names_the_port()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
@@ -79,7 +79,7 @@ public sealed class FailureTests
     [Fact]
     public async Task Ctrl_C_keeps_what_was_measured_and_leaves_no_process()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             "run", "--strategy", "ecc", "--workload", "a", "--fault", "kill:n0@500ms for 3s", "--fault",
             "isolate:n1@1s for 2s", "--records", "2000", "--rate", "200", "--duration", "4s", "--warmup", "1s",
@@ -98,9 +98,9 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public async Task A_harness_that_is_killed_leaves_no_node_behind_paused_or_cut_off_and_a_readable_folder()
+    public async Task A_harness_that_is_killed_leaves_no_node_behind_paused_or_cut_off_and_a_readable_directory()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             "run", "--strategy", "raft", "--workload", "a", "--fault", "pause:n0@1s for 18s", "--fault",
             "isolate:n1@1s for 18s", "--records", "200", "--rate", "200", "--duration", "20s", "--warmup", "1s",
@@ -119,7 +119,7 @@ public sealed class FailureTests
         }
 
         Assert.Empty(results.Orphans());
-        Assert.NotNull(RunFolder.Open(results.Run.FullPath).ReadManifest());
+        Assert.NotNull(RunDirectory.Open(results.Run.FullPath).ReadManifest());
         Assert.NotEmpty(results.Run.ReadNodes());
     }
 }

@@ -20,7 +20,7 @@ public sealed class GarnetTests
         {
             Node = 0, Addresses = addresses, Places = NodePlace.Of(addresses),
             Layout = new ClusterLayout(1, 1, SystemSettings.None), Durability = Durability.Memory,
-            DataFolder = "{data}", Seed = 1, Metrics = "off",
+            DataDirectory = "{data}", Seed = 1, Metrics = "off",
         };
         using var server = new RealStore(Program, [.. KnownSystems.Find("garnet")!.Arguments(start)]);
         await using var client = ClientKind.Resp.Connect(
@@ -32,7 +32,7 @@ public sealed class GarnetTests
     public async Task A_killed_garnet_has_its_acknowledged_writes_again_at_level_os()
     {
         RequireGarnet();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--system", "garnet", "--durability", "os", "--workload", "a", "--records", "300",

@@ -15,7 +15,7 @@ public sealed class GateTests
     [Fact]
     public async Task A_build_that_sends_one_message_more_for_each_put_is_named_without_any_run()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await GateAsync(results, "--test-chatter");
 
         Assert.True(exitCode == 1, $"exit {exitCode}\n{output}\n{error}");
@@ -27,7 +27,7 @@ public sealed class GateTests
     [Fact]
     public async Task Runs_in_turns_that_are_too_few_for_the_budget_leave_the_gate_undecided()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await GateAsync(results, [.. Short, "--budget", "1s"]);
 
         Assert.True(exitCode == 3, $"exit {exitCode}\n{output}\n{error}");
@@ -42,7 +42,7 @@ public sealed class GateTests
     [Fact]
     public async Task Commits_with_the_same_nodes_need_neither_build_nor_run()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         Assert.SkipUnless(Path.Exists(Repository.Of(".git")), "this is no clone");
         var (exitCode, output, error) = await HarnessProcess.RunInAsync(
             Repository.Root, "gate", "--baseline", "git:HEAD", "--candidate", "git:HEAD",
@@ -55,14 +55,14 @@ public sealed class GateTests
         Assert.Equal(("passed", 0), ((string)Result(results)["verdict"]!, (int)Result(results)["pairs"]!));
     }
 
-    /// <summary>The nodes beside the harness against themselves.</summary>
+    /// <summary>The nodes next to the harness against themselves.</summary>
     private static Task<(int ExitCode, string Out, string Error)> GateAsync(
-        ResultsFolder results, params string[] more) => HarnessProcess.RunAsync(
+        ResultsDirectory results, params string[] more) => HarnessProcess.RunAsync(
         [
             "gate", "--baseline", HarnessProcess.NodeProgram, "--candidate", HarnessProcess.NodeProgram,
             "--results", results.Root, .. more,
         ]);
 
-    private static JsonNode Result(ResultsFolder results) => JsonNode.Parse(File.ReadAllText(
+    private static JsonNode Result(ResultsDirectory results) => JsonNode.Parse(File.ReadAllText(
         Directory.GetFiles(results.Root, "gate.json", SearchOption.AllDirectories).Single()))!;
 }

@@ -5,7 +5,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>Runs whose load comes from several processes.</summary>
 public sealed class GeneratorTests
 {
-    private static readonly string[] Usual =
+    private static readonly string[] Defaults =
     [
         "run", "--strategy", "raft", "--workload", "a", "--generators", "3", "--records", "300", "--rate", "200",
         "--warmup", "1s", "--max-lag", "10s",
@@ -14,9 +14,9 @@ public sealed class GeneratorTests
     [Fact]
     public async Task A_run_with_three_generators_over_TLS_is_valid_through_a_kill()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
-            [.. Usual, "--duration", "5s", "--kill", "1", "--tls", "--results", results.Root]);
+            [.. Defaults, "--duration", "5s", "--kill", "1", "--tls", "--results", results.Root]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains("the load came from 3 generators", output, StringComparison.Ordinal);
@@ -26,9 +26,9 @@ public sealed class GeneratorTests
     [Fact]
     public async Task A_generator_that_is_killed_is_named_and_its_operations_are_unknown()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
-            [.. Usual, "--duration", "4s", "--results", results.Root]);
+            [.. Defaults, "--duration", "4s", "--results", results.Root]);
         await harness.WaitForAsync("phase: steady");
         await KillGeneratorAsync(results.Root);
 

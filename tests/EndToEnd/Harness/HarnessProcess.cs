@@ -7,12 +7,12 @@ namespace Testbed.Tests.EndToEnd.Harness;
 internal sealed class HarnessProcess : IAsyncDisposable
 {
     /// <summary>
-    /// For runs with the nodes that users get, those built beside the harness, also where the other tests use
-    /// an ahead-of-time build.
+    /// For runs with the nodes that users get, those built next to the harness, also where the other tests use
+    /// a Native AOT build.
     /// </summary>
-    public static readonly (string Name, string Value) UsualNodes = ("TESTBED_NODE_PROGRAM", "");
+    public static readonly (string Name, string Value) DefaultNodes = ("TESTBED_NODE_PROGRAM", "");
 
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
     private readonly Process _process;
     private readonly StringBuilder _out = new();
     private readonly StringBuilder _error = new();
@@ -21,18 +21,18 @@ internal sealed class HarnessProcess : IAsyncDisposable
     private HarnessProcess(Process process) => _process = process;
 
     /// <summary>
-    /// The harness in its own output folder: beside the tests its dependencies would be mixed with those of
+    /// The harness in its own output directory: beside the tests its dependencies would be mixed with those of
     /// the node.
     /// </summary>
-    private static string Program { get; } = Path.Combine(Folder, "harness.dll");
+    private static string Program { get; } = Path.Combine(DirectoryPath, "harness.dll");
 
-    /// <summary>Its output folder, with the programs it starts.</summary>
-    public static string Folder => Find();
+    /// <summary>Its output directory, with the programs it starts.</summary>
+    public static string DirectoryPath => Find();
 
-    /// <summary>The node program of most tests: an ahead-of-time build where one is named.</summary>
+    /// <summary>The node program of most tests: a Native AOT build where one is named.</summary>
     public static string NodeProgram =>
         Environment.GetEnvironmentVariable("TESTBED_NODE_PROGRAM") is { Length: > 0 } built
-            ? built : Path.Combine(Folder, "node", "testbed-node");
+            ? built : Path.Combine(DirectoryPath, "node", "testbed-node");
 
     /// <summary>Process id.</summary>
     public int Pid => _process.Id;
@@ -71,13 +71,13 @@ internal sealed class HarnessProcess : IAsyncDisposable
 
     private static HarnessProcess Launch(
         IReadOnlyList<string> command, IReadOnlyList<(string Name, string Value)> environment,
-        string? folder = null)
+        string? directory = null)
     {
         var info = new ProcessStartInfo(command[0])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            WorkingDirectory = folder ?? Path.GetTempPath(),
+            WorkingDirectory = directory ?? Path.GetTempPath(),
         };
         foreach (var (name, value) in environment)
         {
@@ -111,11 +111,11 @@ internal sealed class HarnessProcess : IAsyncDisposable
         return (exitCode, harness.Out, harness.Error);
     }
 
-    /// <summary>Runs the harness to its end as somebody who stands in a folder.</summary>
+    /// <summary>Runs the harness to its end as somebody who stands in a directory.</summary>
     public static async Task<(int ExitCode, string Out, string Error)> RunInAsync(
-        string folder, params string[] arguments)
+        string directory, params string[] arguments)
     {
-        await using var harness = Launch(["dotnet", Program, .. arguments], [], folder);
+        await using var harness = Launch(["dotnet", Program, .. arguments], [], directory);
         var exitCode = await harness.WaitAsync();
         return (exitCode, harness.Out, harness.Error);
     }
@@ -161,7 +161,7 @@ internal sealed class HarnessProcess : IAsyncDisposable
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(
             TestContext.Current.CancellationToken);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(WaitTimeout);
         await _process.WaitForExitAsync(limit.Token);
         return _process.ExitCode;
     }

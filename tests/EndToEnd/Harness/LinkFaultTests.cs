@@ -8,7 +8,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>Links that are cut: real nodes, the real link proxy between them and the clients.</summary>
 public sealed class LinkFaultTests
 {
-    private static readonly string[] Usual =
+    private static readonly string[] Defaults =
     [
         "--records", "300", "--rate", "200", "--warmup", "200ms", "--max-lag", "10s",
     ];
@@ -19,12 +19,12 @@ public sealed class LinkFaultTests
     public async Task A_cut_leader_slow_links_a_reset_and_a_cut_between_sides_show_what_they_did()
     {
         const string sides = "n0,n1|n2,n3,n4";
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", "raft", "--workload", "a", "--duration", "11s", "--fault",
             "partition:leader@1s for 2s", "--fault", "slow-link:n1@4s for 2s delay 40ms jitter 5ms", "--fault",
-            "reset:n2@7s", "--fault", $"partition:{sides}@8500ms for 1s", "--results", results.Root, .. Usual,
+            "reset:n2@7s", "--fault", $"partition:{sides}@8500ms for 1s", "--results", results.Root, .. Defaults,
         ]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
@@ -46,7 +46,7 @@ public sealed class LinkFaultTests
         Assert.All(summary.Nodes, n => Assert.True(n.CaughtUp, $"{n.Node} did not catch up"));
         Assert.Contains(summary.Notes, n => n.Contains("link proxy", StringComparison.Ordinal));
         Assert.Contains(
-            ":stall", await File.ReadAllTextAsync(Path.Combine(run.LogFolder, "links.log"), Cancel),
+            ":stall", await File.ReadAllTextAsync(Path.Combine(run.LogDirectory, "links.log"), Cancel),
             StringComparison.Ordinal);
         Assert.Empty(results.Orphans());
     }
@@ -54,12 +54,12 @@ public sealed class LinkFaultTests
     [Fact]
     public async Task Cuts_of_two_nodes_and_slow_links_of_a_third_overlap()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", "ecc", "--workload", "b", "--fault", "partition-in:n1@1s for 2s",
             "--fault", "partition-out:n2@1500ms for 3s", "--fault", "slow-link:n3@2s for 2s delay 20ms",
-            "--duration", "6s", "--results", results.Root, .. Usual,
+            "--duration", "6s", "--results", results.Root, .. Defaults,
         ]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
@@ -119,7 +119,7 @@ public sealed class LinkFaultTests
             RedirectStandardInput = true,
             RedirectStandardError = true,
         };
-        info.ArgumentList.Add(Path.Combine(HarnessProcess.Folder, "linkd", "testbed-linkd.dll"));
+        info.ArgumentList.Add(Path.Combine(HarnessProcess.DirectoryPath, "linkd", "testbed-linkd.dll"));
         foreach (var argument in arguments)
         {
             info.ArgumentList.Add(argument);

@@ -10,7 +10,7 @@ public sealed class LossTests
     [Fact]
     public async Task A_lost_cluster_says_so_and_serves_again_once_it_is_reset()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var state = Path.Combine(results.Root, "cluster.json");
         try
         {
@@ -48,7 +48,7 @@ public sealed class LossTests
     [Fact]
     public async Task A_raft_run_whose_majority_forgets_ends_soon_and_counts_every_acknowledged_write_as_lost()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", "raft", "--nodes", "3", "--workload", "a", "--durability", "memory",
@@ -73,7 +73,7 @@ public sealed class LossTests
     public async Task More_kills_than_are_survived_are_an_outage_and_at_level_memory_a_declared_loss(
         string durability)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var summary = await RunAsync(
             results, durability, 200, "5s", "--kill", "2", "--kill-at", "500ms", "--restart-at", "3500ms",
             "--allow-outage");
@@ -101,7 +101,7 @@ public sealed class LossTests
     [Fact]
     public async Task A_node_that_comes_back_empty_is_rebuilt_in_view_and_within_its_rate()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var summary = await RunAsync(
             results, "memory", 3000, "3s", "--kill", "1", "--kill-at", "500ms", "--restart-at", "1s",
             "--rebuild-rate", "800K");
@@ -126,7 +126,7 @@ public sealed class LossTests
     }
 
     private static async Task<Summary> RunAsync(
-        ResultsFolder results, string durability, int records, string duration, params string[] more)
+        ResultsDirectory results, string durability, int records, string duration, params string[] more)
     {
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [

@@ -10,7 +10,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// </summary>
 public sealed class MembershipTests
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task Members_hand_over_are_replaced_and_leave_under_load()
@@ -38,7 +38,7 @@ public sealed class MembershipTests
     [Fact]
     public async Task A_cluster_that_is_up_grows_hands_over_replaces_and_shrinks()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         Directory.CreateDirectory(results.Root);
         var state = Path.Combine(results.Root, "cluster.json");
         try
@@ -50,13 +50,13 @@ public sealed class MembershipTests
                 Strategy = "raft",
                 Nodes = [.. ClusterState.Load(state)!.Members.Select(m => m.Address)], Seed = 5,
             });
-            Assert.Equal(Outcome.Ok, (await founders.GetAsync("greeting"u8.ToArray(), s_patience)).Outcome);
+            Assert.Equal(Outcome.Ok, (await founders.GetAsync("greeting"u8.ToArray(), s_timeout)).Outcome);
             Assert.Contains("n3 votes", await DoAsync(state, "cluster", "add"), StringComparison.Ordinal);
             Assert.Contains("then n3 in term", await DoAsync(state, "cluster", "transfer", "3"),
                 StringComparison.Ordinal);
 
             // A client from before n3 was there finds it.
-            Assert.Equal(Outcome.Ok, (await founders.GetAsync("greeting"u8.ToArray(), s_patience)).Outcome);
+            Assert.Equal(Outcome.Ok, (await founders.GetAsync("greeting"u8.ToArray(), s_timeout)).Outcome);
             Assert.Contains("replaced by n1.2", await DoAsync(state, "cluster", "replace", "1"),
                 StringComparison.Ordinal);
             Assert.Contains(
@@ -90,7 +90,7 @@ public sealed class MembershipTests
     [InlineData("ecc")]
     public async Task Nodes_that_all_lost_their_memory_found_no_other_cluster(string strategy)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         Directory.CreateDirectory(results.Root);
         var state = Path.Combine(results.Root, "cluster.json");
         string[] shape = strategy == "raft" ? ["--nodes", "3"] : ["--code", "3,2"];
@@ -124,7 +124,7 @@ public sealed class MembershipTests
     private static async Task<IReadOnlyList<FaultRow>> RunAsync(
         string strategy, string durability, string duration, params string[] more)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", strategy, "--workload", "a", "--durability", durability, "--records", "400",
@@ -148,7 +148,7 @@ public sealed class MembershipTests
         Assert.Equal((0, "hello\n", ""), (exitCode, output, error));
     }
 
-    private static async Task RunsAsync(IReadOnlyList<string> addresses, ResultsFolder results)
+    private static async Task RunsAsync(IReadOnlyList<string> addresses, ResultsDirectory results)
     {
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--cluster", "attach", "--nodes", string.Join(',', addresses), "--workload", "a",

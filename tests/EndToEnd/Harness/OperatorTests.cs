@@ -12,12 +12,12 @@ namespace Testbed.Tests.EndToEnd.Harness;
 public sealed class OperatorTests : IAsyncDisposable
 {
     private const int Keys = 20;
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
-    private readonly ResultsFolder _folder = new();
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
+    private readonly ResultsDirectory _directory = new();
     private readonly string _state;
     private ulong _clients;
 
-    public OperatorTests() => _state = Path.Combine(_folder.Root, "cluster.json");
+    public OperatorTests() => _state = Path.Combine(_directory.Root, "cluster.json");
 
     /// <summary>Ends what a test left up; whether that works is no test's subject here.</summary>
     public async ValueTask DisposeAsync()
@@ -27,7 +27,7 @@ public sealed class OperatorTests : IAsyncDisposable
             await HarnessProcess.RunAsync("cluster", "down", "--state", _state);
         }
 
-        _folder.Dispose();
+        _directory.Dispose();
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class OperatorTests : IAsyncDisposable
         for (var node = 0; node < 3; node++)
         {
             Assert.Contains(
-                "holds its share again after", await DoAsync(0, "node", "restart", $"{node}"),
+                "has caught up after", await DoAsync(0, "node", "restart", $"{node}"),
                 StringComparison.Ordinal);
         }
 
@@ -58,7 +58,7 @@ public sealed class OperatorTests : IAsyncDisposable
         await DoAsync(0, "node", "kill", "0");
         var refused = await DoAsync(4, "cluster", "replace", "1");
         Assert.Equal(
-            "n1 is not replaced, that would leave too few: 1 other node holds its share, 2 are needed (n0 is down); "
+            "n1 is not replaced, that would leave too few: 1 other node has caught up, 2 are needed (n0 is down); "
             + "bring others back first (harness node start), or add --force if it is meant", refused.Trim());
         if (level == "memory")
         {
@@ -77,7 +77,7 @@ public sealed class OperatorTests : IAsyncDisposable
     public async Task A_cluster_whose_nodes_all_died_goes_on_with_its_data(
         string strategy, string ownOption, string othersOption)
     {
-        var mine = Directory.CreateDirectory(Path.Combine(_folder.Root, "mine")).FullName;
+        var mine = Directory.CreateDirectory(Path.Combine(_directory.Root, "mine")).FullName;
         var note = Path.Combine(mine, "note");
         await File.WriteAllTextAsync(note, "", TestContext.Current.CancellationToken);
         await DoAsync(
@@ -103,7 +103,7 @@ public sealed class OperatorTests : IAsyncDisposable
         Assert.Equal(before.Cluster, ClusterState.Load(_state)!.Cluster);
         await HoldsAllAsync();
 
-        // The folder alone is enough; options are those of the strategy whose data lie there.
+        // The directory alone is enough; options are those of the strategy whose data lie there.
         Assert.Contains(
             "data kept", await DoAsync(0, "cluster", "down", "--keep"), StringComparison.Ordinal);
         File.Delete(_state);
@@ -119,11 +119,11 @@ public sealed class OperatorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_interrupted_start_leaves_neither_folder_nor_process()
+    public async Task An_interrupted_start_leaves_neither_directory_nor_process()
     {
         await using var harness = HarnessProcess.Start("cluster", "up", "--state", _state);
         var begun = DateTime.UtcNow;
-        while (!Directory.EnumerateFiles(_folder.Root, "n4.log", SearchOption.AllDirectories).Any()
+        while (!Directory.EnumerateFiles(_directory.Root, "n4.log", SearchOption.AllDirectories).Any()
             && DateTime.UtcNow - begun < TimeSpan.FromMinutes(1))
         {
             await Task.Yield();
@@ -131,12 +131,12 @@ public sealed class OperatorTests : IAsyncDisposable
 
         await harness.SignalAsync("TERM");
         Assert.Equal(130, await harness.WaitAsync());
-        Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Root));
-        Assert.Empty(_folder.Orphans());
+        Assert.Empty(Directory.EnumerateFileSystemEntries(_directory.Root));
+        Assert.Empty(_directory.Orphans());
     }
 
     [Fact]
-    public async Task Killed_nodes_leave_no_sockets_in_the_temporary_folder()
+    public async Task Killed_nodes_leave_no_sockets_in_the_temporary_directory()
     {
         // Others that had the same number may have left theirs.
         var begun = DateTime.UtcNow;
@@ -158,15 +158,15 @@ public sealed class OperatorTests : IAsyncDisposable
         Assert.Equal([0, 0, 4], starts.Select(start => start.ExitCode).Order());
 
         Assert.StartsWith("3 of 3 nodes ended", await DoAsync(0, "cluster", "down"), StringComparison.Ordinal);
-        Assert.Empty(_folder.Orphans());
-        Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Root));
+        Assert.Empty(_directory.Orphans());
+        Assert.Empty(Directory.EnumerateFileSystemEntries(_directory.Root));
     }
 
     private async Task FillAsync()
     {
         await using var client = Connect();
         var puts = await Task.WhenAll(
-            Enumerable.Range(0, Keys).Select(key => client.PutAsync(KeyOf(key), ValueOf(key), s_patience)));
+            Enumerable.Range(0, Keys).Select(key => client.PutAsync(KeyOf(key), ValueOf(key), s_timeout)));
         Assert.All(puts, put => Assert.Equal((Outcome.Ok, null), (put.Outcome, put.Reason)));
     }
 
@@ -175,7 +175,7 @@ public sealed class OperatorTests : IAsyncDisposable
         await using var client = Connect();
         for (var key = 0; key < Keys; key++)
         {
-            var get = await client.GetAsync(KeyOf(key), s_patience);
+            var get = await client.GetAsync(KeyOf(key), s_timeout);
             Assert.Equal((Outcome.Ok, null), (get.Outcome, get.Reason));
             Assert.Equal(ValueOf(key), get.Value.ToArray());
         }

@@ -3,7 +3,7 @@ using Testbed.Tests.EndToEnd.Clients;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 
-/// <summary>The first run of docs/SYSTEMS.md: a store that is nothing but a client program.</summary>
+/// <summary>The first run of docs/guides/test-your-store.md: a store that is nothing but a client program.</summary>
 public sealed class OwnStoreTests
 {
     [Theory]
@@ -14,7 +14,7 @@ public sealed class OwnStoreTests
     {
         Installed.Program("python3");
         const string program = "\"{here}/dictionary.py\"";
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         foreach (var name in (string[])["dictionary.json", "dictionary.py"])
         {
             var (_, text, _) = await HarnessProcess.RunAsync("systems", "show", name);

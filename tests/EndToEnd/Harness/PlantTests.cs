@@ -6,7 +6,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// </summary>
 public sealed class PlantTests
 {
-    private const int MostAttempts = 4;
+    private const int MaxAttempts = 4;
 
     private const string Calm = "--duration 4s --records 20 --rate 300";
 
@@ -18,7 +18,7 @@ public sealed class PlantTests
 
     private const string Crowded = "--duration 4s " + Crowd;
 
-    private static readonly string[] Usual =
+    private static readonly string[] Defaults =
     [
         "--workload", "a", "--warmup", "1s", "--max-lag", "10s", "--no-report", "--fail-fast",
     ];
@@ -36,7 +36,7 @@ public sealed class PlantTests
         var attempt = 1;
         while (!await EndsInvalidAsync(strategy, bug, load, fault))
         {
-            Assert.InRange(++attempt, 2, MostAttempts);
+            Assert.InRange(++attempt, 2, MaxAttempts);
         }
     }
 
@@ -46,7 +46,7 @@ public sealed class PlantTests
     /// </summary>
     private static async Task<bool> EndsInvalidAsync(string strategy, string bug, string load, string fault)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output) = await RunAsync(results, strategy, load, fault, "--plant", bug);
         if (exitCode == 4 && output.Contains("invariant ", StringComparison.Ordinal))
         {
@@ -69,19 +69,19 @@ public sealed class PlantTests
     [InlineData("ecc")]
     public async Task Reads_that_overlap_writes_all_the_time_are_valid_without_a_bug(string strategy)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output) = await RunAsync(results, strategy, "--duration 2s " + Crowd, fault: "");
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}");
         Assert.Equal("valid", results.Run.ReadVerdict()!.Result);
     }
 
     private static async Task<(int ExitCode, string Output)> RunAsync(
-        ResultsFolder results, string strategy, string load, string fault, params string[] more)
+        ResultsDirectory results, string strategy, string load, string fault, params string[] more)
     {
         string[] faults = fault.Length == 0 ? [] : ["--fault", fault];
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
-            "run", "--strategy", strategy, "--results", results.Root, .. Usual, .. load.Split(' '),
+            "run", "--strategy", strategy, "--results", results.Root, .. Defaults, .. load.Split(' '),
             .. faults, .. more,
         ]);
         return (exitCode, output + error);

@@ -14,7 +14,7 @@ public sealed class RedisTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "links between nodes of others are cut on Linux");
         RealStore.Require("redis-server", "redis-server");
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
 
         // Clients still reach the primary, and stay with it until the Sentinels have chosen another.
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
@@ -39,7 +39,7 @@ public sealed class RedisTests
     public async Task The_description_works_in_a_path_with_spaces_and_quotes()
     {
         RealStore.Require("redis-server", "redis-server");
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             ["run", "--system", "redis", "--nodes", "2", .. Short, "--results", Path.Combine(results.Root, "my \"own' runs")]);
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
@@ -49,8 +49,8 @@ public sealed class RedisTests
     public async Task A_server_without_sentinels_can_be_attached_and_its_password_stays_out_of_the_run()
     {
         RealStore.Require("redis-server", "redis-server");
-        using var results = new ResultsFolder();
-        using var files = new TemporaryFolder();
+        using var results = new ResultsDirectory();
+        using var files = new ScratchDirectory();
         var (address, description) = (StartedNode.FreeAddresses(1)[0], Path.Combine(files.Path, "mine.json"));
         using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", address.Split(':')[1],
             "--save", "", "--requirepass", "hunter2");

@@ -9,7 +9,7 @@ public sealed class RerunTests
     [Fact]
     public async Task A_run_says_one_line_and_is_made_again_with_the_same_faults_and_operations()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var file = Path.Combine(results.Root, "small.options");
         await File.WriteAllTextAsync(
             file, "# small\nrecords: 200\nwarmup=500ms\nduration=2s\nmax-lag=10s\nno-report\nkill: 1\nlabel=one\n",
@@ -29,7 +29,7 @@ public sealed class RerunTests
             ["rerun", first.FullPath, "--verbose"], ("TESTBED_RATE", "7"));
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains(" --id 0 ", error, StringComparison.Ordinal);
-        var again = RunFolder.List(results.Root)[0].ReadManifest();
+        var again = RunDirectory.List(results.Root)[0].ReadManifest();
         Assert.NotEqual(then.RunId, again.RunId);
         Assert.Equal((then.Seed, then.FaultPlan), (again.Seed, again.FaultPlan));
         Assert.Equal(then.OfferedRate, again.OfferedRate);

@@ -19,7 +19,7 @@ public sealed class RunTests
     public async Task A_run_survives_a_killed_leader_or_two_nodes_and_ends_with_every_file_there(
         string strategy, string workload, string durability, int kills)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         string[] arguments =
         [
             "run", "--strategy", strategy, "--workload", workload, "--durability", durability,
@@ -27,10 +27,10 @@ public sealed class RunTests
             "--kill-at", "1s", "--restart-at", "4s", "--records", "400", "--rate", "200", "--duration", "5s",
             "--warmup", "200ms", "--seed", "7", "--max-lag", "10s", "--results", results.Root,
         ];
-        // Most of them as people install it, with nodes built ahead of time; some as they build it.
+        // Most of them as people install it, with nodes built with Native AOT; some as they build it.
         var (exitCode, output, error) = durability == "fsync"
-            ? await HarnessProcess.RunAsync(arguments, HarnessProcess.UsualNodes)
-            : await HarnessProcess.RunInstalledAsync(arguments, HarnessProcess.UsualNodes);
+            ? await HarnessProcess.RunAsync(arguments, HarnessProcess.DefaultNodes)
+            : await HarnessProcess.RunInstalledAsync(arguments, HarnessProcess.DefaultNodes);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains("VALID", output, StringComparison.Ordinal);
@@ -40,8 +40,8 @@ public sealed class RunTests
             run.ManifestPath, run.SummaryPath, run.SummaryTextPath, run.WindowsPath, run.LatencyPath,
             run.HistogramsPath,
             run.HistoryPath, run.FaultsPath, run.NodesPath, run.VerdictPath,
-            Path.Combine(run.ReportFolder, "index.html"),
-            Path.Combine(run.ReportFolder, "timeline.png"), Path.Combine(run.LogFolder, "n0.log"),
+            Path.Combine(run.ReportDirectory, "index.html"),
+            Path.Combine(run.ReportDirectory, "timeline.png"), Path.Combine(run.LogDirectory, "n0.log"),
         })
         {
             Assert.True(File.Exists(file), $"{file} is missing");
@@ -61,7 +61,7 @@ public sealed class RunTests
     [Fact]
     public async Task A_paused_node_is_survived_and_comes_back()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var junit = Path.Combine(results.Root, "junit.xml");
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--strategy", "raft", "--workload", "a", "--pause", "1", "--records", "400",
@@ -81,7 +81,7 @@ public sealed class RunTests
     [Fact]
     public async Task Puts_of_fixed_width_bear_the_node_that_the_code_has_to_spare()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--strategy", "ecc", "--code", "5,2", "--width", "fixed", "--workload", "e", "--kill", "1",
             "--durability", "os", "--records", "400", "--rate", "200", "--duration", "4s", "--warmup", "200ms",
@@ -102,7 +102,7 @@ public sealed class RunTests
     [Fact, Quick]
     public async Task Nodes_that_answer_wrongly_make_the_verdict_invalid()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--strategy", "ecc", "--workload", "a", "--records", "200", "--rate", "400",
             "--duration", "4s",
@@ -116,7 +116,7 @@ public sealed class RunTests
     [Fact]
     public async Task A_run_that_fails_fast_heals_and_ends_at_the_first_violation()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--strategy", "raft", "--workload", "a", "--records", "200", "--rate", "400",
             "--duration", "300s",
@@ -134,22 +134,22 @@ public sealed class RunTests
     }
 
     [Fact]
-    public async Task A_kernel_that_no_processor_has_is_one_line()
+    public async Task A_kernel_that_no_CPU_has_is_one_line()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             ["run", "--strategy", "ecc", "--results", results.Root], ("TESTBED_SIMD", "abacus"));
 
         Assert.Equal(64, await harness.WaitAsync());
-        Assert.StartsWith("TESTBED_SIMD: no kernel 'abacus' here: this processor has ", harness.Error,
+        Assert.StartsWith("TESTBED_SIMD: no kernel 'abacus' here: this CPU has ", harness.Error,
             StringComparison.Ordinal);
-        Assert.Empty(RunFolder.List(results.Root));
+        Assert.Empty(RunDirectory.List(results.Root));
     }
 
     [Fact]
     public async Task More_kills_than_the_cluster_tolerates_are_refused_with_one_line()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "run", "--strategy", "ecc", "--workload", "b", "--kill", "3", "--results", results.Root);
 
@@ -157,13 +157,13 @@ public sealed class RunTests
         Assert.Empty(output);
         var line = Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.Contains("--allow-outage", line, StringComparison.Ordinal);
-        Assert.Empty(RunFolder.List(results.Root));
+        Assert.Empty(RunDirectory.List(results.Root));
     }
 
     [Fact]
     public async Task Several_sizes_of_values_are_compared_beside_what_the_design_predicts()
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "compare", "--strategies", "raft,ecc", "--value-size", "128,4KiB", "--records", "300",
             "--rate", "200",
@@ -171,12 +171,12 @@ public sealed class RunTests
             results.Root);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
-        Assert.Equal(4, RunFolder.List(results.Root).Count);
+        Assert.Equal(4, RunDirectory.List(results.Root).Count);
         Assert.Contains("predicted", output, StringComparison.Ordinal);
         var pages = Directory.GetFiles(results.Root, "index.html", SearchOption.AllDirectories);
         Assert.Equal(["", "128B", "4KiB"], pages.Select(page => Path.GetDirectoryName(page)!)
             .Select(
-                folder => Path.GetFileName(folder) is var name
+                directory => Path.GetFileName(directory) is var name
                     && name.StartsWith("compare-", StringComparison.Ordinal) ? "" : name)
             .Order(StringComparer.Ordinal));
         var csv = Directory.GetFiles(results.Root, "sweep.csv", SearchOption.AllDirectories).Single();

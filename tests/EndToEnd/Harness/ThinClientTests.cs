@@ -7,9 +7,9 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// </summary>
 public sealed class ThinClientTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task Any_node_of_a_coded_cluster_carries_out_operations_for_a_thin_client()
@@ -91,7 +91,7 @@ public sealed class ThinClientTests : IDisposable
     {
         var addresses = StartedNode.FreeAddresses(count);
         return new Cluster(await Task.WhenAll(Enumerable.Range(0, count).Select(id =>
-            StartedNode.StartAsync(strategy, addresses, id, _folder.Of(id), "--durability", "memory"))));
+            StartedNode.StartAsync(strategy, addresses, id, _directory.Of(id), "--durability", "memory"))));
     }
 
     private sealed class Cluster(StartedNode[] nodes) : List<StartedNode>(nodes), IAsyncDisposable

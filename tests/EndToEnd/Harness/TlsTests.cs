@@ -6,8 +6,8 @@ public sealed class TlsTests
     [Fact]
     public async Task A_run_over_TLS_is_valid_through_kills_and_cuts_and_keeps_no_key()
     {
-        using var results = new ResultsFolder();
-        using var temporary = new ResultsFolder();
+        using var results = new ResultsDirectory();
+        using var temporary = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             [
                 "run", "--strategy", "ecc", "--workload", "a", "--tls", "--verbose", "--fault", "kill:any@1s for 1s",

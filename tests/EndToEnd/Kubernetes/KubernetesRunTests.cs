@@ -20,7 +20,7 @@ public sealed class KubernetesRunTests
         string strategy, string fault, string evidence, string undone)
     {
         KubeCluster.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
 
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             [.. Common, "--strategy", strategy, "--fault", fault, "--duration", "8s", "--results", results.Root],
@@ -40,7 +40,7 @@ public sealed class KubernetesRunTests
     public async Task A_pause_in_a_Pod_reaches_every_process_of_the_nodes_container()
     {
         KubeCluster.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             [
                 .. Common, "--nodes", "3", "--fault", "pause:n0@8s for 1s", "--duration", "10s",
@@ -65,7 +65,7 @@ public sealed class KubernetesRunTests
     public async Task Load_comes_from_Pods_that_reach_the_nodes_within_the_cluster_and_nothing_is_left()
     {
         KubeCluster.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
 
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             [.. Common, "--nodes", "3", "--generators", "2", "--duration", "5s", "--results", results.Root],
@@ -81,7 +81,7 @@ public sealed class KubernetesRunTests
     public async Task What_a_killed_harness_left_on_Kubernetes_is_removed_by_prune()
     {
         KubeCluster.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         await using var harness = HarnessProcess.Start(
             [.. Common, "--nodes", "3", "--duration", "60s", "--results", results.Root], Kubeconfig);
         await harness.WaitForAsync("phase: warm-up");
@@ -102,7 +102,7 @@ public sealed class KubernetesRunTests
     public async Task An_image_that_the_machines_cannot_have_is_named_in_one_line_and_nothing_is_left()
     {
         KubeCluster.Require();
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
 
         // Machines refuse capitals in a name before they ask any registry.
         var (exitCode, output, _) = await HarnessProcess.RunAsync(

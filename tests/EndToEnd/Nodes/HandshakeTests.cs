@@ -23,18 +23,18 @@ public sealed class HandshakeTests : IDisposable
     private const string ReleasedClient = "0D00000003060100010000040072616674";
     private const string ReleasedNode = "0D00000003060100000000040072616674";
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task A_node_understands_the_released_handshake_and_names_versions_and_clusters_that_do_not_fit()
     {
         var nodes = StartedNode.FreeAddresses(1);
         await using var node = await StartedNode.StartAsync(
-            "raft", nodes, 0, _folder.Of(0), "--cluster", "blåbær");
+            "raft", nodes, 0, _directory.Of(0), "--cluster", "blåbær");
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}");
         Assert.Equal(ReleasedNode, await OpenAsync(channel, ReleasedClient, null));
         Assert.Equal(ReleasedNode, await OpenAsync(channel, ReleasedClient, "blåbær"));
@@ -65,7 +65,7 @@ public sealed class HandshakeTests : IDisposable
     }
 
     [Fact]
-    public async Task Verbs_and_runs_against_nodes_of_another_version_end_with_one_line_that_names_both()
+    public async Task Commands_and_runs_against_nodes_of_another_version_end_with_one_line_that_names_both()
     {
         const string refusal = "wire version 6 spoken to a node of version 5";
         await using var first = await StandInAsync(0, null, refusal);

@@ -10,11 +10,11 @@ public sealed class NodeClusterTests : IDisposable
 {
     private const int Keys = 100;
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Theory]
     [InlineData("raft")]
@@ -23,7 +23,7 @@ public sealed class NodeClusterTests : IDisposable
     {
         var addresses = StartedNode.FreeAddresses(3);
         var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(id =>
-            StartedNode.StartAsync(strategy, addresses, id, _folder.Of(id))));
+            StartedNode.StartAsync(strategy, addresses, id, _directory.Of(id))));
         try
         {
             await using var client = NodeTests.Connect(strategy, addresses);
@@ -34,7 +34,7 @@ public sealed class NodeClusterTests : IDisposable
                 await ExpectAllAsync(client, lost == 0 ? "first" : $"without{lost - 1}");
                 await PutAllAsync(client, $"without{lost}");
                 await nodes[lost].DisposeAsync();
-                nodes[lost] = await StartedNode.StartAsync(strategy, addresses, lost, _folder.Of(lost));
+                nodes[lost] = await StartedNode.StartAsync(strategy, addresses, lost, _directory.Of(lost));
 
                 // The next one may only be lost when this one holds what it missed: three nodes bear one
                 // failure.
@@ -59,7 +59,7 @@ public sealed class NodeClusterTests : IDisposable
     {
         var addresses = StartedNode.FreeAddresses(3);
         var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(id =>
-            StartedNode.StartAsync(strategy, addresses, id, _folder.Of(id))));
+            StartedNode.StartAsync(strategy, addresses, id, _directory.Of(id))));
         try
         {
             await using var client = NodeTests.Connect(strategy, addresses);
@@ -117,7 +117,7 @@ public sealed class NodeClusterTests : IDisposable
     {
         var addresses = StartedNode.FreeAddresses(3);
         var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(id =>
-            StartedNode.StartAsync(strategy, addresses, id, _folder.Of(id))));
+            StartedNode.StartAsync(strategy, addresses, id, _directory.Of(id))));
         try
         {
             await using var client = NodeTests.Connect(strategy, addresses);
@@ -131,11 +131,11 @@ public sealed class NodeClusterTests : IDisposable
 
             await nodes[2].KillAsync();
             await nodes[2].DisposeAsync();
-            await DamageLogAsync(_folder.Of(2));
+            await DamageLogAsync(_directory.Of(2));
             using var enough = new CancellationTokenSource();
             var load = PutUntilAsync(client, enough.Token);
-            nodes[2] = await StartedNode.StartAsync(strategy, addresses, 2, _folder.Of(2));
-            Assert.True(Directory.Exists(Path.Combine(_folder.Of(2), "damaged-1")), nodes[2].Errors);
+            nodes[2] = await StartedNode.StartAsync(strategy, addresses, 2, _directory.Of(2));
+            Assert.True(Directory.Exists(Path.Combine(_directory.Of(2), "damaged-1")), nodes[2].Errors);
             await UntilAsync(addresses, status => strategy == "ecc" || status.All(
                 node => node["voters"].Split(' ').Order().SequenceEqual(["n0.1", "n1.1", "n2.2"])));
             await enough.CancelAsync();
@@ -173,7 +173,7 @@ public sealed class NodeClusterTests : IDisposable
             {
                 Assert.Equal(0, await nodes[id].TerminateAsync());
                 await nodes[id].DisposeAsync();
-                var segment = Path.Combine(_folder.Of(id), "0000000001.wal");
+                var segment = Path.Combine(_directory.Of(id), "0000000001.wal");
                 var bytes = await File.ReadAllBytesAsync(segment, Cancel);
                 var half = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) / 2;
                 await File.WriteAllBytesAsync(segment, bytes[..half], Cancel);
@@ -192,16 +192,16 @@ public sealed class NodeClusterTests : IDisposable
         }
 
         Task<StartedNode[]> StartAllAsync() => Task.WhenAll(Enumerable.Range(0, 3).Select(id =>
-            StartedNode.StartAsync(strategy, addresses, id, _folder.Of(id), "--durability", level)));
+            StartedNode.StartAsync(strategy, addresses, id, _directory.Of(id), "--durability", level)));
     }
 
     /// <summary>
     /// Turns a bit in the first record of a log, behind the headers of its segment and group: only later
     /// groups prove that it was whole once, and the last ones might pass for a torn tail.
     /// </summary>
-    private static async Task DamageLogAsync(string folder)
+    private static async Task DamageLogAsync(string directory)
     {
-        var segment = Directory.EnumerateFiles(folder).Where(file => Path.GetFileName(file) != "lock")
+        var segment = Directory.EnumerateFiles(directory).Where(file => Path.GetFileName(file) != "lock")
             .Order().First();
         var bytes = await File.ReadAllBytesAsync(segment, Cancel);
         bytes[64 + 40] ^= 1;

@@ -13,17 +13,17 @@ namespace Testbed.Tests.EndToEnd.Nodes;
 /// <summary>One node, a process of its own, asked by several kinds of clients.</summary>
 public sealed class NodeTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task Unary_calls_read_what_they_wrote()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}");
         var store = new KvStore.KvStoreClient(channel);
         Assert.False((await GetAsync(store, "a")).Found);
@@ -42,7 +42,7 @@ public sealed class NodeTests : IDisposable
     public async Task Keys_and_values_over_the_limits_are_refused_with_the_limit()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}",
             new GrpcChannelOptions { MaxReceiveMessageSize = null, MaxSendMessageSize = null });
         var store = new KvStore.KvStoreClient(channel);
@@ -69,7 +69,7 @@ public sealed class NodeTests : IDisposable
     public async Task A_malformed_frame_closes_its_stream_with_the_reason_and_no_other()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         await using var client = Connect("raft", nodes);
         Assert.Equal(Outcome.Ok, (await client.PutAsync("k"u8.ToArray(), "v"u8.ToArray(), Long)).Outcome);
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}",
@@ -103,7 +103,7 @@ public sealed class NodeTests : IDisposable
     {
         var addresses = StartedNode.FreeAddresses(2);
         await using var node = await StartedNode.StartAsync(
-            "raft", addresses[..1], 0, _folder.Of(0), "--metrics", addresses[1]);
+            "raft", addresses[..1], 0, _directory.Of(0), "--metrics", addresses[1]);
         Assert.False(await NodeProbe.IsServingAsync(StartedNode.FreeAddresses(1)[0], Cancel));
         var status = await StartedNode.ServingStatusAsync(addresses[0]);
         Assert.Equal("raft", status["strategy"]);
@@ -127,7 +127,7 @@ public sealed class NodeTests : IDisposable
     {
         var addresses = StartedNode.FreeAddresses(3);
         await using var node = await StartedNode.StartAsync(
-            "raft", addresses[..2], 0, _folder.Of(0), "--listen", "*", "--metrics",
+            "raft", addresses[..2], 0, _directory.Of(0), "--listen", "*", "--metrics",
             $"0.0.0.0:{addresses[2].Split(':')[1]}");
         await using var asked = StartedNode.Launch("", "--health", addresses[0]);
         Assert.Equal((0, ""), (await asked.ExitAsync(), asked.Errors.Trim()));
@@ -145,7 +145,7 @@ public sealed class NodeTests : IDisposable
     {
         var own = StartedNode.FreeAddresses(1)[0];
         await using var node = await StartedNode.StartAsync(
-            "ecc", [own, "not-yet.invalid:7000"], 0, _folder.Of(0));
+            "ecc", [own, "not-yet.invalid:7000"], 0, _directory.Of(0));
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(400));
         for (var i = 0; i < 3; i++)
         {
@@ -160,14 +160,14 @@ public sealed class NodeTests : IDisposable
     public async Task A_terminated_node_ends_soon_and_keeps_what_it_acknowledged()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0), "--durability", "fsync");
+        var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0), "--durability", "fsync");
         await using var client = Connect("raft", nodes);
         Assert.Equal(Outcome.Ok, (await client.PutAsync("k"u8.ToArray(), "kept"u8.ToArray(), Long)).Outcome);
         var clock = Stopwatch.StartNew();
         Assert.Equal(0, await node.TerminateAsync());
         Assert.True(clock.Elapsed < TimeSpan.FromSeconds(10), $"took {clock.Elapsed}");
         await node.DisposeAsync();
-        await using var again = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var again = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         Assert.Equal("kept"u8.ToArray(), (await client.GetAsync("k"u8.ToArray(), Long)).Value.ToArray());
     }
 
@@ -177,14 +177,14 @@ public sealed class NodeTests : IDisposable
     public async Task A_killed_node_keeps_what_it_acknowledged(string durability)
     {
         var nodes = StartedNode.FreeAddresses(1);
-        var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0), "--durability", durability);
+        var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0), "--durability", durability);
         await using var client = Connect("raft", nodes);
         var puts = await Task.WhenAll(Enumerable.Range(0, 200).Select(i =>
             client.PutAsync(Encoding.ASCII.GetBytes($"key{i}"), Encoding.ASCII.GetBytes($"value{i}"), Long)));
         Assert.All(puts, put => Assert.Equal(Outcome.Ok, put.Outcome));
         await node.KillAsync();
         await node.DisposeAsync();
-        await using var again = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0), "--durability",
+        await using var again = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0), "--durability",
             durability);
         for (var i = 0; i < 200; i++)
         {
@@ -197,7 +197,7 @@ public sealed class NodeTests : IDisposable
     public async Task A_node_tied_to_its_parent_ends_with_its_standard_input()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         node.CloseInput();
         Assert.Equal(0, await node.ExitAsync());
     }
@@ -206,14 +206,14 @@ public sealed class NodeTests : IDisposable
     public async Task A_port_in_use_a_wrong_option_and_a_corrupt_log_end_with_one_line_and_their_own_code()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         await using var client = Connect("raft", nodes);
-        string[] args = ["--id", "0", "--strategy", "raft", "--nodes", nodes[0], "--data", _folder.Of(1)];
+        string[] args = ["--id", "0", "--strategy", "raft", "--nodes", nodes[0], "--data", _directory.Of(1)];
         await ExpectEndAsync(69, $"testbed-node: cannot listen on {nodes[0]}: port in use", args);
         await ExpectEndAsync(64, "testbed-node: unknown option '--what': see --help", [.. args, "--what"]);
         var elsewhere = StartedNode.FreeAddresses(1)[0];
-        await ExpectEndAsync(74, "testbed-node: data folder",
-            ["--id", "0", "--strategy", "raft", "--nodes", elsewhere, "--data", _folder.Of(0)]);
+        await ExpectEndAsync(74, "testbed-node: data directory",
+            ["--id", "0", "--strategy", "raft", "--nodes", elsewhere, "--data", _directory.Of(0)]);
 
         for (var i = 0; i < 20; i++)
         {
@@ -222,13 +222,13 @@ public sealed class NodeTests : IDisposable
 
         await node.KillAsync();
         await node.DisposeAsync();
-        var segment = Directory.EnumerateFiles(_folder.Of(0)).Where(file =>
+        var segment = Directory.EnumerateFiles(_directory.Of(0)).Where(file =>
             Path.GetFileName(file) != "lock").Order().First();
         var bytes = await File.ReadAllBytesAsync(segment, Cancel);
         bytes[6000] ^= 1;
         await File.WriteAllBytesAsync(segment, bytes, Cancel);
         await ExpectEndAsync(74, "is corrupt at byte",
-            ["--id", "0", "--strategy", "raft", "--nodes", nodes[0], "--data", _folder.Of(0)]);
+            ["--id", "0", "--strategy", "raft", "--nodes", nodes[0], "--data", _directory.Of(0)]);
     }
 
     internal static TimeSpan Long { get; } = TimeSpan.FromSeconds(20);

@@ -9,17 +9,17 @@ public sealed class OddCallTests : IDisposable
 {
     private static readonly Marshaller<byte[]> Plain = Marshallers.Create(bytes => bytes, bytes => bytes);
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task A_call_that_is_no_proper_one_is_told_why_and_leaves_no_trace_in_the_log()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}",
             new GrpcChannelOptions { MaxSendMessageSize = null });
         // A field of 80 bytes of which two are there.
@@ -50,7 +50,7 @@ public sealed class OddCallTests : IDisposable
     public async Task Health_is_known_of_the_node_and_of_each_service_and_of_no_other()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}");
         var health = new Health.HealthClient(channel);
         foreach (var service in new[] { "", "testbed.v1.KvStore", "testbed.v1.NodeAdmin" })

@@ -7,19 +7,19 @@ namespace Testbed.Tests.EndToEnd.Nodes;
 /// <summary>What nodes answer who asks them to give up their data.</summary>
 public sealed class ResetTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Fact]
     public async Task A_reset_names_the_incarnation_and_is_for_coded_clusters()
     {
         var raft = StartedNode.FreeAddresses(1);
-        await using var one = await StartedNode.StartAsync("raft", raft, 0, _folder.Of(0));
+        await using var one = await StartedNode.StartAsync("raft", raft, 0, _directory.Of(0));
         Assert.Equal(StatusCode.Unimplemented, await AskAsync(raft[0], new ResetRequest { Incarnation = 1 }));
 
         var ecc = StartedNode.FreeAddresses(2);
-        await using var other = await StartedNode.StartAsync("ecc", ecc, 0, _folder.Of(1));
+        await using var other = await StartedNode.StartAsync("ecc", ecc, 0, _directory.Of(1));
         Assert.Equal(StatusCode.InvalidArgument, await AskAsync(ecc[0], new ResetRequest()));
         Assert.Equal(
             StatusCode.FailedPrecondition, await AskAsync(ecc[0], new ResetRequest { Incarnation = 9 }));

@@ -16,17 +16,17 @@ namespace Testbed.Tests.EndToEnd.Nodes;
 public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
 {
     private const int Clients = 4;
-    private const int Questions = 100;
+    private const int Probes = 100;
     private const long Mebibyte = 1024 * 1024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
     private static readonly ByteString Key = ByteString.CopyFromUtf8("large");
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     /// <summary>
     /// They ask for 6.4 GB. The node has room for 256 MiB of answers, each there in up to three copies on its
@@ -39,7 +39,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
     public async Task A_client_that_does_not_read_takes_bounded_memory_from_nobody_and_not_for_long(string way)
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}",
             new GrpcChannelOptions { MaxReceiveMessageSize = null, MaxSendMessageSize = null });
         var store = new KvStore.KvStoreClient(channel);
@@ -62,7 +62,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
             await UntilAsync("others are served", async () => await IsServedAsync(store));
             var held = node.WorkingSetBytes;
             output.WriteLine($"{before / Mebibyte} MiB before, {held / Mebibyte} MiB with silent clients");
-            Assert.InRange(held, before, before + ((long)Clients * Questions * Limits.ValueBytes / 2));
+            Assert.InRange(held, before, before + ((long)Clients * Probes * Limits.ValueBytes / 2));
             await leaving.CancelAsync();
         }
 
@@ -74,7 +74,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
     public async Task The_memory_of_frames_that_never_end_is_given_back()
     {
         var nodes = StartedNode.FreeAddresses(1);
-        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _folder.Of(0));
+        await using var node = await StartedNode.StartAsync("raft", nodes, 0, _directory.Of(0));
         var before = node.WorkingSetBytes;
         var hello = new FrameHello(
             FrameHello.CurrentVersion, "raft", 1, 0, EndpointKind.Client, default, default).ToFrame();
@@ -132,7 +132,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         Assert.False((await stream.ReadAsync(Cancel)).IsEmpty);
         using var frame = new MemoryStream();
         var buffer = new byte[FrameReader.PrefixBytes + 100];
-        for (var i = 0; i < Questions; i++)
+        for (var i = 0; i < Probes; i++)
         {
             var get = new KvRequest((ulong)i, KvKind.Get, Key.Memory, default, 0, 60_000_000);
             var length = get.Write(buffer.AsSpan(FrameReader.PrefixBytes));
@@ -151,7 +151,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         });
         var message = new GetRequest { Key = Key }.ToByteArray();
         byte[] body = [0, 0, 0, 0, (byte)message.Length, .. message];
-        for (var i = 0; i < Questions; i++)
+        for (var i = 0; i < Probes; i++)
         {
             var request = new HttpRequestMessage(HttpMethod.Post, $"http://{address}/testbed.v1.KvStore/Get")
             {
@@ -182,7 +182,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         for (var clock = Stopwatch.StartNew(); !await holds(); await pause.WaitForNextTickAsync(Cancel))
         {
-            Assert.True(clock.Elapsed < Patience, $"not in time: {what}");
+            Assert.True(clock.Elapsed < WaitTimeout, $"not in time: {what}");
         }
     }
 }

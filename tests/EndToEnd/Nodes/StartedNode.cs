@@ -8,10 +8,10 @@ using Testbed.Client;
 
 namespace Testbed.Tests.EndToEnd.Nodes;
 
-/// <summary>A node program as a child process, in a folder of its own.</summary>
+/// <summary>A node program as a child process, in a directory of its own.</summary>
 internal sealed class StartedNode : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Process _process;
     private readonly StringBuilder _errors = new();
@@ -75,7 +75,7 @@ internal sealed class StartedNode : IAsyncDisposable
 
     /// <summary>
     /// Starts the program with exactly these arguments: the one built beside the tests, or the one that
-    /// <c>TESTBED_NODE_PROGRAM</c> names (an ahead-of-time build).
+    /// <c>TESTBED_NODE_PROGRAM</c> names (a Native AOT build).
     /// </summary>
     public static StartedNode Launch(string address, params string[] args)
     {
@@ -122,7 +122,7 @@ internal sealed class StartedNode : IAsyncDisposable
         while (!await probe.IsServingAsync(Cancel))
         {
             Assert.False(_process.HasExited, $"node ended: {Errors}");
-            Assert.True(until.Elapsed < Patience, $"node does not serve: {Errors}");
+            Assert.True(until.Elapsed < WaitTimeout, $"node does not serve: {Errors}");
             await pause.WaitForNextTickAsync(Cancel);
         }
     }
@@ -143,7 +143,7 @@ internal sealed class StartedNode : IAsyncDisposable
                 return status;
             }
 
-            Assert.True(until.Elapsed < Patience, $"{address} does not serve");
+            Assert.True(until.Elapsed < WaitTimeout, $"{address} does not serve");
             await pause.WaitForNextTickAsync(Cancel);
         }
     }
@@ -152,7 +152,7 @@ internal sealed class StartedNode : IAsyncDisposable
     public async Task KillAsync()
     {
         _process.Kill();
-        await _process.WaitForExitAsync(Cancel).WaitAsync(Patience, Cancel);
+        await _process.WaitForExitAsync(Cancel).WaitAsync(WaitTimeout, Cancel);
     }
 
     /// <summary>Asks the process to end and returns its exit code.</summary>
@@ -195,7 +195,7 @@ internal sealed class StartedNode : IAsyncDisposable
 
     public async Task<int> ExitAsync()
     {
-        await _process.WaitForExitAsync(Cancel).WaitAsync(Patience, Cancel);
+        await _process.WaitForExitAsync(Cancel).WaitAsync(WaitTimeout, Cancel);
         return _process.ExitCode;
     }
 
@@ -214,8 +214,8 @@ internal sealed class StartedNode : IAsyncDisposable
     private static extern int SendSignal(int pid, int signal);
 }
 
-/// <summary>A folder that is gone after the test.</summary>
-internal sealed class TemporaryFolder : IDisposable
+/// <summary>A directory that is gone after the test.</summary>
+internal sealed class ScratchDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("testbed-").FullName;
 

@@ -7,24 +7,24 @@ using Testbed.Operations;
 namespace Testbed.Tests.EndToEnd.Nodes;
 
 /// <summary>
-/// What earlier versions stored, on nodes of this one. The folders in <c>Stored</c> were left by node
+/// What earlier versions stored, on nodes of this one. The directories in <c>Stored</c> were left by node
 /// programs of the commit in their name: three nodes at level os, of ecc with k = 2, stopped by SIGTERM. Each
 /// was written until its log had been released up to a checkpoint, and a little more: <see cref="Expected"/>.
 /// </summary>
 public sealed class StoredDataTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly ScratchDirectory _directory = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose() => _directory.Dispose();
 
     [Theory]
     [InlineData("raft", "2abd54a")]
     [InlineData("ecc", "2abd54a")]
     [InlineData("raft", "b8afb92")]
     [InlineData("ecc", "b8afb92")]
-    public async Task Released_folders_open_whole_and_from_then_on_refuse_another_cluster(
+    public async Task Released_directories_open_whole_and_from_then_on_refuse_another_cluster(
         string strategy, string commit)
     {
         Unpack($"{strategy}-{commit}.tar.gz");
@@ -33,7 +33,7 @@ public sealed class StoredDataTests : IDisposable
         try
         {
             await Task.WhenAll(nodes.Select(node => node.ServingAsync()));
-            Assert.Empty(Directory.GetDirectories(_folder.Path, "damaged-*", SearchOption.AllDirectories));
+            Assert.Empty(Directory.GetDirectories(_directory.Path, "damaged-*", SearchOption.AllDirectories));
             await using var client = KvClients.Connect(new KvClientOptions
             {
                 Strategy = strategy, Nodes = addresses, DataElements = 2, Seed = 7,
@@ -61,7 +61,7 @@ public sealed class StoredDataTests : IDisposable
         }
 
         string[] four = [.. addresses, .. StartedNode.FreeAddresses(1)];
-        await RefusedAsync("n0", Launch(strategy, addresses, 1, folder: 0));
+        await RefusedAsync("n0", Launch(strategy, addresses, 1, directory: 0));
         await RefusedAsync("n0", Launch(strategy, four, 0));
         await RefusedAsync("n0", Launch(strategy, addresses, 0, 0, "--durability", "memory"));
         await using var again = Launch(strategy, addresses, 0, 0, "--durability", "fsync");
@@ -73,7 +73,7 @@ public sealed class StoredDataTests : IDisposable
     [InlineData("raft", "ecc", "is not ECC's")]
     [InlineData("raft", "raft", "its cluster was not founded by 4 nodes")]
     [InlineData("ecc", "ecc", "it is not that of a cluster of 4 nodes")]
-    public async Task A_released_folder_is_not_taken_by_a_node_that_its_log_contradicts(
+    public async Task A_released_directory_is_not_taken_by_a_node_that_its_log_contradicts(
         string stored, string strategy, string reason)
     {
         Unpack($"{stored}-2abd54a.tar.gz");
@@ -94,7 +94,7 @@ public sealed class StoredDataTests : IDisposable
         await using var node = Launch("raft", StartedNode.FreeAddresses(3), 0, 0, more);
         Assert.Equal(74, await node.ExitAsync());
         Assert.Equal(
-            $"testbed-node: data folder {_folder.Of(0)}: log file 0000000001.wal has format 2, this program "
+            $"testbed-node: data directory {_directory.Of(0)}: log file 0000000001.wal has format 2, this program "
             + "reads format 3; nothing was changed: start the version of testbed-node that wrote it, or name "
             + "another --data", Line(node));
         Assert.Equal(before, Content(0));
@@ -120,24 +120,24 @@ public sealed class StoredDataTests : IDisposable
         StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
 
     private StartedNode Launch(
-        string strategy, string[] addresses, int id, int? folder = null, params string[] more) =>
+        string strategy, string[] addresses, int id, int? directory = null, params string[] more) =>
         StartedNode.Launch(addresses[id],
         [
             "--id", $"{id}", "--strategy", strategy, "--nodes", string.Join(',', addresses),
-            "--data-elements", "2", "--data", _folder.Of(folder ?? id), "--exit-with-parent", .. more,
+            "--data-elements", "2", "--data", _directory.Of(directory ?? id), "--exit-with-parent", .. more,
         ]);
 
     private void Unpack(string name)
     {
         using var packed = typeof(StoredDataTests).Assembly.GetManifestResourceStream(name)!;
         using var tar = new GZipStream(packed, CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(tar, _folder.Path, overwriteFiles: false);
+        TarFile.ExtractToDirectory(tar, _directory.Path, overwriteFiles: false);
     }
 
     // But for the file that keeps others out, which is empty.
     private string[] Content(int node) =>
     [
-        .. Directory.EnumerateFileSystemEntries(_folder.Of(node)).Order(StringComparer.Ordinal)
+        .. Directory.EnumerateFileSystemEntries(_directory.Of(node)).Order(StringComparer.Ordinal)
             .Where(file => Path.GetFileName(file) != "lock")
             .Select(file => $"{Path.GetFileName(file)} "
                 + Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(file)))),

@@ -10,7 +10,7 @@ public sealed class TransportTests
     [InlineData("ecc", "--generators=1")]
     public async Task A_run_over_gRPC_is_valid_through_a_kill_and_its_manifest_says_so(string strategy, string more)
     {
-        using var results = new ResultsFolder();
+        using var results = new ResultsDirectory();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
             "run", "--strategy", strategy, "--workload", "a", "--transport", "grpc", more, "--verbose",

@@ -27,7 +27,7 @@ public sealed class ChaosPlanTests
         {
             var plan = new FaultPlan
             {
-                Seed = seed, Faults = ChaosDraw.Draw(ChaosLevel.Rough, kinds, limits, seed),
+                Seed = seed, Faults = RandomSchedule.Draw(ChaosLevel.Rough, kinds, limits, seed),
             };
             var result = Run((SimulatedStrategy)strategy, seed, plan);
             Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");

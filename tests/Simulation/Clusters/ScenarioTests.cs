@@ -61,6 +61,6 @@ public sealed class ScenarioTests
     private static SimScenario Drawn(SimulatedStrategy strategy, ulong seed)
     {
         var shape = ClusterShape.Draw(strategy, seed, plant: null);
-        return new SimScenario(shape, FaultDraw.Draw(shape));
+        return new SimScenario(shape, FaultSampler.Draw(shape));
     }
 }

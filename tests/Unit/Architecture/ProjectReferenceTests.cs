@@ -3,7 +3,7 @@ using System.Xml.Linq;
 namespace Testbed.Tests.Unit.Architecture;
 
 /// <summary>
-/// Holds the table of docs/ARCHITECTURE.md: which project may reference which, and what core projects may
+/// Holds the table of docs/design/architecture.md: which project may reference which, and what core projects may
 /// use.
 /// </summary>
 public sealed class ProjectReferenceTests
@@ -125,7 +125,7 @@ public sealed class ProjectReferenceTests
     }
 
     /// <summary>
-    /// References the compiler sees; build-order-only references (the node program beside the harness) do not
+    /// References the compiler sees; build-order-only references (the node program next to the harness) do not
     /// count.
     /// </summary>
     private static IEnumerable<string> References(XDocument project) =>
@@ -150,13 +150,13 @@ public sealed class ProjectReferenceTests
 
     private static string FindRoot()
     {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (folder is not null && !File.Exists(Path.Combine(folder.FullName, "Testbed.sln")))
+        var directory = new DirectoryInfo(AppContext.BaseDirectory);
+        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Testbed.sln")))
         {
-            folder = folder.Parent;
+            directory = directory.Parent;
         }
 
-        return folder?.FullName
-            ?? throw new InvalidOperationException("Testbed.sln is in no folder above the tests");
+        return directory?.FullName
+            ?? throw new InvalidOperationException("Testbed.sln is in no directory above the tests");
     }
 }

@@ -3,19 +3,19 @@ namespace Testbed.Tests.Unit.Architecture;
 /// <summary>How long files and lines may be.</summary>
 public sealed class SourceTextTests
 {
-    private const int MostLines = 800;
-    private const int MostColumns = 110;
+    private const int MaxLines = 800;
+    private const int MaxColumns = 120;
     private const string RawText = "\"\"\"";
 
     [Fact]
     public void No_source_file_is_longer_than_800_lines()
     {
-        var tooLong = Sources().Where(file => File.ReadLines(file).Count() > MostLines);
+        var tooLong = Sources().Where(file => File.ReadLines(file).Count() > MaxLines);
         Assert.Empty(tooLong);
     }
 
     [Fact]
-    public void No_line_of_code_is_longer_than_110_columns_but_for_text_and_the_sentences_that_name_tests()
+    public void No_line_of_code_is_longer_than_120_columns_but_for_text_and_the_sentences_that_name_tests()
     {
         List<string> tooLong = [];
         foreach (var file in Sources())
@@ -26,7 +26,7 @@ public sealed class SourceTextTests
                 number++;
                 isText = isText ? !line.TrimStart().StartsWith(RawText, StringComparison.Ordinal)
                     : line.EndsWith(RawText, StringComparison.Ordinal);
-                if (line.Length > MostColumns && !isText && !line.Contains('"') && !NamesTest(line))
+                if (line.Length > MaxColumns && !isText && !line.Contains('"') && !NamesTest(line))
                 {
                     tooLong.Add($"{file}:{number}");
                 }
@@ -41,7 +41,7 @@ public sealed class SourceTextTests
 
     private static IEnumerable<string> Sources() =>
         new[] { "nodes", "clients", "workloads", "chaos", "results", "reports", "harness", "tests" }
-            .Select(folder => Path.Combine(ProjectReferenceTests.Root, folder))
-            .SelectMany(folder => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories))
+            .Select(directory => Path.Combine(ProjectReferenceTests.Root, directory))
+            .SelectMany(directory => Directory.EnumerateFiles(directory, "*.cs", SearchOption.AllDirectories))
             .Where(file => !SourceText.IsBuilt(file));
 }

@@ -40,8 +40,8 @@ public sealed partial class TypeNameTests
             .Prepend(project);
 
     /// <summary>Of the files of a partial type the first one stands for it.</summary>
-    private static List<(string Type, string File)> TypesOf(string folder) =>
-        [.. Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories)
+    private static List<(string Type, string File)> TypesOf(string directory) =>
+        [.. Directory.EnumerateFiles(directory, "*.cs", SearchOption.AllDirectories)
             .Where(file => !SourceText.IsBuilt(file))
             .Order(StringComparer.Ordinal)
             .SelectMany(file => DeclaredType().Matches(File.ReadAllText(file)).Select(match =>

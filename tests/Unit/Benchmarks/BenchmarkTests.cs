@@ -1,7 +1,7 @@
 using System.Reflection;
 using BenchmarkDotNet.Attributes;
+using Testbed.Benchmarks.Commands;
 using Testbed.Benchmarks.Support;
-using Testbed.Benchmarks.Verbs;
 using Testbed.Client;
 using Testbed.Operations;
 
@@ -53,7 +53,7 @@ public sealed class BenchmarkTests
     public async Task Clients_of_other_stores_are_measured_without_a_failure()
     {
         using var output = new StringWriter();
-        await AdaptersVerb.RunAsync(output, [4], TimeSpan.Zero, TimeSpan.FromMilliseconds(50),
+        await AdaptersCommand.RunAsync(output, [4], TimeSpan.Zero, TimeSpan.FromMilliseconds(50),
             TestContext.Current.CancellationToken);
         var rows = output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)[3..];
         Assert.True(rows.Length >= 4, output.ToString());
@@ -75,10 +75,10 @@ public sealed class BenchmarkTests
     public void The_codec_and_store_tables_are_printed_in_aligned_columns()
     {
         using var codec = new StringWriter();
-        CodecVerb.Run(codec, TimeSpan.Zero);
+        CodecCommand.Run(codec, TimeSpan.Zero);
         Assert.Contains("(9,6)", codec.ToString(), StringComparison.Ordinal);
         using var store = new StringWriter();
-        StoreVerb.Run(store, keys: 500, csvFile: null, TestContext.Current.CancellationToken);
+        StoreCommand.Run(store, keys: 500, csvFile: null, TestContext.Current.CancellationToken);
         var lines = store.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line =>
             line.TrimEnd());
         var table = lines.SkipWhile(line => !line.StartsWith("store", StringComparison.Ordinal)).ToList();
@@ -90,7 +90,7 @@ public sealed class BenchmarkTests
     [Fact]
     public void A_store_without_books_has_an_empty_cell_in_the_table_of_stores()
     {
-        var csv = StoreVerb.Csv([new("a, b", 10, 128, null, 200.5, 300, [1, 2, 3, 4, 5])]);
+        var csv = StoreCommand.Csv([new("a, b", 10, 128, null, 200.5, 300, [1, 2, 3, 4, 5])]);
         Assert.EndsWith("\n\"a, b\",10,128,,200.5,300.0,1,2,3,4,5\n", csv, StringComparison.Ordinal);
     }
 
@@ -98,7 +98,7 @@ public sealed class BenchmarkTests
     public void The_log_is_read_back_and_every_way_to_sync_has_its_row()
     {
         using var output = new StringWriter();
-        LogVerb.Run(output, Path.GetTempPath(), recoveredBytes: 1 << 20, rounds: 1, groups: 1);
+        LogCommand.Run(output, Path.GetTempPath(), recoveredBytes: 1 << 20, rounds: 1, groups: 1);
         Assert.Contains("Recovery: 1 MB", output.ToString(), StringComparison.Ordinal);
         Assert.Contains("used again", output.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("NaN", output.ToString(), StringComparison.Ordinal);
@@ -108,7 +108,7 @@ public sealed class BenchmarkTests
     public async Task The_cost_of_the_link_proxy_is_printed()
     {
         using var output = new StringWriter();
-        await LinksVerb.EchoAsync(output, roundTrips: 20, TestContext.Current.CancellationToken);
+        await LinksCommand.EchoAsync(output, roundTrips: 20, TestContext.Current.CancellationToken);
         var lines = output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(4, lines.Length);
         Assert.DoesNotContain("NaN", lines[3], StringComparison.Ordinal);
@@ -118,7 +118,7 @@ public sealed class BenchmarkTests
     public async Task The_load_table_has_a_row_for_every_case()
     {
         using var output = new StringWriter();
-        await LoadVerb.RunAsync(output, TimeSpan.Zero, TimeSpan.FromMilliseconds(50),
+        await LoadCommand.RunAsync(output, TimeSpan.Zero, TimeSpan.FromMilliseconds(50),
             TestContext.Current.CancellationToken);
         Assert.Equal(3, output.ToString().Split("open ").Length - 1);
     }
@@ -127,7 +127,7 @@ public sealed class BenchmarkTests
     public void The_checker_table_has_a_row_for_every_case()
     {
         using var output = new StringWriter();
-        CheckerVerb.Run(output, 1_000, TestContext.Current.CancellationToken);
+        CheckerCommand.Run(output, 1_000, TestContext.Current.CancellationToken);
         var rows = output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)[5..];
         Assert.Equal(
             [
@@ -140,7 +140,7 @@ public sealed class BenchmarkTests
     public void The_machine_is_described()
     {
         Assert.Equal(5, Machine.Describe().Count);
-        Assert.Matches("^processor .+; memory .+ GiB; software .+; nodes [a-z ]+$", Machine.InOneLine());
+        Assert.Matches("^CPU .+; memory .+ GiB; software .+; nodes [A-Za-z -]+$", Machine.InOneLine());
     }
 
     [Theory]

@@ -45,7 +45,7 @@ public sealed class TakeTests : IDisposable
     private static readonly string Script =
         Path.Combine(ProjectReferenceTests.Root, "tests", "Benchmarks", "take.sh");
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("testbed-take-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("testbed-take-").FullName;
 
     public TakeTests()
     {
@@ -57,10 +57,10 @@ public sealed class TakeTests : IDisposable
         WriteProgram("bin/git", "[ \"$1\" != rev-parse ] || echo abc1234");
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task Figures_stand_in_their_section_and_what_all_share_at_the_top()
+    public async Task Metrics_stand_in_their_section_and_what_all_share_at_the_top()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
         var (code, said) = await TakeAsync("codec");
@@ -77,7 +77,7 @@ public sealed class TakeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_command_that_fails_leaves_the_old_figures()
+    public async Task A_command_that_fails_leaves_the_old_metrics()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
         var (code, said) = await TakeAsync("codec", fails: true);
@@ -136,9 +136,9 @@ public sealed class TakeTests : IDisposable
         string[] words = ["tests/Benchmarks/take.sh", "--anyway", .. sections.Split(' ')];
         var start = new ProcessStartInfo("bash", words)
         {
-            WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true,
+            WorkingDirectory = _directory, RedirectStandardOutput = true, RedirectStandardError = true,
         };
-        start.Environment["PATH"] = $"{Path.Combine(_folder, "bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+        start.Environment["PATH"] = $"{Path.Combine(_directory, "bin")}:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment["FAILS"] = fails ? "yes" : "";
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
@@ -150,11 +150,11 @@ public sealed class TakeTests : IDisposable
     private string Taken() => Read("docs/design/benchmarks.md").Split('\n')
         .First(line => line.StartsWith("Taken on ", StringComparison.Ordinal));
 
-    private string Read(string name) => File.ReadAllText(Path.Combine(_folder, name));
+    private string Read(string name) => File.ReadAllText(Path.Combine(_directory, name));
 
     private string Write(string name, string text)
     {
-        var path = Path.Combine(_folder, name);
+        var path = Path.Combine(_directory, name);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllText(path, text);
         return path;

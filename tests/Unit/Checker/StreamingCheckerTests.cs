@@ -65,7 +65,7 @@ public sealed class StreamingCheckerTests(ITestOutputHelper output)
     {
         const int Keys = 100_000;
         var checker = new StreamingChecker();
-        var bytes = Allocation.Least(() =>
+        var bytes = Allocation.Min(() =>
         {
             checker = new StreamingChecker();
             var now = 0L;
@@ -94,9 +94,9 @@ public sealed class StreamingCheckerTests(ITestOutputHelper output)
         var small = new SmallHistories(5);
         var history = small.Executed(20_000).Where(o => o.Outcome == Outcome.Ok).ToList();
         var checker = new StreamingChecker();
-        var most = 0;
-        Stream(history, checker, () => most = Math.Max(most, checker.LiveClusters));
-        Assert.True(most < 40, $"{most} clusters");
+        var max = 0;
+        Stream(history, checker, () => max = Math.Max(max, checker.LiveClusters));
+        Assert.True(max < 40, $"{max} clusters");
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace Testbed.Tests.Unit.Client;
 /// <summary>The client's own rules, with a core that does what the test says and no node at all.</summary>
 public sealed class KvClientTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private readonly TestCore _core = new();
 
@@ -20,7 +20,7 @@ public sealed class KvClientTests
         await using var client = Make(maxInFlight: 2);
         var first = client.PutAsync(Key, Key);
         var second = client.PutAsync(Key, Key);
-        var third = await client.PutAsync(Key, Key).WaitAsync(Patience, Cancel);
+        var third = await client.PutAsync(Key, Key).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "client full"), (third.Outcome, third.Reason));
         Assert.False(first.IsCompleted || second.IsCompleted);
     }
@@ -31,11 +31,11 @@ public sealed class KvClientTests
         var client = Make(maxInFlight: 8);
         var put = client.PutAsync(Key, Key);
         var get = client.GetAsync(Key);
-        await _core.HasTwo.Task.WaitAsync(Patience, Cancel);
+        await _core.HasTwo.Task.WaitAsync(WaitTimeout, Cancel);
         await client.DisposeAsync();
-        Assert.Equal(Outcome.Unknown, (await put.WaitAsync(Patience, Cancel)).Outcome);
-        Assert.Equal(Outcome.Failed, (await get.WaitAsync(Patience, Cancel)).Outcome);
-        var late = await client.PutAsync(Key, Key).WaitAsync(Patience, Cancel);
+        Assert.Equal(Outcome.Unknown, (await put.WaitAsync(WaitTimeout, Cancel)).Outcome);
+        Assert.Equal(Outcome.Failed, (await get.WaitAsync(WaitTimeout, Cancel)).Outcome);
+        var late = await client.PutAsync(Key, Key).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "client closed"), (late.Outcome, late.Reason));
         await client.DisposeAsync();
     }
@@ -46,10 +46,10 @@ public sealed class KvClientTests
         _core.Bug = new InvariantViolation("planted");
         await using var client = Make(maxInFlight: 8);
         var results = await Task.WhenAll(client.PutAsync(Key, Key), client.GetAsync(Key))
-            .WaitAsync(Patience, Cancel);
+            .WaitAsync(WaitTimeout, Cancel);
         Assert.Equal([Outcome.Unknown, Outcome.Failed], results.Select(result => result.Outcome));
         Assert.Contains(_core.Bug.Message, client.Fault, StringComparison.Ordinal);
-        Assert.Equal(Outcome.Failed, (await client.PutAsync(Key, Key).WaitAsync(Patience, Cancel)).Outcome);
+        Assert.Equal(Outcome.Failed, (await client.PutAsync(Key, Key).WaitAsync(WaitTimeout, Cancel)).Outcome);
         Assert.Equal((0, 2), (client.Counters()["outstanding"], _core.Submitted));
     }
 
@@ -61,7 +61,7 @@ public sealed class KvClientTests
             client.GetAsync(default),
             client.GetAsync(new byte[Limits.KeyBytes + 1]),
             client.PutAsync(Key, new byte[Limits.ValueBytes + 1]),
-            client.ScanAsync(Key, 0)).WaitAsync(Patience, Cancel);
+            client.ScanAsync(Key, 0)).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(["key empty", "key too long", "value too large", "scan limit out of range"],
             results.Select(result => result.Reason));
         Assert.All(results, result => Assert.Equal(Outcome.Failed, result.Outcome));
@@ -75,7 +75,7 @@ public sealed class KvClientTests
         await using var client = Make(maxInFlight: 1);
         var chain = new Chain(client, 1_000) { Kind = RequestKind.Get, Key = Key };
         client.Submit(chain);
-        await chain.Done.WaitAsync(Patience, Cancel);
+        await chain.Done.WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(1_000, _core.Submitted);
     }
 
@@ -87,7 +87,7 @@ public sealed class KvClientTests
         var chains = Enumerable.Range(0, 32)
             .Select(_ => new Chain(client, 500) { Kind = RequestKind.Get, Key = Key }).ToArray();
         await Task.WhenAll(chains.Select(chain => Task.Run(() => client.Submit(chain), Cancel)));
-        await Task.WhenAll(chains.Select(chain => chain.Done)).WaitAsync(Patience, Cancel);
+        await Task.WhenAll(chains.Select(chain => chain.Done)).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(32 * 500, _core.Submitted);
     }
 

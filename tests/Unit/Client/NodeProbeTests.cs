@@ -20,8 +20,8 @@ public sealed class NodeProbeTests
         using var probe = new NodeProbe(silent.LocalEndpoint.ToString()!, time: time);
 
         var reset = probe.ResetAsync(incarnation: 1, Cancel);
-        var harm = Assert.ThrowsAsync<HarmRefusedException>(() => probe.HarmAsync(new NodeHarm(), Cancel));
+        var fault = Assert.ThrowsAsync<FaultRefusedException>(() => probe.InjectAsync(new FaultCommand(), Cancel));
 
-        Assert.Equal(("no answer in time", "no answer in time"), (await reset, (await harm).Message));
+        Assert.Equal(("no answer in time", "no answer in time"), (await reset, (await fault).Message));
     }
 }

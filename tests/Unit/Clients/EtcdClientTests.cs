@@ -9,7 +9,7 @@ namespace Testbed.Tests.Unit.Clients;
 /// <summary>What errors of etcd mean for an operation, and which member is asked next.</summary>
 public sealed class EtcdClientTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
     private static readonly byte[] Key = "k"u8.ToArray();
     private static readonly StandInAnswer Silence = new() { IsSilent = true };
 
@@ -39,7 +39,7 @@ public sealed class EtcdClientTests
     {
         await using var server = await EtcdStandIn.StartAsync(FailsOnce(new(code, text)), Cancel);
         await using var client = Connect(server.Address);
-        var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(expected, put.Outcome);
         Assert.Equal(expected == Outcome.Ok ? 2 : 1, server.Requests.Count);
         Assert.Equal(expected == Outcome.Ok, put.Reason is null);
@@ -56,7 +56,7 @@ public sealed class EtcdClientTests
     {
         await using var server = await EtcdStandIn.StartAsync(FailsOnce(new(code, text)), Cancel);
         await using var client = Connect(server.Address);
-        var get = await client.GetAsync(Key, Patience).WaitAsync(Patience, Cancel);
+        var get = await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(isRepeated ? Outcome.NotFound : Outcome.Failed, get.Outcome);
         Assert.Equal(isRepeated ? 2 : 1, server.Requests.Count);
     }
@@ -67,9 +67,9 @@ public sealed class EtcdClientTests
         await using var server = await EtcdStandIn.StartAsync(
             call => new StandInAnswer { Breaks = call is 1 or 2 }, Cancel);
         await using var client = Connect(server.Address);
-        var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "the connection broke"), (put.Outcome, put.Reason));
-        var get = await client.GetAsync(Key, Patience).WaitAsync(Patience, Cancel);
+        var get = await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(Outcome.NotFound, get.Outcome);
         Assert.Equal(3, server.Requests.Count);
     }
@@ -79,7 +79,7 @@ public sealed class EtcdClientTests
     {
         await using var client = Connect(ClosedAddress());
         var limit = TimeSpan.FromMilliseconds(200);
-        var put = await client.PutAsync(Key, Key, limit).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "no connection"), (put.Outcome, put.Reason));
     }
 
@@ -91,7 +91,7 @@ public sealed class EtcdClientTests
         for (var i = 0; i < 20; i++)
         {
             Assert.Equal(
-                Outcome.Ok, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
+                Outcome.Ok, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         }
 
         Assert.Equal(20, server.Requests.Count);
@@ -106,12 +106,12 @@ public sealed class EtcdClientTests
         // With this seed the silent one is the first to be asked.
         await using var client = Connect(silent.Address, server.Address);
         var limit = TimeSpan.FromMilliseconds(800);
-        var lost = await client.PutAsync(Key, Key, limit).WaitAsync(Patience, Cancel);
+        var lost = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "no answer before the deadline"), (lost.Outcome, lost.Reason));
         for (var i = 0; i < 20; i++)
         {
             Assert.Equal(
-                Outcome.Ok, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
+                Outcome.Ok, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         }
 
         Assert.Single(silent.Requests);
@@ -122,9 +122,9 @@ public sealed class EtcdClientTests
     {
         await using var server = await EtcdStandIn.StartAsync(_ => Silence, Cancel);
         var client = Connect(server.Address);
-        var put = client.PutAsync(Key, Key, Patience);
-        var get = client.GetAsync(Key, Patience);
-        await client.DisposeAsync().AsTask().WaitAsync(Patience, Cancel);
+        var put = client.PutAsync(Key, Key, WaitTimeout);
+        var get = client.GetAsync(Key, WaitTimeout);
+        await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "client closed"), ((await put).Outcome, (await put).Reason));
         Assert.Equal((Outcome.Failed, "client closed"), ((await get).Outcome, (await get).Reason));
         var late = await client.PutAsync(Key, Key);
@@ -139,8 +139,8 @@ public sealed class EtcdClientTests
         {
             Nodes = [server.Address], MaxInFlight = 1, Seed = 1,
         });
-        var first = client.PutAsync(Key, Key, Patience);
-        var second = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var first = client.PutAsync(Key, Key, WaitTimeout);
+        var second = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "client full"), (second.Outcome, second.Reason));
         Assert.False(first.IsCompleted);
     }

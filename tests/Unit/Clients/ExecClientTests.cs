@@ -18,7 +18,7 @@ public sealed class ExecClientTests
 {
     private const string Ready = """read l; echo '{"body":{"type":"init_ok","in_reply_to":1}}'; """;
     private const string Wait = "; cat >/dev/null";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
     private static readonly byte[] Key = "k"u8.ToArray();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -42,9 +42,9 @@ public sealed class ExecClientTests
         var errors = string.Concat(Enumerable.Range(2, 3).Select(number =>
             $$$"""read l; echo '{"body":{"type":"error","code":{{{code}}},"in_reply_to":{{{number}}}}}'; """));
         await using var client = Connect(Ready + errors + "cat >/dev/null");
-        Assert.Equal(put, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
-        Assert.Equal(get, (await client.GetAsync(Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
-        var swapped = await client.CompareAndSetAsync(Key, Key, Key, Patience).WaitAsync(Patience, Cancel);
+        Assert.Equal(put, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
+        Assert.Equal(get, (await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
+        var swapped = await client.CompareAndSetAsync(Key, Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(swap, swapped.Outcome);
         Assert.Null(client.Fault);
     }
@@ -54,7 +54,7 @@ public sealed class ExecClientTests
     {
         await using var client = Connect(Ready
             + """read l; printf '%s\n' '{"body":{"type":"error","code":11,"text":"no\u001b[2J\nleader","in_reply_to":2}}'""" + Wait);
-        var get = await client.GetAsync(Key, Patience).WaitAsync(Patience, Cancel);
+        var get = await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "error 11: no [2J leader"), (get.Outcome, get.Reason));
     }
 
@@ -66,19 +66,19 @@ public sealed class ExecClientTests
             echo '{"body":{"type":"read_ok","value":"second","in_reply_to":3}}'
             echo '{"body":{"type":"read_ok","value":"first","in_reply_to":2}}'
             """ + Wait);
-        var first = client.GetAsync(Key, Patience);
-        var second = client.GetAsync(Key, Patience);
-        Assert.Equal("first", Text((await first.WaitAsync(Patience, Cancel)).Value));
-        Assert.Equal("second", Text((await second.WaitAsync(Patience, Cancel)).Value));
+        var first = client.GetAsync(Key, WaitTimeout);
+        var second = client.GetAsync(Key, WaitTimeout);
+        Assert.Equal("first", Text((await first.WaitAsync(WaitTimeout, Cancel)).Value));
+        Assert.Equal("second", Text((await second.WaitAsync(WaitTimeout, Cancel)).Value));
     }
 
     [Fact]
     public async Task A_program_that_dies_leaves_what_it_had_unknown_and_its_last_words()
     {
         await using var client = Connect(Ready + "read l; echo 'KeyError: no such key' >&2; exit 3");
-        var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "the client program ended"), (put.Outcome, put.Reason));
-        var late = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var late = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "the client program ended"), (late.Outcome, late.Reason));
         Assert.Equal("the client program sh -c ended with exit code 3: KeyError: no such key",
             client.Fault);
@@ -90,7 +90,7 @@ public sealed class ExecClientTests
         await using var client = Connect(
             Ready + """read l; echo hello; echo '{"body":{"type":"write_ok","in_reply_to":2}}'""" + Wait);
         Assert.Equal(
-            Outcome.Ok, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
+            Outcome.Ok, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         Assert.Equal("the client program sh -c wrote 'hello' to its standard output, which is no answer; "
             + "it must log to standard error", client.Fault);
     }
@@ -102,7 +102,7 @@ public sealed class ExecClientTests
     public async Task A_program_that_floods_is_ended_and_the_write_it_had_is_unknown(string flood)
     {
         await using var client = Connect(Ready + "read l; " + flood);
-        var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "the client program ended"), (put.Outcome, put.Reason));
         Assert.Contains("which is no answer", client.Fault, StringComparison.Ordinal);
     }
@@ -111,7 +111,7 @@ public sealed class ExecClientTests
     public async Task A_program_that_says_nothing_is_blamed_and_nothing_counts_as_sent()
     {
         await using var client = new ExecClient(Options("cat >/dev/null"), TimeSpan.FromMilliseconds(100));
-        var put = await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Failed, "the client program ended"), (put.Outcome, put.Reason));
         Assert.Equal("the client program sh -c did not answer the first message, init, within 0.1 s",
             client.Fault);
@@ -122,10 +122,10 @@ public sealed class ExecClientTests
     {
         await using var client = Connect(Ready + "cat >/dev/null");
         var limit = TimeSpan.FromMilliseconds(100);
-        var put = await client.PutAsync(Key, Key, limit).WaitAsync(Patience, Cancel);
+        var put = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal((Outcome.Unknown, "no answer before the deadline"), (put.Outcome, put.Reason));
         Assert.Equal(
-            Outcome.Failed, (await client.GetAsync(Key, limit).WaitAsync(Patience, Cancel)).Outcome);
+            Outcome.Failed, (await client.GetAsync(Key, limit).WaitAsync(WaitTimeout, Cancel)).Outcome);
     }
 
     [Fact]
@@ -136,8 +136,8 @@ public sealed class ExecClientTests
         {
             var client = Connect($"sleep 600 & echo $! $$ >{file}; {Ready} trap '' TERM; wait");
             Assert.Equal(Outcome.Unknown, (await client.PutAsync(Key, Key, TimeSpan.FromMilliseconds(50))
-                .WaitAsync(Patience, Cancel)).Outcome);
-            await client.DisposeAsync().AsTask().WaitAsync(Patience, Cancel);
+                .WaitAsync(WaitTimeout, Cancel)).Outcome);
+            await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout, Cancel);
             var left = (await File.ReadAllTextAsync(file, Cancel)).Split().Where(pid => pid.Length > 0)
                 .Where(pid => File.Exists($"/proc/{pid}/stat")
                     && !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z", StringComparison.Ordinal));
@@ -160,10 +160,10 @@ public sealed class ExecClientTests
             using var guard = Process.Start(ExecGuard.StartInfo(program.Id))!;
             await guard.StandardInput.WriteAsync(last);
             guard.StandardInput.Close();
-            await guard.WaitForExitAsync(Cancel).WaitAsync(Patience, Cancel);
+            await guard.WaitForExitAsync(Cancel).WaitAsync(WaitTimeout, Cancel);
             if (isEnded)
             {
-                await program.WaitForExitAsync(Cancel).WaitAsync(Patience, Cancel);
+                await program.WaitForExitAsync(Cancel).WaitAsync(WaitTimeout, Cancel);
             }
 
             Assert.Equal(isEnded, program.HasExited);
@@ -192,7 +192,7 @@ public sealed class ExecClientTests
         await using var client = Connect(
             """read l; echo '{"body":{"type":"error","code":13,"text":"bad login","in_reply_to":1}}'""" + Wait);
         Assert.Equal(
-            Outcome.Failed, (await client.PutAsync(Key, Key, Patience).WaitAsync(Patience, Cancel)).Outcome);
+            Outcome.Failed, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         Assert.EndsWith("init with error 13: bad login", client.Fault, StringComparison.Ordinal);
     }
 
@@ -201,7 +201,7 @@ public sealed class ExecClientTests
     {
         await using var client = Connect(
             Ready + """read l; echo '{"body":{"type":"error","code":20,"in_reply_to":2}}'""" + Wait);
-        var swapped = await client.PutIfAbsentAsync(Key, Key, Patience).WaitAsync(Patience, Cancel);
+        var swapped = await client.PutIfAbsentAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(Outcome.Failed, swapped.Outcome);
     }
 

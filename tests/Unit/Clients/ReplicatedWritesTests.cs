@@ -7,7 +7,7 @@ namespace Testbed.Tests.Unit.Clients;
 /// <summary>Writes that wait for replicas, whatever the library does.</summary>
 public sealed class ReplicatedWritesTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task What_the_library_throws_ends_the_writes_it_had_and_no_later_ones()
@@ -16,8 +16,8 @@ public sealed class ReplicatedWritesTests
         var writes = new ReplicatedWrites(DispatchProxy.Create<IDatabase, FailingOnce>(), replicas: 1);
 
         await Assert.ThrowsAsync<InvalidOperationException>(
-            () => writes.WriteAsync(Done).WaitAsync(Patience, cancel));
-        Assert.Equal((true, true), await writes.WriteAsync(Done).WaitAsync(Patience, cancel));
+            () => writes.WriteAsync(Done).WaitAsync(WaitTimeout, cancel));
+        Assert.Equal((true, true), await writes.WriteAsync(Done).WaitAsync(WaitTimeout, cancel));
     }
 
     private static Task<bool> Done(IDatabaseAsync to) => Task.FromResult(true);

@@ -73,7 +73,7 @@ public sealed partial class ManualTests
         foreach (var words in runs)
         {
             using var cli = new CliRun();
-            WriteWhatTheGuidesName(cli.Folder);
+            WriteWhatTheGuidesName(cli.DirectoryPath);
             if (await cli.Run([.. words, "--dry-run"]) != 0)
             {
                 refused.Add($"{string.Join(' ', words)}: {cli.Error}");
@@ -102,7 +102,9 @@ public sealed partial class ManualTests
         }
     }
 
-    /// <summary>The arguments of each indented line that calls the harness, up to a comment, pipe or redirection.</summary>
+    /// <summary>
+    /// The arguments of each indented line that calls the harness, up to a comment, pipe or redirection.
+    /// </summary>
     private static IEnumerable<string[]> Commands() =>
         from page in Manual
         from call in Call().Matches(File.ReadAllText(page).Replace("\\\n", "", StringComparison.Ordinal))

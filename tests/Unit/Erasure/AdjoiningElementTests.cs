@@ -5,7 +5,7 @@ namespace Testbed.Tests.Unit.Erasure;
 /// <summary>Elements that lie one behind the other are coded as those apart, by every kernel.</summary>
 public sealed class AdjoiningElementTests
 {
-    private const int MostBytes = 512;
+    private const int MaxBytes = 512;
 
     // One parity element; several; more data elements than a small tile takes; four and more than four parity
     // elements; more data elements than any tile takes.
@@ -27,7 +27,7 @@ public sealed class AdjoiningElementTests
             var all = Enumerable.Range(0, n).Select(i => (byte)i).ToArray();
             var (lost, sources) = (all[..(n - k)], all[(n - k)..]);
             var rebuild = code.PlanRebuild(sources, lost);
-            for (var bytes = 0; bytes <= Math.Min(MostBytes, Environment.SystemPageSize / k); bytes++)
+            for (var bytes = 0; bytes <= Math.Min(MaxBytes, Environment.SystemPageSize / k); bytes++)
             {
                 var elements = ReedSolomonTests.Encode(
                     twin, ReedSolomonTests.Bytes(bytes * k, seed: (ulong)bytes));

@@ -6,7 +6,7 @@ namespace Testbed.Tests.Unit.Erasure;
 
 /// <summary>
 /// <see cref="GfniLanes512"/> with products by table, so that its loops, which differ from those of narrower
-/// lanes, are tested on every processor.
+/// lanes, are tested on every CPU.
 /// </summary>
 internal readonly struct EmulatedLanes512 : ILanes<Vector512<byte>, byte>
 {

@@ -1,5 +1,5 @@
+using Testbed.Benchmarks.Commands;
 using Testbed.Benchmarks.Isal;
-using Testbed.Benchmarks.Verbs;
 using Testbed.Erasure;
 
 namespace Testbed.Tests.Unit.Erasure;
@@ -57,11 +57,11 @@ public sealed class IsalTests
     [Fact]
     public void The_comparison_prints_a_line_for_each_cell_or_why_there_is_none()
     {
-        var folder = Directory.CreateTempSubdirectory("testbed-isal-").FullName;
+        var directory = Directory.CreateTempSubdirectory("testbed-isal-").FullName;
         try
         {
             using var output = new StringWriter();
-            IsalVerb.Run(output, folder, rounds: 1, TimeSpan.FromMicroseconds(5), Kernel.Default,
+            IsalCommand.Run(output, directory, rounds: 1, TimeSpan.FromMicroseconds(5), Kernel.Default,
                 IsalOptions.Default, TestContext.Current.CancellationToken);
             if (!IsalLibrary.IsPresent)
             {
@@ -71,13 +71,13 @@ public sealed class IsalTests
 
             Assert.Contains("10+4", output.ToString(), StringComparison.Ordinal);
             Assert.DoesNotContain("NaN", output.ToString(), StringComparison.Ordinal);
-            var lines = File.ReadAllLines(Path.Combine(folder, "codec-isal.csv"));
+            var lines = File.ReadAllLines(Path.Combine(directory, "codec-isal.csv"));
             Assert.Equal(1 + ((2 + (4 * 4)) * 6), lines.Length);
             Assert.All(lines, line => Assert.Equal(8, line.Split(',').Length));
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(directory, recursive: true);
         }
     }
 }

@@ -51,7 +51,7 @@ public sealed class KernelTests
 
     [Fact]
     [Slow]
-    public void Tiles_of_512_bits_are_right_on_processors_without_them_too() =>
+    public void Tiles_of_512_bits_are_right_on_CPUs_without_them_too() =>
         AssertTiles(new VectorKernel<EmulatedLanes512, Vector512<byte>, byte>());
 
     [Theory]
@@ -69,9 +69,9 @@ public sealed class KernelTests
 
     private static void AssertTiles(Kernel kernel)
     {
-        for (var rows = 1; rows <= Tile.MostRows; rows++)
+        for (var rows = 1; rows <= Tile.MaxRows; rows++)
         {
-            foreach (var columns in new[] { 1, 2, 3, 4, 5, 6, Tile.MostColumns })
+            foreach (var columns in new[] { 1, 2, 3, 4, 5, 6, Tile.MaxColumns })
             {
                 // No value is rebuilt from fewer elements than are missing.
                 foreach (var kind in Enum.GetValues<TileKind>()
@@ -194,7 +194,7 @@ public sealed class KernelTests
     public void References_to_inputs_follow_arrays_that_the_collector_moves()
     {
         TileRefs refs = default;
-        var rows = new byte[Tile.MostColumns][];
+        var rows = new byte[Tile.MaxColumns][];
         for (var i = 0; i < rows.Length; i++)
         {
             // Garbage between the rows, so that they move when it goes.
@@ -227,7 +227,7 @@ public sealed class KernelTests
     [Fact]
     public void Look_ups_of_128_bits_equal_the_table_without_hardware_too()
     {
-        // What TBL does is written out here; the other lanes' source is the same for every processor.
+        // What TBL does is written out here; the other lanes' source is the same for every CPU.
         for (var coefficient = 0; coefficient < 256; coefficient++)
         {
             var tables = MemoryMarshal.CreateReadOnlySpan(
@@ -243,7 +243,7 @@ public sealed class KernelTests
     internal static Kernel Take(string name)
     {
         Assert.SkipUnless(Kernel.Available.Any(kernel => kernel.Name == name),
-            $"skipped: this processor cannot run the kernel {name}");
+            $"skipped: this CPU cannot run the kernel {name}");
         return Kernel.Named(name);
     }
 

@@ -261,7 +261,7 @@ public sealed class ReedSolomonTests
         }
 
         Round();
-        Assert.Equal(0, Allocation.Least(Round));
+        Assert.Equal(0, Allocation.Min(Round));
     }
 
     private static IEnumerable<(int N, int K)> SmallCodes() =>

@@ -136,13 +136,13 @@ public sealed class FaultPlanTests
     [InlineData("power-off:1@1s", "memory", "os or fsync")]
     public void A_fault_of_disks_needs_a_level_that_uses_them(string text, string level, string levels) =>
         Assert.Equal(
-            $"--fault \"{text}\": {text.Split(':')[0]} harms the disk that a node's log is on; add --durability {levels}",
+            $"--fault \"{text}\": {text.Split(':')[0]} needs a log on disk; add --durability {levels}",
             Refusal(new FaultRequest { Faults = [text] }, Ecc with { Durability = level }));
 
     [Theory]
     [InlineData("oom:2@1s", "process", "oom needs containers; add --cluster docker")]
     [InlineData("kill:2@1s", "attach",
-        "a cluster that is only attached to is not ours to harm; leave faults out")]
+        "faults cannot be injected into an attached cluster; leave faults out")]
     public void A_fault_the_cluster_cannot_suffer_is_refused(string text, string cluster, string why) =>
     Assert.Equal(
         $"--fault \"{text}\": {why}",
@@ -286,7 +286,7 @@ public sealed class FaultPlanTests
     [InlineData("kill:n0,n1@1s", "kill is for one node; give it once for each")]
     [InlineData("isolate:halves@1s", "isolate is for one node; give it once for each")]
     [InlineData("partition:n0,n5@1s", "there is no node 5; the cluster has n0 to n4")]
-    [InlineData("partition:0,1,2,3,4@1s", "nobody is left on the other side")]
+    [InlineData("partition:0,1,2,3,4@1s", "no node is left on the other side")]
     [InlineData("partition:n0|n0@1s", "'n0|n0' is not a node number, any, all, leader or follower, nor several nodes "
         + "such as n0,n1|n2,n3,n4, halves, bridge or ring")]
     [InlineData("partition:n0,all@1s", "'n0,all' is not a node number, any, all, leader or follower, nor several "

@@ -98,8 +98,8 @@ public sealed class FaultTimingTests
             PlannedFault[] faults =
             [
                 fault,
-                fault with { Amounts = [.. kind.Arguments.Select(each => each.Most)] },
-                fault with { Amounts = [.. kind.Arguments.Select(each => (each.Default + each.Most) / 2)] },
+                fault with { Amounts = [.. kind.Arguments.Select(each => each.Max)] },
+                fault with { Amounts = [.. kind.Arguments.Select(each => (each.Default + each.Max) / 2)] },
                 fault with { Phase = FaultPhase.Drain, IfPossible = true, Target = FaultTarget.Leader },
             ];
             Assert.All(faults, one =>

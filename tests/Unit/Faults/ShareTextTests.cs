@@ -37,7 +37,7 @@ public sealed class ShareTextTests
     [InlineData("starve:1@1s to 0.2", 0.2)]
     [InlineData("throttle:1@1s to 50%", 0.5)]
     [InlineData("throttle:1@1s to 2", 2)]
-    public void Faults_leave_a_share_of_a_processor_however_it_is_written(string text, double share)
+    public void Faults_leave_a_share_of_a_CPU_however_it_is_written(string text, double share)
     {
         var limits = new FaultLimits
         {

@@ -76,7 +76,7 @@ public sealed class RunSpecTests
     [Slow]
     public async Task A_store_that_drops_writes_fails_with_the_counterexample_in_any_culture()
     {
-        var folder = Directory.CreateTempSubdirectory("testbed-unit-");
+        var directory = Directory.CreateTempSubdirectory("testbed-unit-");
         var culture = (CultureInfo)CultureInfo.InvariantCulture.Clone();
         culture.NumberFormat.NumberDecimalSeparator = ",";
         CultureInfo.CurrentCulture = culture;
@@ -84,10 +84,10 @@ public sealed class RunSpecTests
             new RunSpec(StoreSpec.FromClient("forgetful", () => new Forgetful()))
             {
                 Records = 5, Rate = 200.5, Duration = TimeSpan.FromSeconds(1), Warmup = TimeSpan.Zero,
-                ResultsDirectory = folder.FullName,
+                ResultsDirectory = directory.FullName,
             },
             cancel: Cancel);
-        folder.Delete(recursive: true);
+        directory.Delete(recursive: true);
 
         Assert.Same(culture, CultureInfo.CurrentCulture);
         Assert.Equal(TestVerdict.Invalid, result.Verdict);

@@ -21,9 +21,9 @@ internal sealed class ManualTime : TimeProvider
     /// Moves to the next timer, again and again, until the task has ended or the limit is reached. Between
     /// steps it yields, so that what a timer woke can ask for the next one.
     /// </summary>
-    public async Task RunAsync(Task task, long limitNanos)
+    public async Task RunAsync(Task task, long timeoutNanos)
     {
-        for (var idle = 0; !task.IsCompleted && Nanos < limitNanos && idle < 10_000;)
+        for (var idle = 0; !task.IsCompleted && Nanos < timeoutNanos && idle < 10_000;)
         {
             Timer? next;
             lock (_lock)

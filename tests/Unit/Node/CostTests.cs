@@ -11,8 +11,8 @@ public sealed class CostTests
         ["messages", "message_bytes", "rounds", "log_records", "log_bytes"];
 
     // A value of 1,024 B, for each of three requests the key and a number, for each answer that number and a
-    // version: see docs/ECC.md.
-    private const int LeastBytesOfGet = 1024 + (3 * (11 + 8)) + (3 * (8 + 16));
+    // version: see docs/design/ecc.md.
+    private const int MinBytesOfGet = 1024 + (3 * (11 + 8)) + (3 * (8 + 16));
 
     [Fact]
     public void Two_counts_of_one_build_are_the_same_to_the_last_byte()
@@ -43,7 +43,7 @@ public sealed class CostTests
         Assert.InRange(Each("ecc", "put", "message_bytes"), 5 * 1024 / 3, 3 * 1024);
         Assert.Equal(1, Each("ecc", "get", "rounds"));
         Assert.Equal(2 * 3, Each("ecc", "get", "messages"));
-        Assert.InRange(Each("ecc", "get", "message_bytes"), LeastBytesOfGet, 1.3 * LeastBytesOfGet);
+        Assert.InRange(Each("ecc", "get", "message_bytes"), MinBytesOfGet, 1.3 * MinBytesOfGet);
         Assert.Equal(0, Each("ecc", "get", "log_records"));
     }
 

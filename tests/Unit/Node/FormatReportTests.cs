@@ -10,7 +10,7 @@ namespace Testbed.Tests.Unit.Node;
 public sealed class FormatReportTests
 {
     [Fact]
-    public void A_build_names_the_versions_that_its_handshake_and_its_folders_have()
+    public void A_build_names_the_versions_that_its_handshake_and_its_directories_have()
     {
         using var output = new MemoryStream();
         FormatReport.Write([FormatReport.Option], output);
@@ -21,7 +21,7 @@ public sealed class FormatReportTests
         foreach (var core in KnownCores.All)
         {
             Assert.Equal(
-                FolderIdentity.FormatsOf(core).Select(format => $"{format.Key} {format.Value}"),
+                DirectoryIdentity.FormatsOf(core).Select(format => $"{format.Key} {format.Value}"),
                 said["stored"]![core.Name]!.AsObject().Select(format => $"{format.Key} {format.Value![0]}"));
         }
     }

@@ -66,7 +66,7 @@ public sealed class NodeOptionsTests
     }
 
     [Fact]
-    public void Level_memory_needs_no_folder()
+    public void Level_memory_needs_no_directory()
     {
         var options = NodeOptions.Parse(
             ["--id=0", "--strategy=raft", $"--nodes={Three}", "--durability=memory"]);

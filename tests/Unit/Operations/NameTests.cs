@@ -2,7 +2,7 @@ using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Operations;
 
-/// <summary>Figures are kept in rows of so many types and outcomes, and files call each by a name.</summary>
+/// <summary>Metrics are kept in rows of so many types and outcomes, and files call each by a name.</summary>
 public sealed class NameTests
 {
     [Fact]

@@ -172,12 +172,12 @@ internal sealed class TestNode : ICoreOutput
         return answer;
     }
 
-    /// <summary>One of the node's figures.</summary>
-    public string Figure(string name)
+    /// <summary>One of the node's metrics.</summary>
+    public string Metric(string name)
     {
-        var figures = new Figures();
-        Core.Report(figures);
-        return figures[name];
+        var metrics = new RecordedStatus();
+        Core.Report(metrics);
+        return metrics[name];
     }
 
     /// <summary>Records that are not durable.</summary>

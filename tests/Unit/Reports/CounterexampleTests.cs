@@ -50,9 +50,9 @@ public sealed class CounterexampleTests
         Assert.Equal(Counterexample.MaxOperations, one.Operations.Count);
         Assert.Equal(history.Count - Counterexample.MaxOperations, one.Omitted);
         Assert.Contains(one.Operations, o => o.IsOffending && o.Operation.Process == 901);
-        var figure = CounterexampleChart.Build("timeline", one);
-        Assert.InRange(Assert.Single(figure.Panels).Y.Ticks.Count, 2, 60);
-        Assert.Equal(Counterexample.MaxOperations, figure.Panels[0].Marks.OfType<BoxMark>().Count());
+        var metric = CounterexampleChart.Build("timeline", one);
+        Assert.InRange(Assert.Single(metric.Panels).Y.Ticks.Count, 2, 60);
+        Assert.Equal(Counterexample.MaxOperations, metric.Panels[0].Marks.OfType<BoxMark>().Count());
     }
 
     [Fact]

@@ -61,7 +61,7 @@ public sealed class FailedOperationTests
         }
 
         Assert.Equal(
-            [new SpanFigures("read", 300, 300, 300_000), new SpanFigures("update", 300, 290, null)],
+            [new SpanMetrics("read", 300, 300, 300_000), new SpanMetrics("update", 300, 290, null)],
             times.Within(1000 * Ms, 4000 * Ms));
     }
 
@@ -75,7 +75,7 @@ public sealed class FailedOperationTests
             history.Add(Read(at / 100 % 2, at, at % 200 > 0 || at is < 1_000 or >= 11_000));
         }
 
-        Assert.Equal(new KeyOutageFigures(9_950 * Ms, 0), KeyOutages.Longest(history, 0, 60_000 * Ms));
+        Assert.Equal(new KeyOutageMetrics(9_950 * Ms, 0), KeyOutages.Longest(history, 0, 60_000 * Ms));
 
         static HistoryOperation Read(long key, long at, bool isOk) => new(
             1, HistoryKind.Read, key, 0, at * Ms, (at + (isOk ? 1 : 150)) * Ms,
@@ -86,12 +86,12 @@ public sealed class FailedOperationTests
     public void A_write_that_nobody_saw_while_an_older_value_was_read_misses_a_limit_on_lost_writes()
     {
         Summary run = Run(1, 0).Summary;
-        Limit[] none = [Limit.Of("lost", "<=", 0, "0%")];
+        Threshold[] none = [Threshold.Of("lost", "<=", 0, "0%")];
 
-        LimitFinding blind = LimitCheck.Judge(run with { Check = run.Check with { UnreadWrites = 9 } }, none)
+        ThresholdFinding blind = ThresholdCheck.Judge(run with { Check = run.Check with { UnreadWrites = 9 } }, none)
             .Limits[0];
         Assert.Equal((true, "at least 0 % (0 gone; 9 never read)"), (blind.IsMet, blind.Found));
-        Assert.False(LimitCheck.Judge(run with { Check = run.Check with { SuspectWrites = 1 } }, none)
+        Assert.False(ThresholdCheck.Judge(run with { Check = run.Check with { SuspectWrites = 1 } }, none)
             .Limits[0].IsMet);
     }
 

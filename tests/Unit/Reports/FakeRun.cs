@@ -34,7 +34,7 @@ internal sealed class FakeRun
         List<WindowRow> windows = Windows();
         return new RunData
         {
-            Folder = "results/runs/20260301T101500Z-" + Strategy + "-b-kill2-7f3a",
+            DirectoryPath = "results/runs/20260301T101500Z-" + Strategy + "-b-kill2-7f3a",
             Manifest = Manifest(),
             Summary = Summary(windows),
             Windows = windows,
@@ -54,7 +54,7 @@ internal sealed class FakeRun
             Summary = run.Summary with
             {
                 Operations = [], Faults = [], Nodes = [], Phases = [], Notes = [],
-                Bytes = new ByteFigures(0, 0, 0, null, 5.0 / 3, null, null, null, null, null),
+                Bytes = new ByteMetrics(0, 0, 0, null, 5.0 / 3, null, null, null, null, null),
             },
         };
     }
@@ -268,23 +268,23 @@ internal sealed class FakeRun
                 .. PhaseTimes().Select(p => new PhaseSpan(p.Name, At(p.Start), At(p.End))),
                 new PhaseSpan("drain", At(Seconds), At(Seconds + 2))],
             Operations = [.. PhaseTimes().Append(("measured", 0, Seconds))
-                .SelectMany(p => Figures(windows, p.Item1, p.Item2, p.Item3))],
+                .SelectMany(p => Metrics(windows, p.Item1, p.Item2, p.Item3))],
             ScheduleLagP99Ns = 210_000,
             AttemptedShare = 1,
-            Check = new CheckFigures(
+            Check = new CheckMetrics(
                 Verdict.Word(), 60_012, 9_931,
                 HasWrites ? 3_021 : 0, 0, Verdict == VerdictKind.Valid ? 0 : 1, 0, HasWrites
                     && Kills > 0 ? 4 : 0, 1, 0.21,
                 Verdict == VerdictKind.Valid ? null
                     : "key user42\nwrite w1 ok [1.000 s, 1.001 s]\nread of w0 [2.201 s, 2.202 s]"),
-            Bytes = new ByteFigures(
+            Bytes = new ByteMetrics(
                 logical, (long)(logical * theory * 1.003), (long)(logical * theory * 1.16), theory * 1.003,
                     theory,
                 90_000_000, 210_000_000, 300_000_000, 4_980, Strategy == "ecc" ? 58.2 : 41.7),
-            Faults = [.. Faults().Select(f => new FaultFigures(
+            Faults = [.. Faults().Select(f => new FaultMetrics(
                 f.Id, f.Kind, f.Node, f.AppliedNs, f.HealedNs, 12_000_000, 0, Gap ? 800_000_000 : 0,
                     Gap ? 830_000_000 : 3_000_000, 1_400_000_000, f.HealedNs + 420_000_000, 18_934, Strategy == "raft"))],
-            Nodes = [.. Enumerable.Range(1, 5).Select(n => new NodeFigures(
+            Nodes = [.. Enumerable.Range(1, 5).Select(n => new NodeTotals(
                 $"n{n}", 4.2 + (0.3 * n), 71_000_000 + (n * 1_000_000), 36_000_000, 31_000_000, 8_100_000,
                     n % 2 == 1 && n / 2 < Kills ? 1 : 0, true, "up"))],
             ClientCounters = new Dictionary<string, long> { ["rounds"] = 66_000, ["hedges"] = 812 },
@@ -292,7 +292,7 @@ internal sealed class FakeRun
         };
     }
 
-    private IEnumerable<OperationFigures> Figures(
+    private IEnumerable<OperationSummary> Metrics(
         List<WindowRow> windows, string phase, double start, double end)
     {
         foreach ((string operation, double _, double baseUs) in Mix())
@@ -301,7 +301,7 @@ internal sealed class FakeRun
                 && (phase == "measured" ? w.Phase != "warm-up" : w.Phase == phase))];
             long Sum(string outcome) => rows.Where(r => r.Outcome == outcome).Sum(r => r.Count);
             double f = baseUs * (phase == "measured" ? 1.3 : Factor(phase));
-            yield return new OperationFigures(
+            yield return new OperationSummary(
                 phase, operation, Sum("ok"), 0, Sum("failed"), Sum("unknown"), 0, 0,
                     Sum("ok") / Math.Max(0.1, end - start), f, f * 1.8, f * 2.9,
                 f * 5.2, f * 9.7, f * 0.9, f * 2.6, 0, f * 2.9, f, f * 1.8, f * 5.2);

@@ -12,7 +12,7 @@ namespace Testbed.Tests.Unit.Reports;
 /// </summary>
 public sealed partial class ReportSnapshotTests : IDisposable
 {
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public void Dispose() => _temporary.Dispose();
 
@@ -27,21 +27,21 @@ public sealed partial class ReportSnapshotTests : IDisposable
             {
                 Limits =
                 [
-                    new LimitFinding("read.p99 < 20ms", true, "1.43 ms", 1430, "us"),
-                    new LimitFinding("goodput > 5000", false, "1,999/s", 1999, "per_s"),
+                    new ThresholdFinding("read.p99 < 20ms", true, "1.43 ms", 1430, "us"),
+                    new ThresholdFinding("goodput > 5000", false, "1,999/s", 1999, "per_s"),
                 ],
                 Rebuilds =
                 [
-                    new RebuildFigures(1, "n1", "ready", 256, 256, 420_000_000, 3_420_000, 10_300_000, 3.012),
-                    new RebuildFigures(2, "n3", "lost", 7, 256, null, 0, 0, null),
+                    new RebuildMetrics(1, "n1", "ready", 256, 256, 420_000_000, 3_420_000, 10_300_000, 3.012),
+                    new RebuildMetrics(2, "n3", "lost", 7, 256, null, 0, 0, null),
                 ],
-                Budget = new BudgetFigures(
+                Budget = new BudgetMetrics(
                     new BudgetSpan(2, 0, 10_100_000_000), new BudgetSpan(1, -1, 800_000_000)),
                 Upgrade =
-                    new UpgradeFigures("0123abc4567", "89abcde4567.5f", 5, 5, 21_500_000_000, 2_000_000_000),
+                    new UpgradeMetrics("0123abc4567", "89abcde4567.5f", 5, 5, 21_500_000_000, 2_000_000_000),
                 Check = run.Summary.Check with { UnreadWrites = 312 },
-                ReadBack = new ReadBackFigures(9_931, 0),
-                WhileDown = new WhileDownFigures(
+                ReadBack = new ReadBackMetrics(9_931, 0),
+                WhileDown = new WhileDownMetrics(
                     2, 18_000_000_000, 27_000_000_000,
                     [new("read", 283, 280, 301_000), new("update", 30, 20, null)]),
             },
@@ -59,7 +59,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
             Summary = run.Summary with
             {
                 Check = run.Summary.Check with { LostWrites = 3, SuspectWrites = 2 },
-                Budget = new BudgetFigures(new BudgetSpan(2, -1, 800_000_000), new BudgetSpan(2, 2, 0)),
+                Budget = new BudgetMetrics(new BudgetSpan(2, -1, 800_000_000), new BudgetSpan(2, 2, 0)),
             },
         });
     }
@@ -126,14 +126,14 @@ public sealed partial class ReportSnapshotTests : IDisposable
     [Fact]
     public Task Search_for_a_rate()
     {
-        Limit limit = Limit.Of("reads.p99", "<", 2000, "2ms");
+        Threshold limit = Threshold.Of("reads.p99", "<", 2000, "2ms");
         RunData[] runs =
             [.. new[] { 1, 2 }.Select(n => new FakeRun { Seconds = 3, Kills = 0, Slowness = n }.Build())];
         RateReport.Write(new RateFindings
         {
             Manifest = runs[0].Manifest, Asked = [limit.Text], Limits = [limit], Met = 1000, Missed = 2000,
             Runs = [.. runs.Select((run, i) =>
-                new RateRun(1000 * (i + 1), (RateResult)i, LimitCheck.Judge(run.Summary, [limit])))],
+                new RateRun(1000 * (i + 1), (RateResult)i, ThresholdCheck.Judge(run.Summary, [limit])))],
             Again = "harness find-rate --limit 'reads.p99 < 2ms'",
         }, _temporary.FullPath, 100);
         return Files("find-rate.txt", "find-rate.csv", "index.html");
@@ -184,7 +184,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
             },
             Summary = run.Summary with
             {
-                Bytes = new ByteFigures(10_240_000, null, null, null, null, null, null, null, null, 41.7),
+                Bytes = new ByteMetrics(10_240_000, null, null, null, null, null, null, null, null, 41.7),
                 Nodes = [.. run.Summary.Nodes.Take(3)
                     .Select(n => n with { NetworkRxBytes = null, NetworkTxBytes = null })],
                 ClientCounters = new Dictionary<string, long>(),
@@ -202,11 +202,11 @@ public sealed partial class ReportSnapshotTests : IDisposable
 
     private string Save(RunData run)
     {
-        RunFolder folder = RunFolder.Create(
+        RunDirectory directory = RunDirectory.Create(
             _temporary.In("runs"), DateTimeOffset.UnixEpoch, run.Manifest.RunId, "b", "none");
-        folder.Write(run.Manifest);
-        folder.Write(run.Summary);
-        return folder.FullPath;
+        directory.Write(run.Manifest);
+        directory.Write(run.Summary);
+        return directory.FullPath;
     }
 
     private Task Run(RunData run)

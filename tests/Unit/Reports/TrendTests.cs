@@ -4,10 +4,10 @@ using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Reports;
 
-/// <summary>Figures over many runs, and where they change for good.</summary>
+/// <summary>Metrics over many runs, and where they change for good.</summary>
 public sealed class TrendTests : IDisposable
 {
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public void Dispose() => _temporary.Dispose();
 
@@ -214,17 +214,17 @@ public sealed class TrendTests : IDisposable
             Gap = fails,
         }.Build();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddDays(day);
-        RunFolder folder = RunFolder.Create(_temporary.In("runs"), time, strategy, "b", "none");
-        folder.Write((change?.Invoke(run.Manifest) ?? run.Manifest) with
+        RunDirectory directory = RunDirectory.Create(_temporary.In("runs"), time, strategy, "b", "none");
+        directory.Write((change?.Invoke(run.Manifest) ?? run.Manifest) with
         {
-            RunId = folder.RunId,
+            RunId = directory.RunId,
             StartedUtc = time.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", System.Globalization.CultureInfo.InvariantCulture),
         });
-        folder.Write(run.Summary with
+        directory.Write(run.Summary with
         {
-            RunId = folder.RunId, Bytes = run.Summary.Bytes with { CpuMicrosPerOperation = cpu },
+            RunId = directory.RunId, Bytes = run.Summary.Bytes with { CpuMicrosPerOperation = cpu },
         });
-        CsvRows.Write(folder.WindowsPath, run.Windows);
-        return folder.FullPath;
+        CsvRows.Write(directory.WindowsPath, run.Windows);
+        return directory.FullPath;
     }
 }

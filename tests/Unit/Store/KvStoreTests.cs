@@ -84,7 +84,7 @@ public sealed class KvStoreTests
                         Assert.Equal(model.Remove(key), store.Delete(key));
                         break;
                     default:
-                        AssertScan(store, model, key, most: keyNumber);
+                        AssertScan(store, model, key, max: keyNumber);
                         break;
                 }
 
@@ -239,14 +239,14 @@ public sealed class KvStoreTests
     }
 
     private static void AssertScan(KvStore store,
-        SortedDictionary<byte[], (RecordHeader Header, byte[] Payload)> model, byte[] start, int most)
+        SortedDictionary<byte[], (RecordHeader Header, byte[] Payload)> model, byte[] start, int max)
     {
         var expected =
-            model.Where(pair => pair.Key.AsSpan().SequenceCompareTo(start) >= 0).Take(most).ToList();
+            model.Where(pair => pair.Key.AsSpan().SequenceCompareTo(start) >= 0).Take(max).ToList();
         var seen = 0;
         store.Scan(start, (key, in header, payload) =>
         {
-            if (seen == most)
+            if (seen == max)
             {
                 return false;
             }

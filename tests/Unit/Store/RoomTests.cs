@@ -72,7 +72,7 @@ public sealed class RoomTests
 
     [Fact]
     public void The_reason_that_people_read_names_the_usual_limit() => Assert.Contains(
-        $"takes writes up to {KvStore.UsualLimitBytes >> 30};", KvReply.StoreFull, StringComparison.Ordinal);
+        $"takes writes up to {KvStore.DefaultLimitBytes >> 30};", KvReply.StoreFull, StringComparison.Ordinal);
 
     [Fact]
     public void Records_that_lie_scattered_over_all_memory_are_packed_and_a_snapshot_under_way_goes_on()

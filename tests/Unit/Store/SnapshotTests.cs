@@ -210,7 +210,7 @@ public sealed class SnapshotTests
         }
 
         Round();
-        Assert.Equal(0, Allocation.Least(Round));
+        Assert.Equal(0, Allocation.Min(Round));
         Assert.True(given >= 10_000 && given % 5000 == 0);
     }
 

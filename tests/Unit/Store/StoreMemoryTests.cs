@@ -42,7 +42,7 @@ public sealed class StoreMemoryTests
         }
 
         Turn();
-        Assert.Equal(0, Allocation.Least(Turn));
+        Assert.Equal(0, Allocation.Min(Turn));
         Assert.True(sum > 0);
     }
 
@@ -151,11 +151,11 @@ public sealed class StoreMemoryTests
         var payload = new byte[2000];
         for (var round = 0; round < 8; round++)
         {
-            var most = (int)random.Below(2000);
+            var max = (int)random.Below(2000);
             for (var i = 0; i < keys; i++)
             {
                 Big(key, Scatter(i));
-                store.Put(key, default, payload.AsSpan(0, Math.Max(200, most - (int)random.Below(200))));
+                store.Put(key, default, payload.AsSpan(0, Math.Max(200, max - (int)random.Below(200))));
                 if (i % 10_000 == 0)
                 {
                     AssertAtMostTwice(store);
@@ -187,8 +187,8 @@ public sealed class StoreMemoryTests
     private static void AssertAtMostTwice(KvStore store)
     {
         var bytes = store.Bytes;
-        var most = (2.2 * (bytes.PayloadBytes + (bytes.Keys * 45))) + 8_000_000;
-        Assert.True(bytes.TotalBytes < most, $"{bytes} is more than {most:N0}");
+        var max = (2.2 * (bytes.PayloadBytes + (bytes.Keys * 45))) + 8_000_000;
+        Assert.True(bytes.TotalBytes < max, $"{bytes} is more than {max:N0}");
     }
 
     private static ulong Scatter(int i) => (ulong)(i + 1) * 0x9E3779B97F4A7C15UL;

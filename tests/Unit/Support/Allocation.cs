@@ -7,16 +7,16 @@ internal static class Allocation
     /// The least this thread allocated in one of several equal rounds. The runtime now and then charges a
     /// thread with a buffer it needs for itself; what the code allocates it allocates in every round.
     /// </summary>
-    public static long Least(Action round, int rounds = 8)
+    public static long Min(Action round, int rounds = 8)
     {
-        var least = long.MaxValue;
-        for (var i = 0; i < rounds && least > 0; i++)
+        var min = long.MaxValue;
+        for (var i = 0; i < rounds && min > 0; i++)
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
             round();
-            least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);
+            min = Math.Min(min, GC.GetAllocatedBytesForCurrentThread() - before);
         }
 
-        return least;
+        return min;
     }
 }

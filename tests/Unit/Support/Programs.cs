@@ -10,7 +10,7 @@ internal static class Programs
     {
         Installed.Program("node");
         Installed.Require(Run("node", "-e", $"require('{name}')").ExitCode == 0,
-            $"{name} is not there (npm install {name}, and its folder in NODE_PATH)");
+            $"{name} is not there (npm install {name}, and its directory in NODE_PATH)");
     }
 
     /// <summary>Runs a program to its end; what it prints.</summary>

@@ -19,11 +19,11 @@ internal sealed partial class RecomputedSummary
     private readonly long _from;
     private readonly long _until;
 
-    public RecomputedSummary(string folder)
+    public RecomputedSummary(string directory)
     {
-        var summary = _summary = JsonNode.Parse(File.ReadAllText(Path.Combine(folder, "summary.json")))!;
+        var summary = _summary = JsonNode.Parse(File.ReadAllText(Path.Combine(directory, "summary.json")))!;
         using var lines = new StreamReader(new GZipStream(
-            File.OpenRead(Directory.GetFiles(folder, "history*.gz").Single()), CompressionMode.Decompress));
+            File.OpenRead(Directory.GetFiles(directory, "history*.gz").Single()), CompressionMode.Decompress));
         Dictionary<long, long> invoked = [];
         while (lines.ReadLine() is { } line)
         {
@@ -54,7 +54,7 @@ internal sealed partial class RecomputedSummary
             Downtime($"downtime.{i}.", (string)row!["phase"]!);
         }
 
-        var fault = File.ReadLines(Path.Combine(folder, "faults.csv")).Last().Split(',')[4..8]
+        var fault = File.ReadLines(Path.Combine(directory, "faults.csv")).Last().Split(',')[4..8]
             .Select(field => long.Parse(field, CultureInfo.InvariantCulture)).ToArray();
         Fault(applied: fault[0], gone: fault[1], back: fault[2], healed: fault[3]);
     }

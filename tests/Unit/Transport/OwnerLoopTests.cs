@@ -6,7 +6,7 @@ namespace Testbed.Tests.Unit.Transport;
 public sealed class OwnerLoopTests
 {
     private const int Inputs = 20_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -16,7 +16,7 @@ public sealed class OwnerLoopTests
         var loop = new SummingLoop();
         await Task.WhenAll(
             Enumerable.Range(1, Inputs).Select(number => Task.Run(() => loop.Bring(number), Cancel)));
-        await loop.HasAll.Task.WaitAsync(Patience, Cancel);
+        await loop.HasAll.Task.WaitAsync(WaitTimeout, Cancel);
         loop.Stop();
         Assert.Equal((Inputs, Inputs * (Inputs + 1L) / 2), (loop.Handled, loop.Sum));
     }

@@ -10,24 +10,24 @@ namespace Testbed.Tests.Unit.Transport;
 
 public sealed class SharedCertificateTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
     public void Only_the_user_who_made_a_certificate_can_read_it()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no file modes");
-        var folder = Made("own");
+        var directory = Made("own");
 
         Assert.Equal(
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute,
-            File.GetUnixFileMode(folder));
+            File.GetUnixFileMode(directory));
         Assert.All(
-            Directory.GetFiles(folder),
+            Directory.GetFiles(directory),
             file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
     }
 
@@ -75,7 +75,7 @@ public sealed class SharedCertificateTests : IDisposable
         var (there, open) = (secured.LocalEndpoint.ToString()!, plain.LocalEndpoint.ToString()!);
 
         Assert.Equal(
-            $"{there} refuses who has no certificate of its cluster: add --certificates DIR",
+            $"{there} refuses clients without its cluster's certificate: add --certificates DIR",
             await AskAsync(secured, there, null));
         Assert.Equal(
             $"{there} is of another cluster than the certificate in {Made("other")}",
@@ -95,10 +95,10 @@ public sealed class SharedCertificateTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_without_a_certificate_is_named_with_what_it_needs()
+    public void A_directory_without_a_certificate_is_named_with_what_it_needs()
     {
-        var wrong = Assert.Throws<IOException>(() => SharedCertificate.Load(_folder));
-        Assert.StartsWith($"{_folder} needs cert.pem and key.pem", wrong.Message, StringComparison.Ordinal);
+        var wrong = Assert.Throws<IOException>(() => SharedCertificate.Load(_directory));
+        Assert.StartsWith($"{_directory} needs cert.pem and key.pem", wrong.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Takes one connection; true when both sides know each other, false when it ended.</summary>
@@ -124,12 +124,12 @@ public sealed class SharedCertificateTests : IDisposable
 
     private string Made(string name)
     {
-        var folder = Path.Combine(_folder, name);
-        if (!Directory.Exists(folder))
+        var directory = Path.Combine(_directory, name);
+        if (!Directory.Exists(directory))
         {
-            ClusterCertificate.Make(folder);
+            ClusterCertificate.Make(directory);
         }
 
-        return folder;
+        return directory;
     }
 }

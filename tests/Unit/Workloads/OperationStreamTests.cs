@@ -188,7 +188,7 @@ public sealed class OperationStreamTests
         }
 
         Turn();
-        Assert.Equal(0, Allocation.Least(Turn));
+        Assert.Equal(0, Allocation.Min(Turn));
     }
 
     [Fact]

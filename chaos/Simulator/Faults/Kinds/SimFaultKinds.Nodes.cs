@@ -13,7 +13,7 @@ internal static partial class SimFaultKinds
     {
         Name = "Kill",
         Place = 0,
-        MostMicros = MaxDownMicros,
+        MaxMicros = MaxDownMicros,
         Takes = One,
         Forgets = shape => shape.Volatile,
         Meets = acting => acting.Cluster.Shape.KillsWhoKnowsAlone
@@ -112,7 +112,7 @@ internal static partial class SimFaultKinds
         Suits = shape => shape.Cores.HasLeader,
 
         // A hunt is about leaders in a row, and each needs an election first.
-        MostMicros = _ => HuntMicros,
+        MaxMicros = _ => HuntMicros,
         Takes = One,
         Meets = acting => acting.NodeOf(FaultTarget.Leader),
         Act = acting => acting.Actor.Elected(),
@@ -147,7 +147,7 @@ internal static partial class SimFaultKinds
         Name = "Wipe",
         Place = 30,
         Suits = shape => !shape.Cores.ChangesMembers || shape.Wipes,
-        MostMicros = MaxDownMicros,
+        MaxMicros = MaxDownMicros,
         Takes = One,
         Forgets = _ => true,
         Act = acting => acting.Met.Wipe(),
@@ -193,5 +193,5 @@ internal static partial class SimFaultKinds
         }
     }
 
-    private static long DriftPpm(ulong detail, long most) => (long)(detail % (ulong)(2 * most)) - most;
+    private static long DriftPpm(ulong detail, long max) => (long)(detail % (ulong)(2 * max)) - max;
 }

@@ -13,7 +13,7 @@ namespace Testbed.Harness.Clusters.Links;
 internal sealed class LinkControl : ILinkControl
 {
     private static readonly TimeSpan ConnectPoll = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Stream _stream;
     private readonly StreamReader _reader;
@@ -27,10 +27,10 @@ internal sealed class LinkControl : ILinkControl
 
     /// <summary>
     /// Connects and has a first command answered; tries again while nobody does. Null when nobody did within
-    /// the limit. <paramref name="certificates"/> is the folder with the cluster's certificate; null: no TLS.
+    /// the limit. <paramref name="certificates"/> is the directory with the cluster's certificate; null: no TLS.
     /// </summary>
     public static async Task<LinkControl?> ConnectAsync(
-        string address, TimeSpan limit, CancellationToken cancel, string? certificates = null)
+        string address, TimeSpan timeout, CancellationToken cancel, string? certificates = null)
     {
         var begun = Stopwatch.GetTimestamp();
         while (true)
@@ -40,7 +40,7 @@ internal sealed class LinkControl : ILinkControl
                 return control;
             }
 
-            if (Stopwatch.GetElapsedTime(begun) > limit)
+            if (Stopwatch.GetElapsedTime(begun) > timeout)
             {
                 return null;
             }
@@ -56,10 +56,10 @@ internal sealed class LinkControl : ILinkControl
         try
         {
             // Not the caller's token: an answer nobody read would be taken for the next one.
-            using var limit = new CancellationTokenSource(AnswerLimit);
-            await _stream.WriteAsync(Encoding.UTF8.GetBytes(command + "\n"), limit.Token)
+            using var timeout = new CancellationTokenSource(AnswerTimeout);
+            await _stream.WriteAsync(Encoding.UTF8.GetBytes(command + "\n"), timeout.Token)
                 .ConfigureAwait(false);
-            return await AnswerAsync(limit.Token).ConfigureAwait(false);
+            return await AnswerAsync(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
         {
@@ -86,13 +86,13 @@ internal sealed class LinkControl : ILinkControl
     private static async Task<LinkControl?> TryConnectAsync(
         string address, string? certificates, CancellationToken cancel)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(AnswerLimit);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        timeout.CancelAfter(AnswerTimeout);
         LinkControl? control = null;
         try
         {
             control = new LinkControl(
-                await ClusterCertificate.ConnectAsync(address, certificates, limit.Token)
+                await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
                     .ConfigureAwait(false));
 
             // A published port of an engine takes connections before the proxy behind it listens.

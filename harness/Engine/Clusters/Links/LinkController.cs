@@ -19,7 +19,7 @@ internal sealed class LinkController(ILinkControl control, int nodes, LinkLimits
 
     /// <summary>
     /// Puts a link fault in force and returns once bytes were seen to be held back or to take their time,
-    /// with figures. Throws <see cref="NodeControlException"/>, with the fault undone, when they were not.
+    /// with metrics. Throws <see cref="NodeControlException"/>, with the fault undone, when they were not.
     /// </summary>
     public async Task<string> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
@@ -39,7 +39,7 @@ internal sealed class LinkController(ILinkControl control, int nodes, LinkLimits
     }
 
     /// <summary>
-    /// Lifts a link fault and returns once bytes flow again, with figures. Throws
+    /// Lifts a link fault and returns once bytes flow again, with metrics. Throws
     /// <see cref="NodeControlException"/> when none do.
     /// </summary>
     public async Task<string> HealAsync(PlannedFault fault, int node, CancellationToken cancel)

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Testbed.Harness.Clusters.Links;
 
-/// <summary>What the proxy's figures showed, in words. Names say for whom a fault is.</summary>
+/// <summary>What the proxy's metrics showed, in words. Names say for whom a fault is.</summary>
 internal static class LinkEvidence
 {
     private const double Kilo = 1000;
@@ -17,7 +17,7 @@ internal static class LinkEvidence
             $"nothing passed for {quiet.TotalMilliseconds:F0} ms; held back: {string.Join(", ", parts)}");
     }
 
-    /// <summary>Slow links, as slow as they were seen to be, beside what was asked for.</summary>
+    /// <summary>Slow links, as slow as they were seen to be, against what was requested.</summary>
     /// <param name="name">For whom the fault is.</param>
     /// <param name="towards">What was sent there.</param>
     /// <param name="from">What was sent from there.</param>
@@ -55,37 +55,37 @@ internal static class LinkEvidence
 
     /// <summary>What bytes took while links were slow.</summary>
     public static string HadTaken(PairDelays delays) => string.Create(CultureInfo.InvariantCulture,
-        $"they had taken {delays.MeanMillis:F1} ms on average, {delays.MostMillis:F1} ms at most");
+        $"they had taken {delays.MeanMillis:F1} ms on average, {delays.MaxMillis:F1} ms at most");
 
     /// <summary>Connections that a fault has reset.</summary>
     public static string Reset(string name, int count) => $"{Connections(count)} of {name} reset";
 
     /// <summary>A reset that nobody can have noticed.</summary>
-    public static string NothingToReset(string name, TimeSpan limit) => string.Create(
+    public static string NothingToReset(string name, TimeSpan timeout) => string.Create(
         CultureInfo.InvariantCulture,
-        $"there was no connection of {name} to be reset for {limit.TotalSeconds} s");
+        $"there was no connection of {name} to be reset for {timeout.TotalSeconds} s");
 
     /// <summary>A cut through which bytes passed.</summary>
-    public static string StillPassing(string name, TimeSpan limit) => string.Create(
+    public static string StillPassing(string name, TimeSpan timeout) => string.Create(
         CultureInfo.InvariantCulture,
-        $"bytes still passed on the links of {name} {limit.TotalSeconds} s after they were cut");
+        $"bytes still passed on the links of {name} {timeout.TotalSeconds} s after they were cut");
 
     /// <summary>A cut that nobody can have noticed.</summary>
-    public static string NothingOffered(string name, TimeSpan limit) => string.Create(
+    public static string NothingOffered(string name, TimeSpan timeout) => string.Create(
         CultureInfo.InvariantCulture,
-        $"nobody sent anything over the cut links of {name} for {limit.TotalSeconds} s, ")
+        $"nothing was sent over the cut links of {name} for {timeout.TotalSeconds} s, ")
         + "so the cut had no effect";
 
     /// <summary>Slow links that nobody can have noticed.</summary>
-    public static string NeverSlow(string name, TimeSpan limit, string asked) => string.Create(
+    public static string NeverSlow(string name, TimeSpan timeout, string asked) => string.Create(
         CultureInfo.InvariantCulture,
-        $"nothing on the links of {name} took longer or had to wait within {limit.TotalSeconds} s; ")
+        $"nothing on the links of {name} took longer or had to wait within {timeout.TotalSeconds} s; ")
         + $"asked for: {asked}";
 
     /// <summary>Mended links that stay silent.</summary>
-    public static string StillSilent(string name, TimeSpan limit) => string.Create(
+    public static string StillSilent(string name, TimeSpan timeout) => string.Create(
         CultureInfo.InvariantCulture,
-        $"no bytes flowed over the links of {name} for {limit.TotalSeconds} s after they were mended");
+        $"no bytes flowed over the links of {name} for {timeout.TotalSeconds} s after they were mended");
 
     private static void Add(List<string> parts, PairCounters counters, string direction)
     {

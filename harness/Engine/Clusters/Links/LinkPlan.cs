@@ -119,7 +119,7 @@ internal sealed class LinkPlan
     /// <summary>Arguments of <c>testbed-linkd</c>.</summary>
     /// <param name="control">IP:port where it takes commands.</param>
     /// <param name="exitWithParent">True: it ends when its standard input ends.</param>
-    /// <param name="certificates">Folder with the cluster's certificate, as it sees it; null: no TLS.</param>
+    /// <param name="certificates">Directory with the cluster's certificate, as it sees it; null: no TLS.</param>
     public IReadOnlyList<string> Arguments(string control, bool exitWithParent, string? certificates = null)
     {
         var words = new List<string> { "--control", control };

@@ -5,7 +5,7 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Links;
 
 /// <summary>
-/// Waits until the proxy's figures show that a link fault took effect, or that it is gone. Throws
+/// Waits until the proxy's metrics show that a link fault took effect, or that it is gone. Throws
 /// <see cref="NodeControlException"/> when that was not seen in time.
 /// </summary>
 internal sealed class LinkWatch(ILinkControl control, LinkLimits limits)
@@ -97,7 +97,7 @@ internal sealed class LinkWatch(ILinkControl control, LinkLimits limits)
 
         // Of some pieces every fourth or so takes that much of the jitter.
         bool IsSlow(PairDelays delays) =>
-            delays.Pieces > 0 && delays.MostMillis >= effect.DelayMillis + (effect.JitterMillis / 2);
+            delays.Pieces > 0 && delays.MaxMillis >= effect.DelayMillis + (effect.JitterMillis / 2);
     }
 
     /// <summary>Waits until bytes flow in each direction; returns how long that took.</summary>

@@ -3,9 +3,9 @@ namespace Testbed.Harness.Clusters.Links;
 /// <summary>How long bytes have taken over a slow link, or over several together.</summary>
 /// <param name="Pieces">Pieces that have passed.</param>
 /// <param name="TotalMicros">The time they took, all together.</param>
-/// <param name="MostMicros">The most that one took.</param>
+/// <param name="MaxMicros">The most that one took.</param>
 /// <param name="Queued">Pieces that waited because the link was busy with others.</param>
-internal readonly record struct PairDelays(long Pieces, long TotalMicros, long MostMicros, long Queued)
+internal readonly record struct PairDelays(long Pieces, long TotalMicros, long MaxMicros, long Queued)
 {
     private const double MicrosPerMilli = 1e3;
 
@@ -13,11 +13,11 @@ internal readonly record struct PairDelays(long Pieces, long TotalMicros, long M
     public double MeanMillis => Pieces == 0 ? 0 : TotalMicros / MicrosPerMilli / Pieces;
 
     /// <summary>The longest in milliseconds.</summary>
-    public double MostMillis => MostMicros / MicrosPerMilli;
+    public double MaxMillis => MaxMicros / MicrosPerMilli;
 
     /// <summary>The sum.</summary>
     public static PairDelays operator +(PairDelays a, PairDelays b) => new(
-        a.Pieces + b.Pieces, a.TotalMicros + b.TotalMicros, Math.Max(a.MostMicros, b.MostMicros),
+        a.Pieces + b.Pieces, a.TotalMicros + b.TotalMicros, Math.Max(a.MaxMicros, b.MaxMicros),
         a.Queued + b.Queued);
 
     /// <summary>

@@ -18,7 +18,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     // Netem does not count those it sends twice: after so many expected ones some were.
     private const double EnoughTwice = 10;
     private const double Hundred = 100;
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
     public FaultProvider Provider => new(FaultKinds.LossyLink, InjectAsync, HealAsync)
@@ -56,10 +56,10 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
                     return $"{Words(counts)}; asked for: {netem}";
                 }
 
-                if (Stopwatch.GetElapsedTime(begun) > Limit)
+                if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
                 {
                     throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                        $"netem {netem} had nothing to do within {Limit.TotalSeconds} s: {Words(counts)}"));
+                        $"netem {netem} had nothing to do within {WaitTimeout.TotalSeconds} s: {Words(counts)}"));
                 }
 
                 await Task.Delay(Poll, cancel).ConfigureAwait(false);

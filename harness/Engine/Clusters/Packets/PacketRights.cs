@@ -4,7 +4,7 @@ using System.Diagnostics;
 namespace Testbed.Harness.Clusters.Packets;
 
 /// <summary>
-/// What the kernel would let this user do with packets. It is tried where no packet of anybody's is harmed.
+/// What the kernel would let this user do with packets. It is tried where it affects no other traffic.
 /// </summary>
 internal static class PacketRights
 {

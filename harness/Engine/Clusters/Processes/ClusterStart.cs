@@ -14,18 +14,18 @@ internal static class ClusterStart
     /// Starts a new cluster and writes its state file. One that does not come up leaves nothing behind.
     /// </summary>
     /// <param name="path">The state file.</param>
-    /// <param name="folder">Where its logs and data shall lie.</param>
-    /// <param name="isUsers">That folder is somebody's own, and stays whatever happens.</param>
-    /// <param name="options">What it shall look like; the folders are set here.</param>
+    /// <param name="directory">Where its logs and data shall lie.</param>
+    /// <param name="isUsers">That directory is somebody's own, and stays whatever happens.</param>
+    /// <param name="options">What it shall look like; the directories are set here.</param>
     /// <param name="cancel">Gives up.</param>
     public static async Task<DetachedCluster> NewAsync(
-        string path, string folder, bool isUsers, ClusterOptions options, CancellationToken cancel)
+        string path, string directory, bool isUsers, ClusterOptions options, CancellationToken cancel)
     {
         options = options with
         {
-            LogFolder = Path.Combine(folder, "logs"),
-            DataFolder = Path.Combine(folder, "data"),
-            OwnFolder = Directory.Exists(folder) ? null : folder,
+            LogDirectory = Path.Combine(directory, "logs"),
+            DataDirectory = Path.Combine(directory, "data"),
+            OwnDirectory = Directory.Exists(directory) ? null : directory,
             ClusterName = NewName(),
             TieToParent = false,
         };
@@ -49,7 +49,7 @@ internal static class ClusterStart
         }
         catch
         {
-            DetachedCluster.RemoveFolder(state);
+            DetachedCluster.RemoveDirectory(state);
             throw;
         }
     }
@@ -64,7 +64,7 @@ internal static class ClusterStart
         cluster.Remember(state with { Members = FreeAddresses(state, basePort) });
         if (state.Certificates is { } certificates)
         {
-            CertificateFolder.Ensure(certificates);
+            CertificateDirectory.Ensure(certificates);
         }
 
         var started = new List<(int Node, NodeProcess Process)>();
@@ -101,9 +101,9 @@ internal static class ClusterStart
         Durability = options.Durability.Word(),
         Seed = options.Seed,
         NodeProgram = options.NodeProgram,
-        LogFolder = options.LogFolder,
-        DataFolder = options.DataFolder,
-        IsUsersFolder = isUsers,
+        LogDirectory = options.LogDirectory,
+        DataDirectory = options.DataDirectory,
+        IsUsersDirectory = isUsers,
         Tls = options.Certificates is not null,
         Members = members,
     };

@@ -47,17 +47,20 @@ internal sealed record ClusterState
     /// <summary>Seed of the nodes.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>The node program; null for the one beside the harness.</summary>
+    /// <summary>The node program; null for the one next to the harness.</summary>
     public string? NodeProgram { get; init; }
 
-    /// <summary>Folder of the nodes' logs.</summary>
-    public required string LogFolder { get; init; }
+    /// <summary>Directory of the nodes' logs.</summary>
+    [JsonPropertyName("log_folder")]
+    public required string LogDirectory { get; init; }
 
-    /// <summary>Folder of the nodes' data.</summary>
-    public required string DataFolder { get; init; }
+    /// <summary>Directory of the nodes' data.</summary>
+    [JsonPropertyName("data_folder")]
+    public required string DataDirectory { get; init; }
 
-    /// <summary>The folder around both was there before the cluster, and stays.</summary>
-    public bool IsUsersFolder { get; init; }
+    /// <summary>The directory around both was there before the cluster, and stays.</summary>
+    [JsonPropertyName("is_users_folder")]
+    public bool IsUsersDirectory { get; init; }
 
     /// <summary>Its nodes and clients speak TLS.</summary>
     public bool Tls { get; init; }
@@ -68,13 +71,13 @@ internal sealed record ClusterState
     /// <summary>The nodes in order.</summary>
     public required IReadOnlyList<MemberState> Members { get; init; }
 
-    /// <summary>The folder around logs and data; keeps a copy of this file.</summary>
+    /// <summary>The directory around logs and data; keeps a copy of this file.</summary>
     [JsonIgnore]
-    public string Folder => Path.GetDirectoryName(DataFolder) ?? DataFolder;
+    public string DirectoryPath => Path.GetDirectoryName(DataDirectory) ?? DataDirectory;
 
-    /// <summary>Folder of the certificate that nodes and clients show each other; null: no TLS.</summary>
+    /// <summary>Directory of the certificate that nodes and clients show each other; null: no TLS.</summary>
     [JsonIgnore]
-    public string? Certificates => Tls ? CertificatesIn(Folder) : null;
+    public string? Certificates => Tls ? CertificatesIn(DirectoryPath) : null;
 
     /// <summary>A node that ends forgets.</summary>
     [JsonIgnore]
@@ -82,7 +85,7 @@ internal sealed record ClusterState
 
     /// <summary>What the nodes hold outlives their processes, and lies there.</summary>
     [JsonIgnore]
-    public bool HasKeptData => !IsVolatile && Directory.Exists(DataFolder);
+    public bool HasKeptData => !IsVolatile && Directory.Exists(DataDirectory);
 
     /// <summary>The system.</summary>
     [JsonIgnore]
@@ -153,19 +156,19 @@ internal sealed record ClusterState
 
         var text = JsonSerializer.SerializeToUtf8Bytes(lines, ClusterStateJson.Default.JsonObject);
         Write(path, text);
-        if (Directory.Exists(Folder))
+        if (Directory.Exists(DirectoryPath))
         {
-            Write(CopyIn(Folder), text);
+            Write(CopyIn(DirectoryPath), text);
         }
     }
 
     /// <summary>
-    /// Where the copy lies in a cluster's folder: with it the folder alone can be taken up.
+    /// Where the copy lies in a cluster's directory: with it the directory alone can be taken up.
     /// </summary>
-    public static string CopyIn(string folder) => Path.Combine(folder, "cluster.json");
+    public static string CopyIn(string directory) => Path.Combine(directory, "cluster.json");
 
     /// <summary>Where its certificate lies.</summary>
-    public static string CertificatesIn(string folder) => Path.Combine(folder, "tls");
+    public static string CertificatesIn(string directory) => Path.Combine(directory, "tls");
 
     private static SystemSettings SettingsIn(JsonElement lines)
     {
@@ -173,7 +176,7 @@ internal sealed record ClusterState
         foreach (var option in KnownSystems.Options)
         {
             var value = lines.TryGetProperty(option.Key, out var line) ? line.ToString() : "";
-            settings = settings.With(option, value.Length == 0 || value == option.Usual ? null : value);
+            settings = settings.With(option, value.Length == 0 || value == option.Default ? null : value);
         }
 
         return settings;

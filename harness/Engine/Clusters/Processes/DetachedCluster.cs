@@ -12,9 +12,9 @@ namespace Testbed.Harness.Clusters.Processes;
 /// </summary>
 internal sealed class DetachedCluster : IDisposable
 {
-    private static readonly TimeSpan GoneLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GoneTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan StatusLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
 
     private readonly string _path;
     private INodeProbe? _probe;
@@ -39,10 +39,10 @@ internal sealed class DetachedCluster : IDisposable
     public bool IsAnyAlive => State.Members.Any(IsAlive);
 
     /// <summary>
-    /// True when a cluster runs on a folder, whatever its state file: the copy beside the data tells.
+    /// True when a cluster runs on a directory, whatever its state file: the copy beside the data tells.
     /// </summary>
-    public static bool IsUpIn(string folder) =>
-        ClusterState.Load(ClusterState.CopyIn(folder))?.Members.Any(IsAlive) == true;
+    public static bool IsUpIn(string directory) =>
+        ClusterState.Load(ClusterState.CopyIn(directory))?.Members.Any(IsAlive) == true;
 
     /// <summary>The cluster of a state file; null when there is none.</summary>
     public static DetachedCluster? Open(string path) =>
@@ -83,7 +83,7 @@ internal sealed class DetachedCluster : IDisposable
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel) =>
         StateOf(node) == "up"
             ? await NodeStatus.AskAsync(
-                Probe, State.Members[node].Address, StatusLimit, TimeProvider.System, cancel)
+                Probe, State.Members[node].Address, StatusTimeout, TimeProvider.System, cancel)
                 .ConfigureAwait(false)
             : null;
 
@@ -143,14 +143,14 @@ internal sealed class DetachedCluster : IDisposable
             Settings = State.Settings,
             Durability = DurabilityWords.Parse(State.Durability)
                 ?? throw new NodeControlException($"{_path} names no level of durability that is known here"),
-            LogFolder = State.LogFolder,
-            DataFolder = State.DataFolder,
+            LogDirectory = State.LogDirectory,
+            DataDirectory = State.DataDirectory,
             Seed = State.Seed,
         };
-        var data = Path.Combine(State.DataFolder, NameOf(node));
+        var data = Path.Combine(State.DataDirectory, NameOf(node));
 
-        // Whoever emptied a node's folder took its votes with it: as a founder it would vote twice.
-        var joins = member.Joins || (!State.IsVolatile && !DataFolders.HoldsAnything(data));
+        // Whoever emptied a node's directory took its votes with it: as a founder it would vote twice.
+        var joins = member.Joins || (!State.IsVolatile && !DataDirectories.HoldsAnything(data));
         var site = new NodeSite(member.Address, [.. State.Members.Select(m => m.Address)], data)
         {
             Metrics = member.Metrics, Certificates = State.Certificates,
@@ -160,7 +160,7 @@ internal sealed class DetachedCluster : IDisposable
             .. NodeProgram.Command(State.System, State.NodeProgram),
             .. NodeLaunch.Of(options, node, site, new Launch(), joins).Arguments,
         ];
-        DataFolders.Make(State.LogFolder);
+        DataDirectories.Make(State.LogDirectory);
         var process = new NodeProcess(
             NameOf(node), NodeProgram.StartInfo(words, LogOf(node), tied: false, State.Cluster), LogOf(node));
         try
@@ -200,7 +200,7 @@ internal sealed class DetachedCluster : IDisposable
     /// <summary>Removes what a node that is down has kept: it comes back as a new member.</summary>
     public void Empty(int node)
     {
-        DataFolders.RemoveNode(State.DataFolder, NameOf(node));
+        DataDirectories.RemoveNode(State.DataDirectory, NameOf(node));
         Remember(node, State.Members[node] with { Joins = true, Removed = false });
     }
 
@@ -238,31 +238,31 @@ internal sealed class DetachedCluster : IDisposable
     public async Task<int> DownAsync(CancellationToken cancel)
     {
         var ended = await EndAllAsync(cancel).ConfigureAwait(false);
-        RemoveFolder(State);
+        RemoveDirectory(State);
         File.Delete(_path);
         return ended;
     }
 
-    /// <summary>Removes what a cluster made in its folder, and the folder if it is its own.</summary>
-    public static void RemoveFolder(ClusterState state)
+    /// <summary>Removes what a cluster made in its directory, and the directory if it is its own.</summary>
+    public static void RemoveDirectory(ClusterState state)
     {
-        DataFolders.RemoveNodes(state.DataFolder);
-        DataFolders.RemoveNodes(state.LogFolder);
+        DataDirectories.RemoveNodes(state.DataDirectory);
+        DataDirectories.RemoveNodes(state.LogDirectory);
         if (state.Certificates is { } certificates)
         {
-            DataFolders.Remove(certificates);
+            DataDirectories.Remove(certificates);
         }
 
-        if (!Directory.Exists(state.Folder))
+        if (!Directory.Exists(state.DirectoryPath))
         {
             return;
         }
 
-        File.Delete(ClusterState.CopyIn(state.Folder));
-        File.Delete(Path.Combine(state.Folder, DataFolders.Marker));
-        if (!state.IsUsersFolder)
+        File.Delete(ClusterState.CopyIn(state.DirectoryPath));
+        File.Delete(Path.Combine(state.DirectoryPath, DataDirectories.Marker));
+        if (!state.IsUsersDirectory)
         {
-            DataFolders.RemoveIfEmpty(state.Folder);
+            DataDirectories.RemoveIfEmpty(state.DirectoryPath);
         }
     }
 
@@ -286,7 +286,7 @@ internal sealed class DetachedCluster : IDisposable
     }
 
     /// <summary>Where a node's output goes.</summary>
-    public string LogOf(int node) => Path.Combine(State.LogFolder, NameOf(node) + ".log");
+    public string LogOf(int node) => Path.Combine(State.LogDirectory, NameOf(node) + ".log");
 
     private static bool IsAlive(MemberState member) =>
         member is { Pid: > 1, Start: { } start } && ProcessIdentity.IsAlive(member.Pid, start);
@@ -325,7 +325,7 @@ internal sealed class DetachedCluster : IDisposable
         async Task GoneAsync()
         {
             var begun = Stopwatch.GetTimestamp();
-            while ((tree?.IsAlive ?? IsAlive(member)) && Stopwatch.GetElapsedTime(begun) < GoneLimit)
+            while ((tree?.IsAlive ?? IsAlive(member)) && Stopwatch.GetElapsedTime(begun) < GoneTimeout)
             {
                 await Task.Delay(Poll, cancel).ConfigureAwait(false);
             }

@@ -5,7 +5,7 @@ namespace Testbed.Harness.Clusters.Processes;
 /// <summary>The .NET installation that runs the harness.</summary>
 internal static class DotnetInstallation
 {
-    /// <summary>Its folder; null for a harness that brings its own runtime.</summary>
+    /// <summary>Its directory; null for a harness that brings its own runtime.</summary>
     public static string? Root { get; } = Find();
 
     /// <summary>Its command; the one on the path where there is no such installation.</summary>

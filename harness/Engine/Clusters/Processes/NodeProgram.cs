@@ -9,7 +9,7 @@ internal static class NodeProgram
     /// <summary>Tells a node which cluster it belongs to; nodes that do not know it ignore it.</summary>
     private const string ClusterVariable = "TESTBED_CLUSTER";
 
-    // The sockets and pipes for debuggers stay in the temporary folder when a process is killed. Who wants to
+    // The sockets and pipes for debuggers stay in the temporary directory when a process is killed. Who wants to
     // look into a node sets the variable to 1.
     private const string DiagnosticsVariable = "DOTNET_EnableDiagnostics";
 
@@ -26,7 +26,7 @@ internal static class NodeProgram
         system.Program is { } program ? [program] : Command(given);
 
     /// <summary>
-    /// The command of our node program: the one given, or the one built beside the harness.
+    /// The command of our node program: the one given, or the one built next to the harness.
     /// </summary>
     public static IReadOnlyList<string> Command(string? given)
     {
@@ -37,31 +37,31 @@ internal static class NodeProgram
                 : throw new ClusterStartException($"the node program {given} does not exist");
         }
 
-        return In(FolderOf("node"), "testbed-node");
+        return In(DirectoryOf("node"), "testbed-node");
     }
 
-    /// <summary>Where a program of ours lies beside the harness.</summary>
-    public static string FolderOf(string program) =>
+    /// <summary>Where a Testbed program lies next to the harness.</summary>
+    public static string DirectoryOf(string program) =>
         ForThisPlatform(Path.Combine(AppContext.BaseDirectory, program));
 
     /// <summary>
-    /// A package for all platforms has, in a folder of its own, what was compiled in advance for the one that
+    /// A package for all platforms has, in a directory of its own, what was built with ReadyToRun for the one that
     /// made it. There it comes first.
     /// </summary>
-    internal static string ForThisPlatform(string folder) =>
-        Path.Combine(folder, OwnPlatform.Name) is var own && Directory.Exists(own) ? own : folder;
+    internal static string ForThisPlatform(string directory) =>
+        Path.Combine(directory, OwnPlatform.Name) is var own && Directory.Exists(own) ? own : directory;
 
-    /// <summary>The command of a program of ours that lies in a folder.</summary>
-    public static IReadOnlyList<string> In(string folder, string name)
+    /// <summary>The command of a Testbed program that lies in a directory.</summary>
+    public static IReadOnlyList<string> In(string directory, string name)
     {
-        var program = Path.Combine(folder, OperatingSystem.IsWindows() ? name + ".exe" : name);
-        var library = Path.Combine(folder, name + ".dll");
+        var program = Path.Combine(directory, OperatingSystem.IsWindows() ? name + ".exe" : name);
+        var library = Path.Combine(directory, name + ".dll");
         var there = File.Exists(program);
         return there && StartRights.Ensure(program) ? [program]
             : File.Exists(library) ? Runnable(library)
-            : there ? [StartRights.Copy(program, UserFolders.Cache)]
+            : there ? [StartRights.Copy(program, UserDirectories.Cache)]
             : throw new ClusterStartException(
-                $"the program {name} is not in {folder}; build the solution first");
+                $"the program {name} is not in {directory}; build the solution first");
     }
 
     /// <summary>

@@ -46,7 +46,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private INodeNeeds? Needs => options.System.Needs;
 
-    private string DataDirectory => Path.GetFullPath(options.DataFolder);
+    private string DataDirectory => Path.GetFullPath(options.DataDirectory);
 
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => [new Starving(cluster).Provider];
 
@@ -64,7 +64,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         MakeDirectories();
         var ports = ChoosePorts(launch);
         options.Tell($"ports {string.Join(", ", ports)} are free");
-        _reaper = Reaper.Start(DataDirectory, options.OwnFolder, _marks);
+        _reaper = Reaper.Start(DataDirectory, options.OwnDirectory, _marks);
 
         // Released order, which --base-port shows: clients, metrics, further ports, links, control.
         var free = new Queue<string>(ports.Select(Ports.Loopback));
@@ -107,11 +107,11 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     {
         _launches[node.Node] = node;
         await (_processes.GetValueOrDefault(node.Name)?.DisposeAsync() ?? default).ConfigureAwait(false);
-        Directory.CreateDirectory(node.Start.DataFolder);
+        Directory.CreateDirectory(node.Start.DataDirectory);
         foreach (var (name, text) in Needs?.Files(node.Start) ?? new Dictionary<string, string>())
         {
             // A node that starts again keeps what it has made of its files.
-            var file = new FileInfo(Path.Combine(node.Start.DataFolder, name));
+            var file = new FileInfo(Path.Combine(node.Start.DataDirectory, name));
             if (!file.Exists)
             {
                 file.Directory?.Create();
@@ -141,7 +141,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     public Task WipeAsync(int node, CancellationToken cancel)
     {
-        DataFolders.RemoveNode(DataDirectory, LinkPlan.NodeName(node));
+        DataDirectories.RemoveNode(DataDirectory, LinkPlan.NodeName(node));
         return Task.CompletedTask;
     }
 
@@ -188,10 +188,10 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             await Task.WhenAll(_processes.Values.Select(process => process.DisposeAsync().AsTask()))
                 .ConfigureAwait(false);
-            DataFolders.RemoveNodes(DataDirectory);
-            if (options.OwnFolder is { } own)
+            DataDirectories.RemoveNodes(DataDirectory);
+            if (options.OwnDirectory is { } own)
             {
-                DataFolders.Remove(own);
+                DataDirectories.Remove(own);
             }
         }
 
@@ -232,27 +232,27 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     {
         try
         {
-            if (options.OwnFolder is { } own)
+            if (options.OwnDirectory is { } own)
             {
-                DataFolders.Make(own);
+                DataDirectories.Make(own);
             }
 
-            Directory.CreateDirectory(options.LogFolder);
+            Directory.CreateDirectory(options.LogDirectory);
             if (!options.TieToParent)
             {
                 // They go with the cluster, where those of a run stay.
-                DataFolders.Make(options.LogFolder);
+                DataDirectories.Make(options.LogDirectory);
             }
 
-            DataFolders.Make(DataDirectory);
+            DataDirectories.Make(DataDirectory);
             if (options.Certificates is { } certificates)
             {
-                CertificateFolder.Ensure(certificates);
+                CertificateDirectory.Ensure(certificates);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new ClusterStartException("cannot write the cluster's folders: " + e.Message);
+            throw new ClusterStartException("cannot write the cluster's directories: " + e.Message);
         }
     }
 
@@ -280,7 +280,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private NodeProcess Start(
         string name, string log, IReadOnlyList<string> words, NodeLaunch? node = null, int sidecar = 0)
     {
-        var logFile = Path.Combine(options.LogFolder, log + ".log");
+        var logFile = Path.Combine(options.LogDirectory, log + ".log");
         var mark = node is null ? null : ProcessMark.Of(_marks, node.Node, sidecar);
         var info = NodeProgram.StartInfo(words, logFile, options.TieToParent, options.ClusterName, mark);
         if (node is not null)
@@ -288,7 +288,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             options.Tell($"{node.Name}: {string.Join(' ', words.Select(options.System.Redact).Select(ShellWord.Quote))}");
             if (Needs is not null)
             {
-                info.WorkingDirectory = node.Start.DataFolder;
+                info.WorkingDirectory = node.Start.DataDirectory;
                 info.Environment[NodeVariable] = node.Name;
             }
 

@@ -55,7 +55,7 @@ internal sealed record ProcessStat(
     /// <summary>Null when there is no such process, or no Linux.</summary>
     public static ProcessStat? Read(int pid)
     {
-        // From the third field on; the second, the name, may itself hold blanks and parentheses.
+        // From the third field on; the second, the name, may itself hold spaces and parentheses.
         var text = Text(pid, "stat");
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return fields.Length <= 30 ? null : new ProcessStat(

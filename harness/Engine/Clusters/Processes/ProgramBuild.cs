@@ -2,16 +2,16 @@ using System.Reflection.PortableExecutable;
 
 namespace Testbed.Harness.Clusters.Processes;
 
-/// <summary>How a program of ours was compiled, in the word that stands in manifests.</summary>
+/// <summary>How a Testbed program was compiled, in the word that stands in manifests.</summary>
 internal static class ProgramBuild
 {
-    /// <summary>Ahead of time: a native program that stands alone.</summary>
+    /// <summary>Native AOT: a native program that stands alone.</summary>
     public const string Aot = "aot";
 
-    /// <summary>In advance: .NET runs it, and finds most of its code compiled.</summary>
+    /// <summary>ReadyToRun: .NET runs it, and finds most of its code compiled.</summary>
     public const string ReadyToRun = "readytorun";
 
-    /// <summary>At run time, by .NET.</summary>
+    /// <summary>JIT: .NET compiles it as it runs.</summary>
     public const string Jit = "jit";
 
     /// <summary>The word for a program whose assembly, if it has one, is this file.</summary>

@@ -52,10 +52,10 @@ internal sealed class Reaper : IDisposable
     private Reaper(Process shell) => _shell = shell;
 
     /// <summary>
-    /// Starts one; null on Windows. It removes what nodes left in the data folder, where others may keep
-    /// something too, and the whole of the cluster's own folder.
+    /// Starts one; null on Windows. It removes what nodes left in the data directory, where others may keep
+    /// something too, and the whole of the cluster's own directory.
     /// </summary>
-    public static Reaper? Start(string dataFolder, string? ownFolder, string marks = "")
+    public static Reaper? Start(string dataDirectory, string? ownDirectory, string marks = "")
     {
         if (OperatingSystem.IsWindows())
         {
@@ -67,7 +67,7 @@ internal sealed class Reaper : IDisposable
         var info = new ProcessStartInfo { UseShellExecute = false, RedirectStandardInput = true };
         var setsid = new[] { "/usr/bin/setsid", "/bin/setsid" }.FirstOrDefault(File.Exists);
         info.FileName = setsid ?? "/bin/sh";
-        string[] words = ["-c", Script, "testbed-reaper", dataFolder, ownFolder ?? "", marks];
+        string[] words = ["-c", Script, "testbed-reaper", dataDirectory, ownDirectory ?? "", marks];
         foreach (var word in setsid is null ? words : ["/bin/sh", .. words])
         {
             info.ArgumentList.Add(word);

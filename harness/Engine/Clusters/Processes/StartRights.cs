@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace Testbed.Harness.Clusters.Processes;
 
 /// <summary>
-/// Whether a program of ours may be started. Packages keep no right to execute; whoever installs one gets it
+/// Whether a Testbed program may be started. Packages keep no right to execute; whoever installs one gets it
 /// back for himself alone, or not at all.
 /// </summary>
 internal static class StartRights
@@ -48,15 +48,15 @@ internal static class StartRights
     /// A copy of a program that stands alone, for its user to start. It is made once for each build. Throws
     /// <see cref="ClusterStartException"/>.
     /// </summary>
-    public static string Copy(string program, string folder)
+    public static string Copy(string program, string directory)
     {
         try
         {
             using var original = File.OpenRead(program);
             // Its time and length may be those of another build: packages can give all files one time.
             var build = Convert.ToHexStringLower(SHA256.HashData(original))[..BuildCharacters];
-            var copy = new FileInfo(Path.Combine(folder, build, Path.GetFileName(program)));
-            CachedFolders.Use(copy.DirectoryName!);
+            var copy = new FileInfo(Path.Combine(directory, build, Path.GetFileName(program)));
+            CachedDirectories.Use(copy.DirectoryName!);
             // A machine that went down may have kept only a part of it.
             if (copy.Exists && copy.Length == original.Length)
             {
@@ -73,18 +73,18 @@ internal static class StartRights
             }
 
             File.Move(partial, copy.FullName, overwrite: true);
-            CachedFolders.Trim(folder, IsBuild, KeptBuilds, LongestRun);
+            CachedDirectories.Trim(directory, IsBuild, KeptBuilds, LongestRun);
             return copy.FullName;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new ClusterStartException(
-                $"you may not start {program}, and it cannot be copied to {folder} "
+                $"you may not start {program}, and it cannot be copied to {directory} "
                     + $"({e.Message.ReplaceLineEndings(" ")}); its owner can help: chmod a+x {program}");
         }
     }
 
-    /// <summary>Other folders lie beside those of the copies.</summary>
-    private static bool IsBuild(string folder) => folder.Length >= BuildCharacters
-        && folder.Take(BuildCharacters).All(char.IsAsciiHexDigitLower);
+    /// <summary>Other directories lie beside those of the copies.</summary>
+    private static bool IsBuild(string directory) => directory.Length >= BuildCharacters
+        && directory.Take(BuildCharacters).All(char.IsAsciiHexDigitLower);
 }

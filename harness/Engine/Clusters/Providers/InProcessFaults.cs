@@ -15,7 +15,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private const double NanosPerTick = 100;
     private const int PpmPerPercent = 10_000;
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
 
     public IEnumerable<FaultProvider> Providers =>
     [
@@ -40,9 +40,9 @@ internal sealed class InProcessFaults(Cluster cluster)
         using var admin = AdminOf(node);
         var before = await admin.WritesAsync(cancel).ConfigureAwait(false);
         var (delay, rate) = (Time(fault[FaultKinds.SyncDelay]), (int)fault[FaultKinds.SyncRate]);
-        var held = (await admin.HarmAsync(new NodeHarm { SyncTime = delay, SyncsPerSecond = rate }, cancel)
+        var held = (await admin.InjectAsync(new FaultCommand { SyncTime = delay, SyncsPerSecond = rate }, cancel)
             .ConfigureAwait(false)).HeldSyncs;
-        var limit = s_limit + (delay * (Writes + 2));
+        var limit = s_timeout + (delay * (Writes + 2));
         LogWrites? first = null;
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < limit;)
         {
@@ -50,7 +50,7 @@ internal sealed class InProcessFaults(Cluster cluster)
             var now = await admin.WritesAsync(cancel).ConfigureAwait(false);
             if (first is null)
             {
-                var state = await admin.HarmAsync(new NodeHarm(), cancel).ConfigureAwait(false);
+                var state = await admin.InjectAsync(new FaultCommand(), cancel).ConfigureAwait(false);
                 first = state.HeldSyncs > held ? now : null;
             }
             else if (now is not null && now.Count >= first.Count + Writes)
@@ -70,7 +70,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> SpeedUpAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var now = await admin.HarmAsync(new NodeHarm { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel)
+        var now = await admin.InjectAsync(new FaultCommand { SyncTime = TimeSpan.Zero, SyncsPerSecond = 0 }, cancel)
             .ConfigureAwait(false);
         return Text($"as fast as its disk again; {now.HeldSyncs} syncs were held up since the node started");
     }
@@ -97,8 +97,8 @@ internal sealed class InProcessFaults(Cluster cluster)
         {
             if (refusal is null)
             {
-                var harmless = new NodeHarm { FailingWrites = 0, FailingSyncs = 0 };
-                _ = await admin.HarmAsync(harmless, cancel).ConfigureAwait(false);
+                var harmless = new FaultCommand { FailingWrites = 0, FailingSyncs = 0 };
+                _ = await admin.InjectAsync(harmless, cancel).ConfigureAwait(false);
             }
 
             throw new NodeControlException(
@@ -108,14 +108,14 @@ internal sealed class InProcessFaults(Cluster cluster)
         async Task BeginAsync()
         {
             (begun, isAsked) = (Stopwatch.GetTimestamp(), true);
-            var harm = new NodeHarm
+            var injection = new FaultCommand
             {
                 FailingWrites = (int)fault[FaultKinds.FailingWrites],
                 FailingSyncs = (int)fault[FaultKinds.FailingSyncs],
             };
             try
             {
-                _ = await admin.HarmAsync(harm, cancel).ConfigureAwait(false);
+                _ = await admin.InjectAsync(injection, cancel).ConfigureAwait(false);
             }
             catch (NodeControlException refused)
             {
@@ -129,7 +129,7 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> TakePowerAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        var loss = await admin.HarmAsync(new NodeHarm { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel)
+        var loss = await admin.InjectAsync(new FaultCommand { PowerOff = Time(fault[FaultKinds.Losing]) }, cancel)
             .ConfigureAwait(false);
         var killed = await cluster[node].KillAsync(cancel).ConfigureAwait(false);
         return Text($"{loss.LostBytes} B were never synced and are lost")
@@ -141,14 +141,14 @@ internal sealed class InProcessFaults(Cluster cluster)
         using var admin = AdminOf(node);
         var (ahead, percent) = (Time(fault[FaultKinds.Ahead]), fault[FaultKinds.Drift]);
         var right = await admin.ClockAsync(cancel).ConfigureAwait(false);
-        var harm = new NodeHarm { Ahead = ahead, FasterPpm = (int)(percent * PpmPerPercent) };
-        _ = await admin.HarmAsync(harm, cancel).ConfigureAwait(false);
+        var injection = new FaultCommand { Ahead = ahead, FasterPpm = (int)(percent * PpmPerPercent) };
+        _ = await admin.InjectAsync(injection, cancel).ConfigureAwait(false);
         var wrong = await admin.ClockAsync(cancel).ConfigureAwait(false);
         var (jumped, faster) = ((wrong.Ahead - right.Ahead).TotalSeconds, 0.0);
 
         // The longer it is watched, the less it counts that readings are inexact on a busy machine.
         for (var begun = Stopwatch.GetTimestamp();
-            !IsNear(faster, percent) && Stopwatch.GetElapsedTime(begun) < s_limit;)
+            !IsNear(faster, percent) && Stopwatch.GetElapsedTime(begun) < s_timeout;)
         {
             await Task.Delay(TimeSpan.FromSeconds(1), cancel).ConfigureAwait(false);
             faster = (await admin.ClockAsync(cancel).ConfigureAwait(false)).PercentFaster(wrong);
@@ -168,10 +168,10 @@ internal sealed class InProcessFaults(Cluster cluster)
     private async Task<FaultEvidence> SetRightAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         using var admin = AdminOf(node);
-        _ = await admin.HarmAsync(new NodeHarm { Ahead = TimeSpan.Zero, FasterPpm = 0 }, cancel)
+        _ = await admin.InjectAsync(new FaultCommand { Ahead = TimeSpan.Zero, FasterPpm = 0 }, cancel)
             .ConfigureAwait(false);
         var clock = await admin.ClockAsync(cancel).ConfigureAwait(false);
-        return Text($"right again: {clock.Ahead.Duration().TotalSeconds:F3} s from ours");
+        return Text($"right again: {clock.Ahead.Duration().TotalSeconds:F3} s from the harness's clock");
     }
 
     /// <summary>

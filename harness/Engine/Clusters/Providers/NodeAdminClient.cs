@@ -15,13 +15,13 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
     private readonly NodeProbe _probe = new(address, certificates);
 
     /// <summary>Tells it; an empty order only asks how it is.</summary>
-    public async Task<HarmedNode> HarmAsync(NodeHarm harm, CancellationToken cancel)
+    public async Task<NodeFaultState> InjectAsync(FaultCommand fault, CancellationToken cancel)
     {
         try
         {
-            return await _probe.HarmAsync(harm, cancel).ConfigureAwait(false);
+            return await _probe.InjectAsync(fault, cancel).ConfigureAwait(false);
         }
-        catch (HarmRefusedException refused)
+        catch (FaultRefusedException refused)
         {
             throw new NodeControlException(FormattableString.Invariant($"n{node}: {refused.Message}"));
         }
@@ -36,14 +36,14 @@ internal sealed class NodeAdminClient(int node, string address, string? certific
             ? new LogWrites(count, micros, Stopwatch.GetTimestamp()) : null;
     }
 
-    /// <summary>Its clocks beside ours: of some readings the quickest, which is the most exact.</summary>
+    /// <summary>Its clocks against the harness's: of some readings the quickest, which is the most exact.</summary>
     public async Task<ClockReading> ClockAsync(CancellationToken cancel)
     {
         var (best, quickest) = (new ClockReading(), TimeSpan.MaxValue);
         for (var i = 0; i < Readings; i++)
         {
             var begun = Stopwatch.GetTimestamp();
-            var told = await HarmAsync(new NodeHarm(), cancel).ConfigureAwait(false);
+            var told = await InjectAsync(new FaultCommand(), cancel).ConfigureAwait(false);
             var (ours, took) = (TimeProvider.System.GetUtcNow(), Stopwatch.GetElapsedTime(begun));
             if (took < quickest)
             {

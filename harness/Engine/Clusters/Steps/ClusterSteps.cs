@@ -7,7 +7,7 @@ namespace Testbed.Harness.Clusters.Steps;
 
 /// <summary>
 /// What an operator does to the nodes of a cluster that is up: refused by <see cref="StepRule"/> where it
-/// would be one node too many, and at its end only once the node holds its share again. Throws <see
+/// would be one node too many, and at its end only once the node has caught up again. Throws <see
 /// cref="NodeControlException"/> with one line.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
@@ -16,10 +16,10 @@ namespace Testbed.Harness.Clusters.Steps;
 internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<string> progress)
 {
     // Nodes that were just started, or are asked on a busy machine, get so much time to prove what they hold.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     // However long it takes to get gigabytes back, something moves all the time.
-    private static readonly TimeSpan StandstillLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StandstillTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Ends a node and leaves it down.</summary>
@@ -124,7 +124,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
     }
 
     /// <summary>
-    /// Waits a while until all members hold their share, for a cluster that was just started; false: not yet.
+    /// Waits a while until all members have caught up, for a cluster that was just started; false: not yet.
     /// </summary>
     public async Task<bool> AllWholeAsync(CancellationToken cancel)
     {
@@ -133,7 +133,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
         {
             var (picture, _) = await cluster.LookAsync(cancel).ConfigureAwait(false);
             var all = picture.Nodes.All(n => n is NodeShare.Whole or NodeShare.Removed);
-            if (all || Stopwatch.GetElapsedTime(begun) > Patience)
+            if (all || Stopwatch.GetElapsedTime(begun) > WaitTimeout)
             {
                 return all;
             }
@@ -160,11 +160,11 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
                 return why;
             }
 
-            if (ruling == Ruling.Refused || Stopwatch.GetElapsedTime(begun) > Patience)
+            if (ruling == Ruling.Refused || Stopwatch.GetElapsedTime(begun) > WaitTimeout)
             {
-                var harm = step is Step.End or Step.Restart ? "would lose data" : "would leave too few";
+                var consequence = step is Step.End or Step.Restart ? "would lose data" : "would leave too few";
                 throw new NodeControlException(
-                    $"{DetachedCluster.NameOf(node)} is not {done}, that {harm}: {why}; bring others "
+                    $"{DetachedCluster.NameOf(node)} is not {done}, that {consequence}: {why}; bring others "
                     + "back first (harness node start), or add --force if it is meant");
             }
 
@@ -189,7 +189,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
             if (picture.Nodes[node] == NodeShare.Whole)
             {
                 return string.Create(CultureInfo.InvariantCulture,
-                    $"; it holds its share again after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F2} s");
+                    $"; it has caught up after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F2} s");
             }
 
             if (!cluster.IsAlive(node))
@@ -200,7 +200,7 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
 
             if (!StepRule.CanBecomeWhole(picture, node))
             {
-                return $"; it cannot get its share now: {StepRule.Missing(picture, node)}";
+                return $"; it cannot catch up now: {StepRule.Missing(picture, node)}";
             }
 
             var now = ShareProgress.Of(node, statuses);
@@ -209,10 +209,10 @@ internal sealed class ClusterSteps(DetachedCluster cluster, bool force, Action<s
             {
                 (moved, before) = (Stopwatch.GetTimestamp(), mark);
             }
-            else if (Stopwatch.GetElapsedTime(moved) > StandstillLimit)
+            else if (Stopwatch.GetElapsedTime(moved) > StandstillTimeout)
             {
                 throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                    $"{now}, and nothing moved for {StandstillLimit.TotalSeconds:F0} s; it runs on, see: ")
+                    $"{now}, and nothing moved for {StandstillTimeout.TotalSeconds:F0} s; it runs on, see: ")
                     + "harness cluster status");
             }
 

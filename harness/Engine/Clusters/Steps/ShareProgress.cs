@@ -33,7 +33,7 @@ internal static class ShareProgress
             ? Invariant($"{rebuild.Standing}, {rebuild.SlotsReady} of {rebuild.Slots} slots, ")
                 + Invariant($"{rebuild.RebuiltBytes / 1e6:F1} MB{Left(rebuild)}")
             : Invariant($"compares keys with the others, lacks {Number("missing_elements"):N0} elements");
-        return Invariant($"n{node} gets its share: {how}");
+        return Invariant($"n{node} is catching up: {how}");
     }
 
     private static string Left(RebuildStatus rebuild) =>

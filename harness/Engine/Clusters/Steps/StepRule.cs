@@ -24,7 +24,7 @@ internal enum Ruling
     /// <summary>Nothing is lost.</summary>
     Allowed,
 
-    /// <summary>One too many now; not once nodes that are about to hold their share do.</summary>
+    /// <summary>One too many now; not once nodes that are about to have caught up do.</summary>
     TooEarly,
 
     /// <summary>One too many.</summary>
@@ -33,7 +33,7 @@ internal enum Ruling
 
 /// <summary>
 /// The one rule of which steps an operator may take: none that loses data, and none after which too few nodes
-/// hold their share to give it to a new member. An outage alone is allowed, for that is what a chaos tool is
+/// have caught up to give it to a new member. An outage alone is allowed, for that is what a chaos tool is
 /// for; the text says so then. Pure.
 /// </summary>
 internal static class StepRule
@@ -96,7 +96,7 @@ internal static class StepRule
 
     private static string Why(ClusterPicture picture, int needed, int holding, int node) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{holding} other node{(holding == 1 ? " holds its" : "s hold their")} share, {needed} are needed")
+        $"{holding} other node{(holding == 1 ? " has" : "s have")} caught up, {needed} are needed")
         + Exceptions(picture, node);
 
     /// <summary>
@@ -108,7 +108,7 @@ internal static class StepRule
             .Where(n => n.Index != node && !ClusterPicture.Holds(n.Item) && n.Item != NodeShare.Removed)
             .Select(n => string.Create(CultureInfo.InvariantCulture, $"n{n.Index} ") + n.Item switch
             {
-                NodeShare.Recovering => "has not got its share again",
+                NodeShare.Recovering => "has not caught up",
                 NodeShare.Silent => "does not answer",
                 _ => "is down",
             }).ToList();

@@ -16,7 +16,7 @@ internal readonly record struct SeenNode(
 /// How many nodes may still fail, whichever they are, by what the nodes themselves say they hold. Follows a
 /// cluster from sample to sample, since a node that does not answer holds what it held. Pure.
 /// </summary>
-/// <param name="system">The system; its nodes are ours.</param>
+/// <param name="system">The system; it is a built-in store.</param>
 /// <param name="layout">The cluster.</param>
 /// <param name="isVolatile">At level memory a node that ends forgets.</param>
 internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout, bool isVolatile)
@@ -67,7 +67,7 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
         && (node.IsEmptied || before is NodeShare.Empty or NodeShare.Recovering) ? NodeShare.Empty : now;
 
     /// <summary>
-    /// A busy node may leave one question unanswered; one that leaves two is away. While a leader is elected
+    /// A busy node may leave one probe unanswered; one that leaves two is away. While a leader is elected
     /// no node can say that it serves: those that did will.
     /// </summary>
     private bool Serves(int node, SeenNode seen)

@@ -6,7 +6,7 @@ namespace Testbed.Harness.Runs.Chaos;
 /// <summary>What it means for a run that faults had no effect.</summary>
 internal static class FaultEffects
 {
-    private const int MostReasons = 3;
+    private const int MaxReasons = 3;
 
     /// <summary>
     /// Why the run proves nothing: a fault without effect, or none that had one where none had to.
@@ -43,7 +43,7 @@ internal static class FaultEffects
     {
         var reasons = faults.Select(record => $"{record.Fault.Kind}: {record.Evidence}")
             .Distinct(StringComparer.Ordinal).ToList();
-        return string.Join("; ", reasons.Take(MostReasons))
-            + (reasons.Count > MostReasons ? "; and others, see faults.csv" : "");
+        return string.Join("; ", reasons.Take(MaxReasons))
+            + (reasons.Count > MaxReasons ? "; and others, see faults.csv" : "");
     }
 }

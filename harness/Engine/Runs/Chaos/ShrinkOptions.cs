@@ -8,7 +8,7 @@ internal sealed record ShrinkOptions
 {
     public static readonly Flag<int> TriesFlag = new(
         "--tries", Forms.Number(1, 100),
-        "Runs with the same faults before they count as some that do not show it.")
+        "Runs with one set of faults before it counts as not reproducing the failure.")
     { Default = 3 };
 
     public static readonly Flag<long> BudgetFlag = new(
@@ -24,24 +24,24 @@ internal sealed record ShrinkOptions
     /// <summary>What it showed.</summary>
     public required Symptom Symptom { get; init; }
 
-    /// <summary>Most runs of each plan.</summary>
+    /// <summary>Maximum runs of each plan.</summary>
     public int Tries => Run.Spec.Get(TriesFlag);
 
     /// <summary>Time after which no other run begins.</summary>
     public long BudgetNanos => Run.Spec.Get(BudgetFlag);
 
     /// <summary>Throws <see cref="UsageException"/> where there is nothing to shrink.</summary>
-    /// <param name="folder">The run that showed something.</param>
+    /// <param name="directory">The run that showed something.</param>
     /// <param name="run">The same as it is made again.</param>
-    public static ShrinkOptions Of(RunFolder folder, RunOptions run)
+    public static ShrinkOptions Of(RunDirectory directory, RunOptions run)
     {
-        var summary = folder.ReadSummary()
-            ?? throw new UsageException($"{folder.RunId} was cut off before it summed up what it found");
+        var summary = directory.ReadSummary()
+            ?? throw new UsageException($"{directory.RunId} was cut off before it summed up what it found");
         var symptom = Symptom.Of(summary) ?? throw new UsageException(
-            $"{folder.RunId} showed nothing that faults could be to blame for: {Standing.Of(summary).Word}, "
+            $"{directory.RunId} showed nothing that faults could be to blame for: {Standing.Of(summary).Word}, "
                 + summary.VerdictReason);
         return run.CompilePlan().Faults.Count == 0
-            ? throw new UsageException($"{folder.RunId} had no faults that could be left out")
-            : new ShrinkOptions { RunId = folder.RunId, Run = run, Symptom = symptom };
+            ? throw new UsageException($"{directory.RunId} had no faults that could be left out")
+            : new ShrinkOptions { RunId = directory.RunId, Run = run, Symptom = symptom };
     }
 }

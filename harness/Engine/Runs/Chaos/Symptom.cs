@@ -13,7 +13,8 @@ internal sealed record Symptom(string Text, bool IsOfAnswers, Func<Summary, bool
     /// <summary>The gravest one of a run; null: nothing that faults could be to blame for.</summary>
     public static Symptom? Of(Summary run)
     {
-        string[] missed = [.. run.Limits.Where(limit => limit.IsMet == false).Select(limit => limit.Limit)];
+        string[] missed = [.. run.Limits.Where(threshold => threshold.IsMet == false).Select(threshold =>
+            threshold.Limit)];
         return HasWrongAnswers(run)
             ? new Symptom("wrong answers", run.Verdict == VerdictKind.Invalid, HasWrongAnswers)
             : HasEndedNode(run) ? new Symptom(
@@ -21,8 +22,8 @@ internal sealed record Symptom(string Text, bool IsOfAnswers, Func<Summary, bool
             : run.Verdict == VerdictKind.Unknown ? new Symptom(
                 "an undecided verdict", false, other => other.Verdict == VerdictKind.Unknown)
             : missed.Length == 0 ? null : new Symptom(
-                "a missed limit: " + string.Join(", ", missed), false,
-                other => other.Limits.Any(limit => limit.IsMet == false && missed.Contains(limit.Limit)));
+                "a missed threshold: " + string.Join(", ", missed), false,
+                other => other.Limits.Any(threshold => threshold.IsMet == false && missed.Contains(threshold.Limit)));
     }
 
     private static bool HasWrongAnswers(Summary run) =>

@@ -45,7 +45,7 @@ internal sealed record CompareOptions
     public static CompareOptions Of(
         IReadOnlyList<string> baseline, IReadOnlyList<string> candidate, RunSpec spec, RunContext context)
     {
-        var ofRuns = Flags.All.Except(Flags.In(Flags.OfResults, Flags.OfLimits, Flags.OfOutput))
+        var ofRuns = Flags.All.Except(Flags.In(Flags.OfResults, Flags.OfThresholds, Flags.OfOutput))
             .Concat([CompareFlags.Repeat, Flags.Plant, Flags.LyingNode]);
         return ofRuns.FirstOrDefault(spec.IsMeant) is { } flag
             ? throw new UsageException(
@@ -56,7 +56,7 @@ internal sealed record CompareOptions
                 Candidate = candidate,
                 Run = new RunOptions
                 {
-                    Spec = ThresholdFile.Load(spec.Without(Flags.ValueSize), context.Folder),
+                    Spec = ThresholdFile.Load(spec.Without(Flags.ValueSize), context.DirectoryPath),
                     ResultsRoot = spec.Get(Flags.Results) ?? context.ResultsRoot,
                 },
             };
@@ -109,9 +109,9 @@ internal sealed record CompareOptions
     private static RunSpec SideOf(
         RunSpec spec, IReadOnlyList<SystemDescription> all, SystemDescription system, string? program)
     {
-        var started = all.Where(each => each.MostNodes > 0).DefaultIfEmpty(system);
+        var started = all.Where(each => each.MaxNodes > 0).DefaultIfEmpty(system);
         var nodes = spec.Find(Flags.Code)?.Nodes ?? started.Min(RunResolver.DefaultNodes);
-        if (!spec.Has(Flags.Nodes) && system.MostNodes > 0 && nodes != RunResolver.DefaultNodes(system))
+        if (!spec.Has(Flags.Nodes) && system.MaxNodes > 0 && nodes != RunResolver.DefaultNodes(system))
         {
             spec = spec.With(Flags.Nodes, new NodeChoice(nodes, []));
         }
@@ -133,7 +133,7 @@ internal sealed record CompareOptions
                 [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]]);
         }
 
-        if (system.MostNodes == 0 && all.Any(each => each.MostNodes > 0))
+        if (system.MaxNodes == 0 && all.Any(each => each.MaxNodes > 0))
         {
             spec = spec.Without(Flags.Nodes, Flags.BasePort);
         }
@@ -160,14 +160,14 @@ internal static class CompareFlags
         },
         "Makes the runs now, with these systems in turn; more than two give one table against the first. With "
         + "--node-programs one is enough.")
-    { Alias = "--systems", Default = [KnownSystems.Usual] };
+    { Alias = "--systems", Default = [KnownSystems.Default] };
 
     public static readonly Flag<IReadOnlyList<string>> Programs = new(
         "--node-programs",
         Forms.ExistingFile("").List("A,B") with
         {
-            Read = (text, folder) => text.Split(',').Length == 2
-                ? Forms.ExistingFile("").List("").Read(text, folder)
+            Read = (text, directory) => text.Split(',').Length == 2
+                ? Forms.ExistingFile("").List("").Read(text, directory)
                 : throw Forms.Wrong(text, "is not two paths with a comma between"),
         },
         "Makes the runs now, with these two builds of the nodes' program, interleaved.")
@@ -180,8 +180,8 @@ internal static class CompareFlags
     public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
         "--fail-on", Forms.Of("RULE", Rule).Many(),
         "Exit code 1 when a metric changed so much, 3 when that is not certain, such as \"read-p99>+20%\" or "
-        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.Figures)} and those of "
-        + "compare.csv; may come many times.")
+        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)} and those of "
+        + "compare.csv; repeatable.")
     { AddsUp = true, Default = [] };
 
     public static readonly Flag<bool> Force =
@@ -189,9 +189,9 @@ internal static class CompareFlags
 
     /// <summary>Stands in place of <see cref="Flags.ValueSize"/>.</summary>
     public static readonly Flag<IReadOnlyList<long>> Sizes = new(
-        Flags.ValueSize.Name, Forms.Sizes(Flags.MaxValueBytes, Sweep.MostSizes),
+        Flags.ValueSize.Name, Forms.Sizes(Flags.MaxValueBytes, Sweep.MaxSizes),
         "Size of a record's value [default: 1KiB]. Several make a sweep: a pair of runs for each, charted "
-        + $"beside what the design predicts; with {Sweep.Defaults} unless something else is said.")
+        + $"against what the design predicts; with {Sweep.Defaults} by default.")
     { Default = [], Section = Flags.OfWorkload };
 
     /// <summary>Stands in place of <see cref="Flags.Cluster"/>, whose attach is refused.</summary>
@@ -204,8 +204,8 @@ internal static class CompareFlags
     public static Flag[] All => [Systems, Programs, Repeat, FailOn, Force];
 
     private static FailRule Rule(string text) => FailRule.Parse(text) is not { } rule
-        ? throw Forms.Wrong(text, "is not a figure with a change such as read-p99>+20% or goodput<-5%")
-        : ComparisonReport.HasFigure(rule) ? rule
-        : throw new FormatException($"there is no figure '{rule.Figure}'; those that decide are "
-            + string.Join(", ", ComparisonReport.Figures));
+        ? throw Forms.Wrong(text, "is not a metric with a change such as read-p99>+20% or goodput<-5%")
+        : ComparisonReport.HasMetric(rule) ? rule
+        : throw new FormatException($"there is no metric '{rule.Metric}'; the deciding ones are "
+            + string.Join(", ", ComparisonReport.MetricNames));
 }

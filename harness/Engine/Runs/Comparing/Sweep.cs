@@ -9,8 +9,8 @@ namespace Testbed.Harness.Runs.Comparing;
 /// </summary>
 internal static class Sweep
 {
-    /// <summary>Most sizes of one sweep.</summary>
-    public const int MostSizes = 16;
+    /// <summary>Maximum sizes of one sweep.</summary>
+    public const int MaxSizes = 16;
 
     /// <summary>The defaults in words.</summary>
     public const string Defaults =
@@ -19,7 +19,7 @@ internal static class Sweep
 
     private const long LoadedBytes = 256L << 20;
     private const long FewestRecords = 64;
-    private const long MostRecords = 300_000;
+    private const long MaxRecords = 300_000;
     private const double BytesPerSecond = 32 << 20;
 
     public static RunSpec DefaultsOf(long valueBytes) => new RunOptions
@@ -27,7 +27,7 @@ internal static class Sweep
         Workload = "a",
         DurationNanos = 10_000_000_000,
         WarmupNanos = 3_000_000_000,
-        Records = Math.Clamp(LoadedBytes / valueBytes, FewestRecords, MostRecords),
+        Records = Math.Clamp(LoadedBytes / valueBytes, FewestRecords, MaxRecords),
         RatePerSecond = Math.Min(Flags.Rate.Default, BytesPerSecond / valueBytes),
     }.Spec.AsDefaults();
 }

@@ -24,7 +24,7 @@ internal sealed record PreparedRun
     /// <summary>Kernel of the erasure code in clients; null for systems without one.</summary>
     public required string? CodecKernel { get; init; }
 
-    /// <summary>The faults as the name of the run's folder says them.</summary>
+    /// <summary>The faults as the name of the run's directory says them.</summary>
     public string FaultWord => Options.UpgradeTo is not null ? PhaseNames.Upgrade
         : Plan.Faults.Count == 0 ? "healthy" : string.Concat(Words());
 

@@ -20,7 +20,7 @@ internal static class RandomFaults
     public static RunOptions Add(ChaosLevel level, RunOptions options, Action<RunOptions> check)
     {
         UsageException.ThrowIf(!options.Faults.IsEmpty,
-            "--chaos draws every fault; leave out --kill, --pause and --fault", Flags.Schedule);
+            "--chaos chooses all faults; leave out --kill, --pause and --fault", Flags.Schedule);
         UsageException.ThrowIf(options.UpgradeTo is not null,
             "--upgrade-to ends every node once; leave --chaos out", Flags.UpgradeTo, Flags.Chaos);
 
@@ -42,14 +42,14 @@ internal static class RandomFaults
             }
         }
 
-        var faults = ChaosDraw.Draw(level, kinds, options.FaultLimits, options.Seed);
+        var faults = RandomSchedule.Draw(level, kinds, options.FaultLimits, options.Seed);
         UsageException.ThrowIf(faults.Count == 0,
             kinds.Count == 0 ? $"--chaos: no fault can come here; {why}" : "--chaos needs a longer --duration",
             Flags.Chaos, Flags.Duration);
         return options with
         {
             Spec = options.Spec.Derive(Flags.Fault, [.. faults.Select(FaultText.Of)]),
-            Notes = [.. options.Notes, $"--chaos {level}: {faults.Count} faults, drawn by seed {options.Seed}"],
+            Notes = [.. options.Notes, $"--chaos {level}: {faults.Count} random faults from seed {options.Seed}"],
         };
     }
 }

@@ -24,10 +24,10 @@ internal static class RunLength
         var nanos = options.DurationNanos;
         if (workload.MaxExecutionSeconds > 0)
         {
-            var most = workload.MaxExecutionSeconds * 1_000_000_000;
-            notes.AddRange(isDurationTyped && most != nanos
+            var max = workload.MaxExecutionSeconds * 1_000_000_000;
+            notes.AddRange(isDurationTyped && max != nanos
                 ? [Overruled("maxexecutiontime", workload.MaxExecutionSeconds, nanos)] : []);
-            nanos = isDurationTyped ? nanos : most;
+            nanos = isDurationTyped ? nanos : max;
         }
 
         long? count = WorkloadChoice.SaysOperationCount(options) && workload.OperationCount > 0

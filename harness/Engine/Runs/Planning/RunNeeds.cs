@@ -13,8 +13,8 @@ namespace Testbed.Harness.Runs.Planning;
 /// </summary>
 internal static class RunNeeds
 {
-    /// <summary>Most that one of our nodes holds.</summary>
-    private const double MostOfNode = 32.0 * (1L << 30);
+    /// <summary>The most that a built-in node holds.</summary>
+    private const double MaxOfNode = 32.0 * (1L << 30);
 
     /// <summary>
     /// Throws <see cref="ClusterStartException"/> with one line where the records cannot fit. The machine of
@@ -31,7 +31,7 @@ internal static class RunNeeds
         }
 
         var stored = StoredBytes(options, workload);
-        Refuse(stored / options.Nodes > MostOfNode, stored / options.Nodes,
+        Refuse(stored / options.Nodes > MaxOfNode, stored / options.Nodes,
             "in each node, and a node holds at most 32 GiB");
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         Refuse(stored > memory, stored, $"of memory in all nodes, and this machine has {Size(memory)}");
@@ -61,12 +61,12 @@ internal static class RunNeeds
         return (double)workload.InsertCount * value * options.System.StoredPerByte(options.Layout, tinyShare);
     }
 
-    /// <summary>Free bytes where a folder is or will be; null: the system does not say.</summary>
-    private static long? FreeBytes(string folder)
+    /// <summary>Free bytes where a directory is or will be; null: the system does not say.</summary>
+    private static long? FreeBytes(string directory)
     {
         try
         {
-            var there = new DirectoryInfo(folder);
+            var there = new DirectoryInfo(directory);
             while (!there.Exists && there.Parent is { } parent)
             {
                 there = parent;

@@ -8,10 +8,10 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>What a run takes from its caller, not from its spec.</summary>
-/// <param name="Folder">Where relative paths begin.</param>
+/// <param name="DirectoryPath">Where relative paths begin.</param>
 /// <param name="ResultsRoot">Where runs are kept unless the spec says so.</param>
 /// <param name="Seed">The seed unless the spec has one.</param>
-internal sealed record RunContext(string Folder, string ResultsRoot, ulong Seed)
+internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulong Seed)
 {
     /// <summary>What <c>TESTBED_NODE_PROGRAM</c> says; it is for the built-in stores alone.</summary>
     public string? NodeProgram { get; init; }
@@ -44,7 +44,7 @@ internal static class RunResolver
     /// <summary>Throws <see cref="UsageException"/> with a line for each thing that is wrong.</summary>
     public static RunOptions Resolve(RunSpec spec, RunContext context)
     {
-        var run = ResolveCluster(ThresholdFile.Load(spec, context.Folder), context);
+        var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
         RunRules.CheckFaults(run);
@@ -55,7 +55,7 @@ internal static class RunResolver
         }
 
         var workload = Blaming(
-            run, each => WorkloadChoice.Resolve(each, context.Folder).Spec, Flags.In(Flags.OfWorkload));
+            run, each => WorkloadChoice.Resolve(each, context.DirectoryPath).Spec, Flags.In(Flags.OfWorkload));
         run = RunLength.Resolve(run with { Spec = WithDefaults(run, workload) }, workload);
         RunRules.CheckLoad(run, workload);
         if (RandomFaults.LevelOf(spec.Get(Flags.Chaos)) is { } level)
@@ -85,9 +85,9 @@ internal static class RunResolver
         [
             .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
             .. kind == ClusterKind.Attach ? [] : (Flag[])[Flags.Certificates],
-            .. system.MostNodes > 0 ? [] : (Flag[])[Flags.BasePort],
+            .. system.MaxNodes > 0 ? [] : (Flag[])[Flags.BasePort],
             .. system.UsesBundledNode ? [] : Flags.OfStores
-                .Where(own => spec.Get(own.Flag) == own.Option.Usual).Select(own => own.Flag),
+                .Where(own => spec.Get(own.Flag) == own.Option.Default).Select(own => own.Flag),
         ];
         spec = spec.Without([.. others.Where(flag => !spec.IsMeant(flag))]);
         if (system.UsesBundledNode && kind is ClusterKind.Process or ClusterKind.Docker
@@ -95,7 +95,7 @@ internal static class RunResolver
             && spec.OriginOf(Flags.NodeProgram) is null or { Kind: OriginKind.File })
         {
             spec = spec.Without(Flags.NodeProgram)
-                .Derive(Flags.NodeProgram, Path.GetFullPath(program, context.Folder));
+                .Derive(Flags.NodeProgram, Path.GetFullPath(program, context.DirectoryPath));
         }
 
         var run = new RunOptions
@@ -120,7 +120,7 @@ internal static class RunResolver
         return run;
     }
 
-    public static int DefaultNodes(SystemDescription system) => Math.Min(5, system.MostNodes);
+    public static int DefaultNodes(SystemDescription system) => Math.Min(5, system.MaxNodes);
 
     /// <summary>The defaults that depend on other options.</summary>
     private static RunSpec WithDefaults(RunOptions run, WorkloadSpec workload)

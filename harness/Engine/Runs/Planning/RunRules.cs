@@ -42,7 +42,7 @@ internal static class RunRules
                 $"{flag.Name} is for {OwnersOf(option)}; {name} has no such option", flag);
             ThrowIf(isAttached && option.OnAttach == AttachRule.Refused,
                 $"{flag.Name} is for nodes to be started; leave it out with --cluster attach", flag);
-            ThrowIf(!isAttached && !system.Options.Contains(option) && spec.Get(flag) != option.Usual,
+            ThrowIf(!isAttached && !system.Options.Contains(option) && spec.Get(flag) != option.Default,
                 option.Refusal, flag);
         }
 
@@ -53,14 +53,14 @@ internal static class RunRules
             return;
         }
 
-        if (system.MostNodes == 0)
+        if (system.MaxNodes == 0)
         {
             Refuse(spec, $"is for nodes to be started, and the description of {name} has no start; leave it out",
                 Flags.Nodes, Flags.BasePort, Flags.NodeProgram);
         }
 
-        ThrowIf(run.Nodes > system.MostNodes,
-            $"--nodes {run.Nodes}: {name} has at most {system.MostNodes} to start", Flags.Nodes);
+        ThrowIf(run.Nodes > system.MaxNodes,
+            $"--nodes {run.Nodes}: {name} has at most {system.MaxNodes} to start", Flags.Nodes);
         ThrowIf(spec.Find(Flags.Level) is { } level && !system.DurabilityLevels.Contains(level),
             $"--durability {run.Durability}: {name} knows {LevelsOf(system)}", Flags.Level);
     }
@@ -90,7 +90,7 @@ internal static class RunRules
             Refuse(run.NodeAccess == Flags.NodeAccess.Default ? spec.Without(Flags.NodeAccess) : spec,
                 "is about containers; add --cluster docker",
                 Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
-            ThrowIf(kind == ClusterKind.Process && system is { MostNodes: 0, NeedsNodes: true },
+            ThrowIf(kind == ClusterKind.Process && system is { MaxNodes: 0, NeedsNodes: true },
                 $"the description of {name} does not say how a node starts: add start, or name nodes that run "
                 + "with --cluster attach --nodes host:port,...");
             return;
@@ -98,7 +98,7 @@ internal static class RunRules
 
         var image = run.NodeImage ?? system.Image;
         ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
-        ThrowIf(!system.CanBeContained, system.MostNodes == 0
+        ThrowIf(!system.CanBeContained, system.MaxNodes == 0
             ? $"the description of {name} has no start, so no container can run it; leave --cluster out"
             : $"a container holds one program, and nodes of {name} need more; leave --cluster out", Flags.Cluster);
         if (!system.UsesBundledNode)
@@ -119,7 +119,7 @@ internal static class RunRules
                 "--node-program: Pods run what is in their image; put it there with: harness image "
                 + "--node-program PATH", Flags.NodeProgram);
             ThrowIf(run.Generators > 0 && system.SourceFile is not null,
-                $"--generators run in Pods, where {system.SourceFile} and what lies beside it are not; leave "
+                $"--generators run in Pods, where {system.SourceFile} and its files are missing; leave "
                 + "--generators out", Flags.Generators);
         }
     }

@@ -10,7 +10,7 @@ namespace Testbed.Harness.Runs.Planning;
 internal static class RunScope
 {
     /// <summary>Its operations, phases and metrics.</summary>
-    public static LimitScope Of(WorkloadSpec workload, FaultPlan plan, RunOptions options)
+    public static ThresholdScope Of(WorkloadSpec workload, FaultPlan plan, RunOptions options)
     {
         var planned = PlannedPhases.Of(plan, 0, options.DurationNanos, options.UpgradeAtNanos)
             .Select(phase => phase.Name).ToHashSet(StringComparer.Ordinal);
@@ -26,7 +26,7 @@ internal static class RunScope
             planned.Add(PhaseNames.Recovered);
         }
 
-        return new LimitScope(
+        return new ThresholdScope(
             workload.Name,
             [.. Enum.GetValues<OperationType>().Where(type => workload.Weights[(int)type] > 0)
                 .Select(OperationNames.Of)],

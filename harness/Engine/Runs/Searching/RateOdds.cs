@@ -2,12 +2,12 @@ namespace Testbed.Harness.Runs.Searching;
 
 /// <summary>A run of a search.</summary>
 /// <param name="Step">Its rate, in steps above the first one.</param>
-/// <param name="IsMet">It kept the limits.</param>
+/// <param name="IsMet">It kept the thresholds.</param>
 internal readonly record struct RateTry(int Step, bool IsMet);
 
 /// <summary>
 /// How likely each step is the highest one that a cluster can keep, given the runs so far (Bayes). Other work
-/// on the machine makes a run worse, never better. So a run that kept the limits rules out all lower steps,
+/// on the machine makes a run worse, never better. So a run that kept the thresholds rules out all lower steps,
 /// but a miss only makes higher ones less likely: it may have been disturbed. Pure.
 /// </summary>
 internal sealed class RateOdds
@@ -29,7 +29,7 @@ internal sealed class RateOdds
     private readonly double[] _chances;
 
     /// <param name="tries">All runs, in their order.</param>
-    /// <param name="best">The highest step at which one kept the limits.</param>
+    /// <param name="best">The highest step at which one kept the thresholds.</param>
     public RateOdds(IReadOnlyList<RateTry> tries, int best)
     {
         // Far lower rates are kept whatever else the machine does, and say nothing of it.

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Testbed.Harness.Runs.Searching;
 
 /// <summary>
-/// Finds the highest rate that keeps some limits. It doubles the rate until one is missed. Then each run
+/// Finds the highest rate that keeps some thresholds. It doubles the rate until one is missed. Then each run
 /// halves what is still likely (<see cref="RateOdds"/>), until hardly a chance is left that the cluster could
 /// keep much more. In the end a second run confirms what was found. Pure.
 /// </summary>
@@ -11,12 +11,12 @@ namespace Testbed.Harness.Runs.Searching;
 internal sealed class RateSearch(double first)
 {
     private const int Doubling = RateOdds.StepsPerDoubling;
-    private const double Most = 10_000_000;
+    private const double Max = 10_000_000;
 
     /// <summary>It ends with this chance that no rate two steps (9 %) above the best can be kept.</summary>
     private const double Sure = 0.97;
 
-    /// <summary>Below the middle, since a run that keeps the limits tells more than a miss.</summary>
+    /// <summary>Below the middle, since a run that keeps the thresholds tells more than a miss.</summary>
     private const double Aim = 0.4;
 
     /// <summary>So often the lowest rate misses before the search says that there is none.</summary>
@@ -26,11 +26,11 @@ internal sealed class RateSearch(double first)
     private const int MissesForLower = 2;
 
     private readonly List<RateTry> _tries = [];
-    private readonly double _least = Math.Min(first, 10);
+    private readonly double _min = Math.Min(first, 10);
     private int? _next = 0;
 
     /// <summary>
-    /// The highest rate that keeps the limits so far; null: none. One run alone may have been lucky, so it is
+    /// The highest rate that keeps the thresholds so far; null: none. One run alone may have been lucky, so it is
     /// the second highest of those that kept them.
     /// </summary>
     public double? Met => RateOf(Kept.Take(2).Cast<int?>().LastOrDefault());
@@ -42,7 +42,7 @@ internal sealed class RateSearch(double first)
     /// <summary>The rate to try next; null: the search is done.</summary>
     public double? Next => RateOf(_next);
 
-    /// <summary>The step of each run that kept the limits, highest first.</summary>
+    /// <summary>The step of each run that kept the thresholds, highest first.</summary>
     private IEnumerable<int> Kept => _tries.Where(run => run.IsMet).Select(run => run.Step).OrderDescending();
 
     /// <summary>Takes what a run at the rate <see cref="Next"/> said.</summary>
@@ -52,7 +52,7 @@ internal sealed class RateSearch(double first)
         _next = Kept.Any() ? Above(Kept.First()) ?? Confirming() : Below(_tries.Min(run => run.Step));
     }
 
-    private int? Below(int lowest) => RateOf(lowest - Doubling) >= _least ? lowest - Doubling
+    private int? Below(int lowest) => RateOf(lowest - Doubling) >= _min ? lowest - Doubling
         : MissesAt(lowest) < MissesForNone ? lowest : null;
 
     /// <summary>Null: nothing higher is worth a run.</summary>
@@ -60,7 +60,7 @@ internal sealed class RateSearch(double first)
     {
         if (Missed is null)
         {
-            return RateOf(best + Doubling) <= Most ? best + Doubling : null;
+            return RateOf(best + Doubling) <= Max ? best + Doubling : null;
         }
 
         var odds = new RateOdds(_tries, best);
@@ -68,7 +68,7 @@ internal sealed class RateSearch(double first)
             ? null : best + Math.Max(1, odds.StepsFor(Aim));
     }
 
-    /// <summary>Null: a second run has kept the limits as close to the best as one will.</summary>
+    /// <summary>Null: a second run has kept the thresholds as close to the best as one will.</summary>
     private int? Confirming()
     {
         var best = Kept.First();

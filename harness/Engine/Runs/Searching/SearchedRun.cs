@@ -10,7 +10,7 @@ namespace Testbed.Harness.Runs.Searching;
 internal static class SearchedRun
 {
     /// <summary>So many runs a search takes, more or less.</summary>
-    public const int UsualCount = 20;
+    public const int TypicalCount = 20;
 
     /// <summary>
     /// The first run of a search; throws <see cref="UsageException"/>. Unless something else is said it is
@@ -31,25 +31,26 @@ internal static class SearchedRun
         UsageException.ThrowIf(options.OperationCount is not null,
             "find-rate measures for a time; -p operationcount=0 leaves out the number of operations");
         UsageException.ThrowIf(
-            options.Thresholds.IsEmpty, "find-rate needs a limit, such as --limit \"read.p99 < 10ms\"");
-        var goodput = options.Thresholds.All.FirstOrDefault(limit => limit.Figure.Unit == LimitUnit.Rate);
+            options.Thresholds.IsEmpty, "find-rate needs a threshold, such as --limit \"read.p99 < 10ms\"");
+        var goodput = options.Thresholds.All.FirstOrDefault(threshold => threshold.Metric.Unit == ThresholdUnit.Rate);
         return goodput is null ? options
             : throw new UsageException($"find-rate looks for the goodput itself; leave out {goodput.Text}");
     }
 
     /// <summary>
-    /// The limits as each run is held against them. One that names no phase has to be kept while all is well
-    /// and while nodes are down; the moments of a fault between them count where a limit names them.
+    /// The thresholds as each run is held against them. One that names no phase has to be kept while all is well
+    /// and while nodes are down; the moments of a fault between them count where a threshold names them.
     /// </summary>
-    public static IReadOnlyList<Limit> LimitsOf(RunOptions options)
+    public static IReadOnlyList<Threshold> LimitsOf(RunOptions options)
     {
         var isDegraded = PlannedPhases.Of(options.CompilePlan(), 0, options.DurationNanos)
             .Any(phase => phase.Name == PhaseNames.Degraded);
         return
         [
-            .. options.Thresholds.All.SelectMany(limit =>
-                isDegraded && limit.Figure.HasPhases && !NamesPhase(limit)
-                    ? [In(limit, PhaseNames.Steady), In(limit, PhaseNames.Degraded)] : (Limit[])[limit]),
+            .. options.Thresholds.All.SelectMany(threshold =>
+                isDegraded && threshold.Metric.HasPhases && !NamesPhase(threshold)
+                    ? [In(threshold, PhaseNames.Steady), In(threshold,
+                        PhaseNames.Degraded)] : (Threshold[])[threshold]),
         ];
     }
 
@@ -57,20 +58,20 @@ internal static class SearchedRun
     /// <param name="options">The search.</param>
     /// <param name="rate">Operations offered per second.</param>
     /// <param name="number">How many runs were before it.</param>
-    /// <param name="folder">Where the search keeps its runs.</param>
-    public static RunOptions At(RunOptions options, double rate, int number, string folder) => options with
+    /// <param name="directory">Where the search keeps its runs.</param>
+    public static RunOptions At(RunOptions options, double rate, int number, string directory) => options with
     {
         Spec = options.Spec.Without(Flags.Results),
         RatePerSecond = rate,
         Seed = options.Seed + (ulong)number,
         Thresholds = new Thresholds { Limits = LimitsOf(options) },
-        ResultsRoot = folder,
+        ResultsRoot = directory,
         Report = false,
     };
 
-    private static bool NamesPhase(Limit limit) =>
-        limit.Text.Contains(" in ", StringComparison.OrdinalIgnoreCase);
+    private static bool NamesPhase(Threshold threshold) =>
+        threshold.Text.Contains(" in ", StringComparison.OrdinalIgnoreCase);
 
-    private static Limit In(Limit limit, string phase) =>
-        limit with { Text = $"{limit.Text} in {phase}", Phase = phase };
+    private static Threshold In(Threshold threshold, string phase) =>
+        threshold with { Text = $"{threshold.Text} in {phase}", Phase = phase };
 }

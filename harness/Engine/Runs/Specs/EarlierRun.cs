@@ -25,20 +25,20 @@ internal sealed class EarlierRun
 
     private readonly Manifest _manifest;
     private readonly RunSpec _given;
-    private readonly string _folder;
+    private readonly string _directory;
     private readonly Origin _origin;
     private readonly List<string> _differences = [];
 
     /// <summary>Throws <see cref="UsageException"/> or <see cref="ResultsException"/>.</summary>
     /// <param name="run">The run.</param>
     /// <param name="given">What is said now; it comes before what was said then.</param>
-    /// <param name="folder">Where relative paths begin.</param>
+    /// <param name="directory">Where relative paths begin.</param>
     /// <param name="readArguments">The options of a manifest that has no spec, by name.</param>
     public EarlierRun(
-        RunFolder run, RunSpec given, string folder,
+        RunDirectory run, RunSpec given, string directory,
         Func<Manifest, IEnumerable<(string Name, string Text)>> readArguments)
     {
-        (_manifest, _given, _folder) = (run.ReadManifest(), given, folder);
+        (_manifest, _given, _directory) = (run.ReadManifest(), given, directory);
         _origin = new Origin(OriginKind.EarlierRun, _manifest.RunId);
         var store = given.Has(Flags.Strategy) ? null : StoredDescription(run);
         var stored = _manifest.Spec?.SelectMany(option => option.Value.Select(
@@ -49,7 +49,7 @@ internal sealed class EarlierRun
                 $"{_manifest.RunId} cannot be made again: harness run has no option {said.Name}")
             where given.Admits(flag) && !(flag == Flags.Strategy && store is not null)
             select new FlagText(flag, said.Text, _origin);
-        var then = RunSpec.Read(texts, folder).OfRun;
+        var then = RunSpec.Read(texts, directory).OfRun;
         then = store is null ? then : then.With(Flags.Strategy, store, _origin);
         Spec = given.Over(WithProgram(WithThresholds(WithProperties(WithFaults(then)))));
     }
@@ -115,7 +115,7 @@ internal sealed class EarlierRun
     /// <summary>
     /// The description that the run kept, where its file no longer says the same; else null.
     /// </summary>
-    private ExternalSystem? StoredDescription(RunFolder run)
+    private ExternalSystem? StoredDescription(RunDirectory run)
     {
         var kept = run.In(RunManifest.DescriptionName);
         if (Recorded("system_file") is not { } path || !File.Exists(kept))
@@ -166,7 +166,7 @@ internal sealed class EarlierRun
             .. WorkloadChoice.Shorthands.Where(each => all.Has(each.Flag)).Select(each => each.Property),
         ];
         var kept = before.Where(p => said.Contains(p.Key)).ToDictionary();
-        var now = WorkloadChoice.Resolve(new RunOptions { Workload = file, Properties = kept }, _folder)
+        var now = WorkloadChoice.Resolve(new RunOptions { Workload = file, Properties = kept }, _directory)
             .Spec.Properties;
         var changed = now
             .Where(p => !said.Contains(p.Key) && before.GetValueOrDefault(p.Key, p.Value) != p.Value
@@ -201,7 +201,7 @@ internal sealed class EarlierRun
         _differences.AddRange(replaced.Count > 0 ? [$"no longer checked: {string.Join(", ", replaced)}"] : []);
         then = then.Without([.. new Flag[] { Flags.Threshold, Flags.ThresholdFiles }.Where(_given.Has)]);
         return !then.Has(Flags.ThresholdFiles) || IsUnchanged(string.Join(" or ", files), () => files
-            .SelectMany(file => ThresholdFile.Read(file, _folder)).Select(l => l.Text).SequenceEqual(ofFiles))
+            .SelectMany(file => ThresholdFile.Read(file, _directory)).Select(l => l.Text).SequenceEqual(ofFiles))
             ? then : then.Without(Flags.ThresholdFiles).With(Flags.Threshold,
                 [.. then.Get(Flags.Threshold), .. ofFiles.Select(text => Forms.Threshold.Read(text, ""))],
                 _origin);
@@ -230,11 +230,11 @@ internal sealed class EarlierRun
         var now = File.Exists(before) ? before : null;
         if (before != now)
         {
-            _differences.Add($"the node program {before} is gone, and the one beside the harness runs");
+            _differences.Add($"the node program {before} is gone, and the one next to the harness runs");
         }
         else if (IsNewer(now))
         {
-            _differences.Add($"the node program {now ?? "beside the harness"} was built since");
+            _differences.Add($"the node program {now ?? "next to the harness"} was built since");
         }
 
         if (NodeBuild.Kind(now) is var kind && kind != _manifest.NodeBuild)

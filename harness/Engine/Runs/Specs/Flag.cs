@@ -45,13 +45,13 @@ internal abstract record Flag(string Name, string Help)
 
     /// <summary>Reads one value; throws <see cref="UsageException"/> with one line.</summary>
     /// <param name="text">The value as it was written.</param>
-    /// <param name="folder">Where relative paths begin.</param>
+    /// <param name="directory">Where relative paths begin.</param>
     /// <param name="name">The name that was used, if it is the alias.</param>
-    public object Read(string text, string folder, string? name = null)
+    public object Read(string text, string directory, string? name = null)
     {
         try
         {
-            return Form.ReadBoxed(text, folder);
+            return Form.ReadBoxed(text, directory);
         }
         catch (FormatException e)
         {

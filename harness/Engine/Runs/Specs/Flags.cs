@@ -18,7 +18,7 @@ internal static class Flags
     /// <summary>Titles of the help. Those of Output leave the run as it is, and are not stored.</summary>
     public const string OfCluster = "Cluster", OfContainers = "Containers", OfKubernetes = "Kubernetes",
         OfWorkload = "Workload", OfLoad = "Load", OfFaults = "Faults", OfUpgrade = "Upgrade",
-        OfResults = "Results", OfLimits = "Limits", OfOutput = "Output";
+        OfResults = "Results", OfThresholds = "Thresholds", OfOutput = "Output";
 
     private const int MaxNodes = 32;
 
@@ -28,7 +28,7 @@ internal static class Flags
         "--strategy", Forms.Store,
         $"Store to run: {string.Join(", ", KnownSystems.All.Select(s => $"{s.Name} ({s.Kind})"))}, another "
         + "that 'harness systems' shows, or a file that describes yours.")
-    { Alias = "--system", Default = KnownSystems.Usual });
+    { Alias = "--system", Default = KnownSystems.Default });
 
     public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", Forms.Nodes(MaxNodes),
         "Number of nodes; for run --cluster attach the addresses of all.", text: "5, or n of --code");
@@ -39,15 +39,15 @@ internal static class Flags
 
     public static readonly Flag<Durability> Level = Add(OfCluster, "--durability",
         Forms.Choice(Enum.GetValues<Durability>(), level => level.Word()),
-        "When a write counts: in the node's memory, in the operating system's hands, or on the disk.",
+        "When a write is acknowledged: in the node's memory, in the page cache (os), or on disk (fsync).",
         text: "memory, where the store has that level");
 
     /// <summary>The options that stores declare for themselves.</summary>
     public static readonly IReadOnlyList<(SystemOption Option, Flag<string> Flag)> OfStores =
         [.. KnownSystems.Options.Select(option => (option, Add(OfCluster, option.Name,
             option.Words.Count > 0 ? Forms.Word([.. option.Words]) : Forms.Of("SIZE", text =>
-                Forms.Size(option.Least, option.Most).Read(text, "").ToString(CultureInfo.InvariantCulture)),
-            option.Help, option.Usual!)))];
+                Forms.Size(option.Min, option.Max).Read(text, "").ToString(CultureInfo.InvariantCulture)),
+            option.Help, option.Default!)))];
 
     public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
         "First port of nodes that are processes, the rest follow.", text: "free ports");
@@ -55,7 +55,7 @@ internal static class Flags
     public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.WholePath("PATH"),
         "Program of the nodes, such as another build.",
         text: "that of the store's description; for the built-in stores TESTBED_NODE_PROGRAM, or the one "
-            + "beside the harness");
+            + "next to the harness");
 
     public static readonly Flag<bool> Tls = Add(OfCluster, "--tls", Forms.Switch,
         "Built-in stores: mTLS between nodes, clients and harness, with a certificate made for the cluster. "
@@ -112,7 +112,7 @@ internal static class Flags
 
     public static readonly Flag<IReadOnlyDictionary<string, string>> Properties = Add(
         OfWorkload, new Flag<IReadOnlyDictionary<string, string>>(
-            "--property", Forms.Pairs, "Sets one property of the workload; may come many times.")
+            "--property", Forms.Pairs, "Sets one property of the workload; repeatable.")
         { Alias = "-p", AddsUp = true, Default = new Dictionary<string, string>() });
 
     public static readonly Flag<long> Records = Add(OfWorkload, "--records", Forms.Count(1, 1_000_000_000),
@@ -132,12 +132,12 @@ internal static class Flags
         "Logical clients.", 64);
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
-        Forms.Number(1, Load.Connections.Most),
+        Forms.Number(1, Load.Connections.Max),
         "Clients of the store that share the load and know nothing of each other, such as who leads; so many "
         + "in each generator.", 1);
 
     public static readonly Flag<int> Generators = Add(OfLoad, "--generators",
-        Forms.Number(1, RunOptions.MostGenerators),
+        Forms.Number(1, RunOptions.MaxGenerators),
         "Processes, or Pods on Kubernetes, that share the load, each with records of its own.",
         text: "the harness itself");
 
@@ -146,10 +146,10 @@ internal static class Flags
         "as long as operationcount or maxexecutiontime of your property file say, or 30s");
 
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
-        "Time before it that is not measured.", 5_000_000_000);
+        "Warm-up before the measured time.", 5_000_000_000);
 
     public static readonly Flag<long> Timeout = Add(OfLoad, "--timeout", Forms.Latency,
-        "When an operation is given up.", 1_000_000_000);
+        "Timeout of an operation.", 1_000_000_000);
 
     // Half of the 100 ms windows of reports: a late operation stays in its window or the next.
     public static readonly Flag<long> MaxLag = Add(OfLoad, "--max-lag", Forms.Latency,
@@ -190,7 +190,7 @@ internal static class Flags
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
         Forms.Text("KIND:TARGET@AT [for TIME] [every TIME] [in PHASE]").Many(),
         $"One fault, such as \"pause:leader@10s for 5s\"; KIND is {FaultKinds.AllNames} (some for the built-in "
-        + "stores only), TARGET a node number, any, all, leader or follower; may come many times.", []);
+        + "stores only), TARGET a node number, any, all, leader or follower; repeatable.", []);
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more nodes away at once than the cluster tolerates.");
@@ -209,7 +209,7 @@ internal static class Flags
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
         Forms.Text("TEXT").Many(),
-        "Shown by list; report, check, compare and rerun find the run by it; may come many times.", []);
+        "Shown by list; report, check, compare and rerun find the run by it; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,
         "Stops at the first violation of linearizability, heals, and keeps what there is.");
@@ -217,28 +217,28 @@ internal static class Flags
     public static readonly Flag<bool> NoReport = Add(OfResults, "--no-report", Forms.Switch,
         "Leaves out the page and the charts.");
 
-    public static readonly Flag<IReadOnlyList<Limit>> Threshold = Add(
-        OfLimits, new Flag<IReadOnlyList<Limit>>(
+    public static readonly Flag<IReadOnlyList<Threshold>> Threshold = Add(
+        OfThresholds, new Flag<IReadOnlyList<Threshold>>(
         "--limit", Forms.Threshold.Many(),
         "A threshold: exit code 1 when it is missed. LIMIT is a metric, one of < <= > >=, a value, and a phase "
         + "where not the whole measured time counts, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in "
-        + "degraded\" or, against phase steady, \"write.p99 < 3x in degraded\"; may come many times. Metrics: "
-        + string.Join(", ", LimitFigures.Alike.Select(alike => alike.Names)) + ".")
+        + "degraded\" or, against phase steady, \"write.p99 < 3x in degraded\"; repeatable. Metrics: "
+        + string.Join(", ", ThresholdMetrics.Alike.Select(alike => alike.Names)) + ".")
     { AddsUp = true, Default = [] });
 
     public static readonly Flag<IReadOnlyList<string>> ThresholdFiles = Add(
-        OfLimits, new Flag<IReadOnlyList<string>>(
+        OfThresholds, new Flag<IReadOnlyList<string>>(
             "--limits", Forms.WholePath("FILE").Many(),
             "Such thresholds from a file, one on each line; # begins a comment.")
         { AddsUp = true, Default = [] });
 
-    public static readonly Flag<long> MaxReadP99 = Add(OfLimits, "--max-read-p99", Forms.Latency,
+    public static readonly Flag<long> MaxReadP99 = Add(OfThresholds, "--max-read-p99", Forms.Latency,
         "Short for --limit \"reads.p99 <= TIME\".");
 
-    public static readonly Flag<long> MaxWriteP99 = Add(OfLimits, "--max-write-p99", Forms.Latency,
+    public static readonly Flag<long> MaxWriteP99 = Add(OfThresholds, "--max-write-p99", Forms.Latency,
         "Short for --limit \"writes.p99 <= TIME\".");
 
-    public static readonly Flag<double> MinGoodput = Add(OfLimits, "--min-goodput", Forms.MinRate,
+    public static readonly Flag<double> MinGoodput = Add(OfThresholds, "--min-goodput", Forms.MinRate,
         "Short for --limit \"goodput >= N\".");
 
     public static readonly Flag<bool> Quiet = Add(OfOutput, "--quiet", Forms.Switch,

@@ -68,16 +68,16 @@ internal static class Forms
         Join = (first, second) => first.Where(p => !second.ContainsKey(p.Key)).Concat(second).ToDictionary(),
     };
 
-    public static ValueForm<Limit> Threshold { get; } = Of("LIMIT", text =>
-        LimitText.TryParse(text, Suggestions.Hint, out var limit, out var why) ? limit
+    public static ValueForm<Threshold> Threshold { get; } = Of("LIMIT", text =>
+        ThresholdText.TryParse(text, Suggestions.Hint, out var limit, out var why) ? limit
             : throw new UsageException(TableLayout.Printable($"--limit \"{text}\": {why}")),
         limit => limit.Text);
 
     /// <summary>A store by its name, or by the file that describes it.</summary>
     public static ValueForm<SystemDescription> Store { get; } = new(
         "NAME|FILE",
-        (text, folder) => KnownSystems.Find(text.ToLowerInvariant())
-            ?? (Whole(text, folder) is var path && File.Exists(path) ? ExternalSystems.Load(path)
+        (text, directory) => KnownSystems.Find(text.ToLowerInvariant())
+            ?? (Whole(text, directory) is var path && File.Exists(path) ? ExternalSystems.Load(path)
                 : throw Wrong(
                 text, $"is not {string.Join(", ", StoreNames)}, nor a file that describes a system"
                     + Suggestions.Hint(text.ToLowerInvariant(), StoreNames))),
@@ -103,7 +103,7 @@ internal static class Forms
     /// <summary>The same for a file that must be there.</summary>
     public static ValueForm<string> ExistingFile(string placeholder) => new(
         placeholder,
-        (text, folder) => Whole(text, folder) is var path && File.Exists(path)
+        (text, directory) => Whole(text, directory) is var path && File.Exists(path)
             ? path : throw new FormatException($"there is no file {path}"),
         path => [path]);
 
@@ -166,8 +166,8 @@ internal static class Forms
 
     public static FormatException Wrong(string text, string why) => new($"'{text}' {why}");
 
-    private static string Whole(string path, string folder) =>
-        path.Contains('\0') ? throw Wrong(path, "is no path") : Path.GetFullPath(path, folder);
+    private static string Whole(string path, string directory) =>
+        path.Contains('\0') ? throw Wrong(path, "is no path") : Path.GetFullPath(path, directory);
 
     private static long Whole(string text, long min, long max) =>
         Quantity.TryCount(text, out var number) && number >= min && number <= max ? number

@@ -11,23 +11,23 @@ internal static class ThresholdFile
     private static readonly char[] Wrapping = [' ', '\t', '\u00a0', '"', '\'', ',', ';'];
 
     /// <summary>The spec with the thresholds of its files beside the others.</summary>
-    public static RunSpec Load(RunSpec spec, string folder) => !spec.Has(Flags.ThresholdFiles) ? spec
+    public static RunSpec Load(RunSpec spec, string directory) => !spec.Has(Flags.ThresholdFiles) ? spec
         : spec.Derive(Flags.Threshold,
             [.. spec.Get(Flags.Threshold),
-                .. spec.Get(Flags.ThresholdFiles).SelectMany(f => Read(f, folder))]);
+                .. spec.Get(Flags.ThresholdFiles).SelectMany(f => Read(f, directory))]);
 
     /// <summary>Throws <see cref="UsageException"/> with a line for each mistake.</summary>
-    public static List<Limit> Read(string path, string folder)
+    public static List<Threshold> Read(string path, string directory)
     {
-        var name = Path.GetDirectoryName(path) == folder ? Path.GetFileName(path) : path;
-        var (limits, errors) = (new List<Limit>(), new List<string>());
+        var name = Path.GetDirectoryName(path) == directory ? Path.GetFileName(path) : path;
+        var (thresholds, errors) = (new List<Threshold>(), new List<string>());
         foreach (var (place, line) in TypedFile.Lines(
-            name, TypedFile.Read(Flags.ThresholdFiles, name, folder)))
+            name, TypedFile.Read(Flags.ThresholdFiles, name, directory)))
         {
             var text = line.Split('#')[0].Trim(Wrapping);
-            if (LimitText.TryParse(text, Suggestions.Hint, out var limit, out var why))
+            if (ThresholdText.TryParse(text, Suggestions.Hint, out var threshold, out var why))
             {
-                limits.Add(limit);
+                thresholds.Add(threshold);
             }
             else if (text.Length > 0)
             {
@@ -36,9 +36,9 @@ internal static class ThresholdFile
         }
 
         UsageException.ThrowIf(errors.Count > 0, string.Join('\n', errors));
-        UsageException.ThrowIf(limits.Count == 0,
-            $"--limits: {name} has no limit; write one on each line, such as read.p99 < 20ms",
+        UsageException.ThrowIf(thresholds.Count == 0,
+            $"--limits: {name} has no threshold; write one on each line, such as read.p99 < 20ms",
             Flags.ThresholdFiles);
-        return limits;
+        return thresholds;
     }
 }

@@ -12,17 +12,17 @@ internal static class TypedFile
     /// <summary>The text; throws <see cref="UsageException"/> with one line.</summary>
     /// <param name="option">The option that names the file.</param>
     /// <param name="path">The file as it was typed.</param>
-    /// <param name="folder">Where relative paths begin.</param>
-    public static string Read(Flag option, string path, string folder)
+    /// <param name="directory">Where relative paths begin.</param>
+    public static string Read(Flag option, string path, string directory)
     {
-        if (Directory.Exists(Path.Combine(folder, path)))
+        if (Directory.Exists(Path.Combine(directory, path)))
         {
             throw Wrong("is a directory; name a file");
         }
 
         try
         {
-            return SavedText.ReadShort(Path.GetFullPath(path, folder), MaxKibibytes, Wrong);
+            return SavedText.ReadShort(Path.GetFullPath(path, directory), MaxKibibytes, Wrong);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -32,7 +32,7 @@ internal static class TypedFile
         UsageException Wrong(string why) => new($"{option.Name}: {path} {why}", option);
     }
 
-    /// <summary>The lines of a text that say something, with their places: no comments, no blanks.</summary>
+    /// <summary>The lines of a text that say something, with their places: no comments, no blank lines.</summary>
     /// <param name="file">What places call the file.</param>
     /// <param name="text">Its text.</param>
     public static IEnumerable<(string Place, string Line)> Lines(string file, string text) =>

@@ -11,7 +11,7 @@ internal abstract record ValueForm(string Placeholder)
 
     public abstract bool IsRepeatable { get; }
 
-    public abstract object ReadBoxed(string text, string folder);
+    public abstract object ReadBoxed(string text, string directory);
 
     public abstract IEnumerable<string> WriteBoxed(object value);
 
@@ -35,7 +35,7 @@ internal sealed record ValueForm<T>(
 
     public override bool IsRepeatable => Join is not null;
 
-    public override object ReadBoxed(string text, string folder) => Read(text, folder)!;
+    public override object ReadBoxed(string text, string directory) => Read(text, directory)!;
 
     public override IEnumerable<string> WriteBoxed(object value) => Write((T)value);
 
@@ -43,7 +43,7 @@ internal sealed record ValueForm<T>(
 
     /// <summary>The form of an option that may be given many times.</summary>
     public ValueForm<IReadOnlyList<T>> Many() =>
-        new(Placeholder, (text, folder) => [Read(text, folder)], values => values.SelectMany(Write))
+        new(Placeholder, (text, directory) => [Read(text, directory)], values => values.SelectMany(Write))
         {
             Join = (first, second) => [.. first, .. second],
         };
@@ -51,7 +51,7 @@ internal sealed record ValueForm<T>(
     /// <summary>The form of several values with commas between.</summary>
     public ValueForm<IReadOnlyList<T>> List(string placeholder) => new(
         placeholder,
-        (text, folder) =>
-            [.. text.Split(',', StringSplitOptions.TrimEntries).Select(one => Read(one, folder))],
+        (text, directory) =>
+            [.. text.Split(',', StringSplitOptions.TrimEntries).Select(one => Read(one, directory))],
         values => [string.Join(',', values.SelectMany(Write))]);
 }

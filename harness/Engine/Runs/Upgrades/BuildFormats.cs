@@ -13,7 +13,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
 {
     private const string Schema = "testbed.formats/1";
     private const string NotAsked = "testbed-node: unknown option";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Builds that do not know the question have the formats of the first release.</summary>
     private static readonly BuildFormats FirstRelease = new(6, new Dictionary<string, IReadOnlyList<int>>
@@ -89,9 +89,9 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
 
     private static async Task<BuildFormats> AskAsync(string? program, string core, CancellationToken cancel)
     {
-        var name = program ?? "the node program beside the harness";
+        var name = program ?? "the node program next to the harness";
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(WaitTimeout);
         try
         {
             var result = await ProgramRun.RunAsync(

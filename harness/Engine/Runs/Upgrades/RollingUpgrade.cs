@@ -7,12 +7,12 @@ namespace Testbed.Harness.Runs.Upgrades;
 
 /// <summary>
 /// Restarts the nodes with another build while the load goes on, as an operator would: one by one, the next
-/// once the one before it holds its share of the data again.
+/// once the one before it has caught up of the data again.
 /// </summary>
 /// <param name="options">The run; it has a build to upgrade to.</param>
 /// <param name="cluster">Its nodes.</param>
 /// <param name="tracker">Is told of each restart.</param>
-/// <param name="watch">Knows which nodes hold their share again.</param>
+/// <param name="watch">Knows which nodes have caught up again.</param>
 /// <param name="nowNanos">The run's clock.</param>
 /// <param name="time">What delays wait on; null for the system's.</param>
 internal sealed class RollingUpgrade(
@@ -33,12 +33,12 @@ internal sealed class RollingUpgrade(
     private string? _failure;
 
     /// <summary>What became of it.</summary>
-    public UpgradeFigures Figures =>
+    public UpgradeMetrics Metrics =>
         new(_from, _to, options.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
 
     /// <summary>Why the run says nothing of a whole upgrade; null: it was one.</summary>
     public string? Unfinished => _upgraded == options.Nodes ? null
-        : FormattableString.Invariant($"{_upgraded} of {options.Nodes} nodes held their share with the other build: ")
+        : FormattableString.Invariant($"{_upgraded} of {options.Nodes} nodes caught up on the new build: ")
             + (_failure ?? "the measured time was over; give more with --duration");
 
     /// <summary>The restarts, as a plan that names them; each comes when the one before it is done.</summary>

@@ -27,7 +27,7 @@ internal sealed class EccSystem : OwnNodeSystem
     {
         Name = "--rebuild-rate",
         Key = "rebuild_bytes_per_second",
-        Help = "Most bytes per second that an ecc node reads from others to rebuild what it lost. [default: 128MiB]",
+        Help = "Maximum bytes per second that an ecc node reads from others to rebuild what it lost. [default: 128MiB]",
         Refusal = "--rebuild-rate is for --strategy ecc; raft sends snapshots",
     };
 

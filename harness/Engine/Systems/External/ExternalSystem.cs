@@ -54,11 +54,11 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override IReadOnlyList<Durability> DurabilityLevels => [.. file.Levels.Select(l => l.Level)];
 
     /// <inheritdoc/>
-    public override int MostNodes => file.MostNodes;
+    public override int MaxNodes => file.MaxNodes;
 
     /// <inheritdoc/>
     public override bool CanBeContained =>
-        file.Files.Count + file.Sidecars.Count == 0 && file.Shell is null && file.MostNodes > 0;
+        file.Files.Count + file.Sidecars.Count == 0 && file.Shell is null && file.MaxNodes > 0;
 
     /// <inheritdoc/>
     public override bool NeedsNodes => file.Client.Kind.NeedsNodes;
@@ -155,7 +155,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string?> Environment(NodeStart node)
     {
-        var values = Values(node.Places, node.Node, node.DataFolder, node.Seed);
+        var values = Values(node.Places, node.Node, node.DataDirectory, node.Seed);
         return file.Environment.ToDictionary(
             v => v.Key, v => v.Value is null ? null : Placeholders.Expand(v.Value, values));
     }
@@ -163,7 +163,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string> Files(NodeStart node)
     {
-        var values = Values(node.Places, node.Node, node.DataFolder, node.Seed);
+        var values = Values(node.Places, node.Node, node.DataDirectory, node.Seed);
         return file.Files.ToDictionary(
             f => f.Key, f => Placeholders.Expand(f.Value, values), StringComparer.Ordinal);
     }
@@ -328,7 +328,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     private IReadOnlyList<string> Expanded(IReadOnlyList<string> words, NodeStart node)
     {
-        var values = Values(node.Places, node.Node, node.DataFolder, node.Seed);
+        var values = Values(node.Places, node.Node, node.DataDirectory, node.Seed);
         return [.. words.Select(word => Placeholders.Expand(word, values))];
     }
 

@@ -8,13 +8,13 @@ internal static class ProgramSearch
 
     /// <summary>The whole path of a program; null when there is none.</summary>
     /// <param name="program">A name, or a path.</param>
-    /// <param name="folder">Where paths begin; also what {here} stands for.</param>
-    public static string? Find(string program, string folder)
+    /// <param name="directory">Where paths begin; also what {here} stands for.</param>
+    public static string? Find(string program, string directory)
     {
-        program = program.Replace("{here}", folder, StringComparison.Ordinal);
+        program = program.Replace("{here}", directory, StringComparison.Ordinal);
         if (program.Contains('/', StringComparison.Ordinal) || Path.IsPathRooted(program))
         {
-            return Runnable(Path.GetFullPath(program, folder));
+            return Runnable(Path.GetFullPath(program, directory));
         }
 
         var tools = Path.Combine(
@@ -26,8 +26,8 @@ internal static class ProgramSearch
     }
 
     /// <summary>A command with its program's whole path, where there is one.</summary>
-    public static IReadOnlyList<string> Command(IReadOnlyList<string> words, string folder) =>
-        [Find(words[0], folder) ?? words[0], .. words.Skip(1)];
+    public static IReadOnlyList<string> Command(IReadOnlyList<string> words, string directory) =>
+        [Find(words[0], directory) ?? words[0], .. words.Skip(1)];
 
     private static string? Runnable(string path) =>
         OperatingSystem.IsWindows()

@@ -7,7 +7,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// An external store, as a JSON file describes it (docs/SYSTEMS.md). Those that come with this program are
+/// An external store, as a JSON file describes it (docs/guides/test-your-store.md). Those that come with this program
+/// are
 /// such files, too.
 /// </summary>
 internal sealed record SystemFile
@@ -49,8 +50,8 @@ internal sealed record SystemFile
     /// <summary>What a reader of comparisons should know; null: nothing.</summary>
     public string? Notes { get; init; }
 
-    /// <summary>Most nodes of a cluster; 0: the file does not say how one starts.</summary>
-    public required int MostNodes { get; init; }
+    /// <summary>Maximum nodes of a cluster; 0: the file does not say how one starts.</summary>
+    public required int MaxNodes { get; init; }
 
     /// <summary>The program of a node; empty where none starts.</summary>
     public required string Program { get; init; }
@@ -164,7 +165,7 @@ internal sealed record SystemFile
             Install = whole["install"]?.AsText(),
             IsLinearizable = ReadPromise(whole),
             Notes = whole["notes"]?.AsText(),
-            MostNodes = start is null ? 0 : ReadNodes(whole["nodes"]),
+            MaxNodes = start is null ? 0 : ReadNodes(whole["nodes"]),
             Program = start is null ? "" : (start["program"] ?? throw start.Wrong("needs a program")).AsText(),
             Arguments = start?["arguments"]?.AsWords() ?? [],
             Shell = start?["shell"]?.AsText(),
@@ -205,8 +206,8 @@ internal sealed record SystemFile
 
     private static int ReadNodes(JsonPart? nodes) =>
         nodes is null ? MaxNodesOfAll
-        : int.TryParse(nodes.AsText(), CultureInfo.InvariantCulture, out var most)
-            && most is >= 1 and <= MaxNodesOfAll ? most
+        : int.TryParse(nodes.AsText(), CultureInfo.InvariantCulture, out var max)
+            && max is >= 1 and <= MaxNodesOfAll ? max
         : throw nodes.Wrong($"is '{nodes.Text}', not a whole number from 1 to {MaxNodesOfAll}");
 
     private static IReadOnlyList<(Durability Level, IReadOnlyList<string> Arguments)> ReadLevels(
@@ -269,7 +270,7 @@ internal sealed record ClientPart(ClientKind Kind)
         return new ClientPart(kind)
         {
             Command = part["program"] is { } program ? [program.AsText(), .. part["arguments"]?.AsWords() ?? []]
-                : kind.NeedsProgram ? throw part.Wrong("needs a program that talks to the store; see docs/CLIENTS.md")
+                : kind.NeedsProgram ? throw part.Wrong("needs a program that talks to the store; see docs/guides/write-a-client.md")
                 : [],
             Settings = kind.Settings.Where(setting => settings?[setting] is not null)
                 .ToDictionary(setting => setting, setting => settings![setting]!.AsText()),

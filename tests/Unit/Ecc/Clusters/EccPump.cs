@@ -182,9 +182,9 @@ internal sealed class EccPump
         }
     }
 
-    internal void RunUntil(Func<bool> done, long limitMicros)
+    internal void RunUntil(Func<bool> done, long timeoutMicros)
     {
-        var end = Now + limitMicros;
+        var end = Now + timeoutMicros;
         var sinceCheck = 0;
         while (!done())
         {

@@ -75,13 +75,13 @@ public sealed class FullNodeTests(ITestOutputHelper output)
         var put = pump.Clients[0].Execute(KvKind.Put, PumpClient.KeyBytes(0), value);
         Assert.Equal((Outcome.Ok, true), (put.Outcome, put.Degraded));
         pump.RunFor(3_000_000);
-        Assert.Equal((1, 0), (Figure("missing_elements"), Figure("fills")));
+        Assert.Equal((1, 0), (Metric("missing_elements"), Metric("fills")));
         full.Store.LimitBytes = 1_000_000;
         pump.RunUntilQuiet();
-        Assert.Equal(0, Figure("missing_elements"));
+        Assert.Equal(0, Metric("missing_elements"));
         Assert.Equal(value, pump.Clients[0].Execute(KvKind.Get, PumpClient.KeyBytes(0)).Value.ToArray());
 
-        long Figure(string name) => StatusProbe.Of(full.Core!.Report)[name];
+        long Metric(string name) => StatusProbe.Of(full.Core!.Report)[name];
     }
 
     [Fact]

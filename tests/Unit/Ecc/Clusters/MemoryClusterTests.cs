@@ -17,7 +17,7 @@ public sealed class MemoryClusterTests(ITestOutputHelper output)
         {
             Seed = 5, Faults = false, Volatile = isVolatile, Keys = 40, DelayMicros = 400, Clients = 1,
             RebuildBytesPerSecond = rebuildBytesPerSecond, OrphanAgeMicros = orphanAgeMicros,
-            LeastHedgeMicros = minHedgeMicros,
+            MinHedgeMicros = minHedgeMicros,
         });
         Fill(pump);
         return pump;

@@ -30,7 +30,7 @@ internal sealed class PumpClient : IClientOutput
             MaxInFlight = Slots,
             TinyValueBytes = 16,
             FixedWidth = pump.Settings.FixedWidth,
-            LeastHedgeMicros = pump.Settings.LeastHedgeMicros,
+            MinHedgeMicros = pump.Settings.MinHedgeMicros,
         });
     }
 

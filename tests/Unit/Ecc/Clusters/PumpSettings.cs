@@ -21,7 +21,7 @@ internal sealed record PumpSettings
     internal long? DelayMicros { get; init; }
 
     /// <summary>Least time before clients ask further nodes, ask again or step down.</summary>
-    internal long LeastHedgeMicros { get; init; }
+    internal long MinHedgeMicros { get; init; }
 
     /// <summary>Puts code at width k or not at all.</summary>
     internal bool FixedWidth { get; init; }
@@ -35,7 +35,7 @@ internal sealed record PumpSettings
     /// <summary>Age at which a pre-write is taken for one that its writer left behind.</summary>
     internal long OrphanAgeMicros { get; init; } = 60_000_000;
 
-    /// <summary>Most bytes of pre-writes that a node holds without their being finalised.</summary>
+    /// <summary>Maximum bytes of pre-writes that a node holds without their being finalised.</summary>
     internal long PendingBytesLimit { get; init; } = long.MaxValue;
 
     /// <summary>Bytes per second that an empty node reads.</summary>

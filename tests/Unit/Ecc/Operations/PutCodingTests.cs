@@ -78,7 +78,7 @@ public sealed class PutCodingTests
         }
 
         Round();
-        Assert.Equal(0, Allocation.Least(Round));
+        Assert.Equal(0, Allocation.Min(Round));
         Assert.Equal(client.Engine.Counters.Operations, client.Engine.Counters.WritesOfWidth[dataElements]);
     }
 

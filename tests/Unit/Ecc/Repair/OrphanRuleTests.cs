@@ -282,13 +282,13 @@ public sealed class OrphanRuleTests
     public void There_are_only_so_many_fences_and_a_writer_beyond_them_keeps_its_orphans()
     {
         var table = new FenceTable(log: null);
-        for (var client = 0U; client < EccFences.Most; client++)
+        for (var client = 0U; client < EccFences.Max; client++)
         {
             Assert.True(table.Raise(client, 5));
         }
 
-        Assert.False(table.Raise(EccFences.Most, 5));
-        Assert.False(table.Holds(EccFences.Most, 5));
+        Assert.False(table.Raise(EccFences.Max, 5));
+        Assert.False(table.Holds(EccFences.Max, 5));
         Assert.True(table.Raise(0, 6) && table.Holds(0, 6) && !table.Holds(1, 6));
         Assert.Equal(EccFences.MaxBytes, table.Wire.Length);
     }

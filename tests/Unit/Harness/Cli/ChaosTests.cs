@@ -46,7 +46,7 @@ public sealed class ChaosTests
     }
 
     [Theory]
-    [InlineData("run --chaos rough --kill 1", "--chaos draws every fault; leave out --kill, --pause and --fault")]
+    [InlineData("run --chaos rough --kill 1", "--chaos chooses all faults; leave out --kill, --pause and --fault")]
     [InlineData("run --chaos wild",
         "--chaos: 'wild' is not none, mild, rough or brutal; did you mean mild?")]
     [InlineData("run --chaos mild --duration 1ms", "--chaos needs a longer --duration")]
@@ -140,21 +140,21 @@ public sealed class ChaosTests
     }
 
     /// <summary>A run whose faults were drawn, and had been others in the version that drew them.</summary>
-    private static RunFolder Write(CliRun cli, VerdictKind verdict, FaultTarget? target = null)
+    private static RunDirectory Write(CliRun cli, VerdictKind verdict, FaultTarget? target = null)
     {
-        var folder = RunFolder.Create(
-            Path.Combine(cli.Folder, "results", "runs"), DateTimeOffset.UtcNow, "ecc", "a", "faults1");
+        var directory = RunDirectory.Create(
+            Path.Combine(cli.DirectoryPath, "results", "runs"), DateTimeOffset.UtcNow, "ecc", "a", "faults1");
         var fault = new PlannedFault
         {
             Id = 1, Kind = FaultKinds.Kill, Target = target ?? FaultTarget.Node(2), AtNanos = 7 * Second,
             HealAtNanos = 9 * Second, IfPossible = true,
         };
-        folder.Write(Sample.Manifest(folder.RunId) with
+        directory.Write(Sample.Manifest(directory.RunId) with
         {
             Argv = ["run", "--chaos", "rough"], Seed = 4711, Options = new Dictionary<string, string>(),
             FaultPlan = new FaultPlan { Seed = 4711, Faults = [fault] }.ToJson(),
         });
-        folder.Write(Sample.Summary(folder.RunId, complete: true) with { Verdict = verdict });
-        return folder;
+        directory.Write(Sample.Summary(directory.RunId, complete: true) with { Verdict = verdict });
+        return directory;
     }
 }

@@ -12,7 +12,7 @@ internal sealed class CliRun : IDisposable
     private readonly StringWriter _out = new();
     private readonly StringWriter _error = new();
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
+    public string DirectoryPath { get; } = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
 
     public string? NodeProgram { get; init; }
 
@@ -45,7 +45,7 @@ internal sealed class CliRun : IDisposable
         Out = _out,
         Error = _error,
         Argv = args,
-        Folder = Folder,
+        DirectoryPath = DirectoryPath,
         NodeProgram = NodeProgram,
         Variables = Variables,
         DrawSeed = () => 4711,
@@ -76,5 +76,5 @@ internal sealed class CliRun : IDisposable
         },
     };
 
-    public void Dispose() => Directory.Delete(Folder, recursive: true);
+    public void Dispose() => Directory.Delete(DirectoryPath, recursive: true);
 }

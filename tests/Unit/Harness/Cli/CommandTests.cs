@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Testbed.Harness;
 using Testbed.Harness.Cli;
-using Testbed.Harness.Cli.Verbs;
+using Testbed.Harness.Cli.Commands;
 using Testbed.Harness.Clusters;
 
 namespace Testbed.Tests.Unit.Cli;
@@ -16,25 +16,26 @@ public sealed class CommandTests
     {
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run());
-        Assert.Contains("harness <verb> [options]", cli.Out, StringComparison.Ordinal);
+        Assert.Contains("harness <command> [options]", cli.Out, StringComparison.Ordinal);
         Assert.Equal("", cli.Error);
     }
 
     [Fact]
-    public void Every_verb_has_a_description_an_example_and_described_options()
+    public void Every_command_has_a_description_an_example_and_described_options()
     {
         using var cli = new CliRun();
         var commands = All(CommandTree.Create(cli.Context())).Where(c => c is not RootCommand).ToList();
         Assert.True(commands.Count >= 20);
         foreach (var command in commands)
         {
-            var verb = Assert.IsType<Verb>(command);
-            Assert.NotEmpty(verb.Examples);
-            Assert.All(verb.Examples, e => Assert.Contains(HelpText.Path(verb), e, StringComparison.Ordinal));
-            Assert.EndsWith(".", verb.Description, StringComparison.Ordinal);
-            Assert.All(verb.Options.Where(o => !o.Hidden),
+            var subcommand = Assert.IsType<CliCommand>(command);
+            Assert.NotEmpty(subcommand.Examples);
+            Assert.All(subcommand.Examples, e =>
+                Assert.Contains(HelpText.Path(subcommand), e, StringComparison.Ordinal));
+            Assert.EndsWith(".", subcommand.Description, StringComparison.Ordinal);
+            Assert.All(subcommand.Options.Where(o => !o.Hidden),
                 o => Assert.False(string.IsNullOrEmpty(o.Description), o.Name));
-            Assert.All(verb.Arguments, a => Assert.False(string.IsNullOrEmpty(a.Description), a.Name));
+            Assert.All(subcommand.Arguments, a => Assert.False(string.IsNullOrEmpty(a.Description), a.Name));
         }
     }
 
@@ -43,7 +44,7 @@ public sealed class CommandTests
     {
         using var cli = new CliRun();
         var root = CommandTree.Create(cli.Context());
-        foreach (var example in All(root).OfType<Verb>().SelectMany(v => v.Examples))
+        foreach (var example in All(root).OfType<CliCommand>().SelectMany(v => v.Examples))
         {
             var line = example.Split(" > ")[0].Replace("source <(", "", StringComparison.Ordinal)
                 .TrimEnd(')');
@@ -56,13 +57,13 @@ public sealed class CommandTests
     }
 
     [Theory]
-    [InlineData("rnu", "there is no verb 'rnu'; did you mean run?")]
-    [InlineData("comapre", "there is no verb 'comapre'; did you mean compare?")]
-    [InlineData("xyzzy", "there is no verb 'xyzzy'")]
+    [InlineData("rnu", "there is no command 'rnu'; did you mean run?")]
+    [InlineData("comapre", "there is no command 'comapre'; did you mean compare?")]
+    [InlineData("xyzzy", "there is no command 'xyzzy'")]
     [InlineData("cluster",
-        "harness cluster needs a verb: up, status, down, add, remove, replace, "
+        "harness cluster needs a command: up, status, down, add, remove, replace, "
             + "transfer, reset, image, prune")]
-    [InlineData("cluster upp", "there is no verb 'upp'; did you mean up?")]
+    [InlineData("cluster upp", "there is no command 'upp'; did you mean up?")]
     [InlineData("get", "harness get needs KEY")]
     [InlineData("node kill", "harness node kill needs NODE")]
     [InlineData("list --cuont 5", "harness list has no option --cuont; did you mean --count?")]
@@ -115,7 +116,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task Compare_takes_folders_or_makes_the_runs()
+    public async Task Compare_takes_directories_or_makes_the_runs()
     {
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("compare", "r1,r2", "e1,e2", "--force"));
@@ -224,15 +225,15 @@ public sealed class CommandTests
             + """{"process":0,"type":"ok","f":"write","key":1,"value":"1.1","time":10}""" + "\n";
         var stale = """{"process":1,"type":"invoke","f":"read","key":1,"value":null,"time":20}""" + "\n"
             + """{"process":1,"type":"ok","f":"read","key":1,"value":null,"time":30}""" + "\n";
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "good.jsonl"), write, Cancel);
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "bad.jsonl"), write + stale, Cancel);
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "good.jsonl"), write, Cancel);
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "bad.jsonl"), write + stale, Cancel);
         Assert.Equal((0, ""), (await cli.Run("check", "good.jsonl"), cli.Error));
         Assert.StartsWith("valid: 1 operation on 1 key,", cli.Out, StringComparison.Ordinal);
         Assert.Equal(64, await cli.Run("check", "bad.jsonl", "--timeline", "good.jsonl/page.html"));
         Assert.Contains("invalid: ", cli.Out, StringComparison.Ordinal);
         Assert.Equal(2, await cli.Run("check", "bad.jsonl"));
         Assert.Equal(2, await cli.Run("check", "bad.jsonl", "--json", "--timeline", "pages/bad.html"));
-        Assert.Contains("<svg", File.ReadAllText(Path.Combine(cli.Folder, "pages", "bad.html")),
+        Assert.Contains("<svg", File.ReadAllText(Path.Combine(cli.DirectoryPath, "pages", "bad.html")),
             StringComparison.Ordinal);
         Assert.Contains("\"result\": \"invalid\"", cli.Out, StringComparison.Ordinal);
         Assert.Equal(64, await cli.Run("check", "none.jsonl"));
@@ -247,14 +248,14 @@ public sealed class CommandTests
         string write, string read, int exitCode, string? missing)
     {
         using var cli = new CliRun();
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "history.txt"),
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "history.txt"),
             $"0 :invoke :write 1\n0 :{write} :write 1\n1 :invoke :read nil\n1 :{read} :read 1\n", Cancel);
         Assert.Equal(exitCode, await cli.Run("check", "history.txt", "--json"));
         Assert.Equal(missing, (string?)System.Text.Json.Nodes.JsonNode.Parse(cli.Out)!["missing"]);
     }
 
     [Fact]
-    public async Task An_empty_results_folder_lists_nothing_and_says_what_to_do()
+    public async Task An_empty_results_directory_lists_nothing_and_says_what_to_do()
     {
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("list"));
@@ -264,7 +265,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task Completion_scripts_are_valid_and_know_verbs_options_and_values()
+    public async Task Completion_scripts_are_valid_and_know_commands_options_and_values()
     {
         using var cli = new CliRun();
         foreach (var shell in new[] { "bash", "zsh", "fish", "pwsh" })
@@ -274,7 +275,7 @@ public sealed class CommandTests
 
         Assert.Contains("cluster", cli.Out, StringComparison.Ordinal);
         Assert.SkipUnless(File.Exists("/bin/bash"), "no bash here");
-        var script = Path.Combine(cli.Folder, "completion.sh");
+        var script = Path.Combine(cli.DirectoryPath, "completion.sh");
         using var bash = new CliRun();
         Assert.Equal(0, await bash.Run("completion", "bash"));
         await File.WriteAllTextAsync(
@@ -288,7 +289,7 @@ public sealed class CommandTests
             new ProcessStartInfo("/bin/bash", script)
             {
                 RedirectStandardOutput = true,
-                WorkingDirectory = cli.Folder,
+                WorkingDirectory = cli.DirectoryPath,
             })!;
         Assert.Equal(
             "raft\nstatus\necc\necc\nmemory os fsync\n\nr1 latest results\nresults\n--no-report\n",
@@ -301,7 +302,7 @@ public sealed class CommandTests
     [InlineData("grüß", "grüß")]
     [InlineData("a\0b", "(3 bytes: 610062)")]
     public void Values_that_are_no_text_are_shown_as_numbers(string text, string shown) =>
-        Assert.Equal(shown, KeyVerbs.Shown(System.Text.Encoding.UTF8.GetBytes(text)));
+        Assert.Equal(shown, KeyCommands.Shown(System.Text.Encoding.UTF8.GetBytes(text)));
 
     [Fact]
     public void A_swap_of_letters_is_one_mistake()

@@ -7,7 +7,7 @@ namespace Testbed.Tests.Unit.Cli;
 public sealed class DryRunTests
 {
     [Fact]
-    public async Task A_dry_run_says_phases_faults_and_folder_and_leaves_nothing_behind()
+    public async Task A_dry_run_says_phases_faults_and_directory_and_leaves_nothing_behind()
     {
         using var cli = new CliRun { NodeProgram = Environment.ProcessPath };
         cli.Variables["TESTBED_RATE"] = "300";
@@ -15,18 +15,18 @@ public sealed class DryRunTests
             "run", "--strategy", "raft", "--seed", "1", "--fault", "kill:n2@10s for 10s", "--max-read-p99", "5ms",
             "--dry-run"), cli.Error));
         Assert.Null(cli.Captured);
-        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.Folder));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));
         string[] expected =
         [
             "cluster   raft (5 nodes), tolerates 2; durability memory; ",
             "workload  workloadb: 95 % read, 5 % update; 10,000 records of 1,024 bytes\n",
-            "load      300 operations/s, poisson; 64 clients; given up after 1s; seed 1\n",
+            "load      300 operations/s, poisson; 64 clients; timeout 1s; seed 1\n",
             "phases    warm-up from -5 s, steady from 0 s, fault from 10 s, degraded from 11.5 s, "
                 + "recovered from 20 s, end at 30 s\n",
             "faults    kill n2 at 10 s, undone at 20 s\n",
             "limits    reads.p99 <= 5ms, schedule lag p99 at most 50ms\n",
             "options   --rate from TESTBED_RATE\n",
-            $"folder    {Path.Combine(cli.Folder, "results", "runs", "TIME-raft-workloadb-faults1-ID")}\n",
+            $"directory {Path.Combine(cli.DirectoryPath, "results", "runs", "TIME-raft-workloadb-faults1-ID")}\n",
         ];
         Assert.All(expected, line => Assert.Contains(line, cli.Out, StringComparison.Ordinal));
     }
@@ -50,11 +50,11 @@ public sealed class DryRunTests
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         await RefusesAsync(cli, $"port {port} is in use; ", "--base-port", $"{port}");
         await RefusesAsync(
-            cli, $"the node program {Path.Combine(cli.Folder, "none")} does not exist", "--node-program", "none");
+            cli, $"the node program {Path.Combine(cli.DirectoryPath, "none")} does not exist", "--node-program", "none");
         await RefusesAsync(cli, "1,000,000,000 records take at least ", "--records", "1000000000");
         Assert.Equal(64, await cli.Run("run", "--kill", "6", "--dry-run"));
         Assert.Equal("--kill 6: the cluster has only 5 nodes", cli.ErrorLines[^1]);
-        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.Folder));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class DryRunTests
             "limits    read.p99 < 10ms in steady, read.p99 < 10ms in degraded, ", cli.Out, StringComparison.Ordinal);
         Assert.Contains("runs      about 20; ", cli.Out, StringComparison.Ordinal);
         Assert.Contains("takes     about 7 minutes\n", cli.Out, StringComparison.Ordinal);
-        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.Folder));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class DryRunTests
             StringComparison.Ordinal);
         Assert.Equal(64, await cli.Run("compare", "a", "b", "--dry-run"));
         Assert.Null(cli.Comparison);
-        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.Folder));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class DryRunTests
     {
         using var cli = new CliRun();
         var there = Environment.ProcessPath!;
-        var copy = Path.Combine(cli.Folder, "testbed-node");
+        var copy = Path.Combine(cli.DirectoryPath, "testbed-node");
         File.Copy(there, copy);
         Assert.Equal(0, await cli.Run(
             "compare", "--node-programs", $"{there},{copy}", "--force", "--dry-run"));

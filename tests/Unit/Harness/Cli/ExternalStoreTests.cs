@@ -52,11 +52,11 @@ public sealed class ExternalStoreTests : IDisposable
 
     public ExternalStoreTests()
     {
-        File.WriteAllText(Path.Combine(_cli.Folder, "new"), "");
-        File.WriteAllText(Path.Combine(_cli.Folder, "limits"), "failed < 2%");
-        File.WriteAllText(Path.Combine(_cli.Folder, "options"), "clients=7");
-        var run = RunFolder.Create(
-            Path.Combine(_cli.Folder, "results", "runs"), DateTimeOffset.UnixEpoch, "etcd", "b", "kill1");
+        File.WriteAllText(Path.Combine(_cli.DirectoryPath, "new"), "");
+        File.WriteAllText(Path.Combine(_cli.DirectoryPath, "limits"), "failed < 2%");
+        File.WriteAllText(Path.Combine(_cli.DirectoryPath, "options"), "clients=7");
+        var run = RunDirectory.Create(
+            Path.Combine(_cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "etcd", "b", "kill1");
         run.Write(Sample.Manifest(run.RunId) with
         {
             Strategy = "etcd", Argv = ["run", "--system", "etcd", "--fault", "pause:n0@25s for 1s"],
@@ -71,13 +71,13 @@ public sealed class ExternalStoreTests : IDisposable
     public async Task Every_option_changes_the_run_or_is_refused_and_the_help_says_whose_it_is()
     {
         var refusals = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var verb in Verbs().Where(verb => Commands.ContainsKey(verb.Name)))
+        foreach (var subcommand in AllCommands().Where(subcommand => Commands.ContainsKey(subcommand.Name)))
         {
             var outcomes = new Dictionary<string, string?>();
-            foreach (var option in verb.Options.Where(o => o.Name is not ("--strategy" or "--strategies")))
+            foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")))
             {
                 var (value, beside) = SampleOf(option);
-                var line = $"{verb.Name} {Commands[verb.Name]}";
+                var line = $"{subcommand.Name} {Commands[subcommand.Name]}";
                 var without = outcomes.TryGetValue(beside, out var known) ? known
                     : outcomes[beside] = await OutcomeAsync($"{line} {beside}");
                 var others = string.Join(' ', beside.Split(' ').Where(word => !word.StartsWith(
@@ -94,7 +94,7 @@ public sealed class ExternalStoreTests : IDisposable
                     option.Hidden
                         || ((string[])["Built-in", .. Testbed.Harness.Systems.KnownSystems.Names]).Any(word =>
                             option.Description!.Contains(word, StringComparison.OrdinalIgnoreCase)),
-                    $"the help of {verb.Name} promises {option.Name}: {_cli.ErrorLines[^1]}");
+                    $"the help of {subcommand.Name} promises {option.Name}: {_cli.ErrorLines[^1]}");
             }
         }
 
@@ -105,16 +105,16 @@ public sealed class ExternalStoreTests : IDisposable
     public async Task The_other_commands_refuse_an_external_store_and_do_not_offer_one()
     {
         var lines = new List<string>();
-        foreach (var verb in Verbs().Where(verb => !Commands.ContainsKey(verb.Name)))
+        foreach (var subcommand in AllCommands().Where(subcommand => !Commands.ContainsKey(subcommand.Name)))
         {
-            if (verb.Options.FirstOrDefault(option => option.Aliases.Contains("--system")) is { } store)
+            if (subcommand.Options.FirstOrDefault(option => option.Aliases.Contains("--system")) is { } store)
             {
-                var words = HelpText.Path(verb).Split(' ').Skip(1).Concat(
-                    verb.Arguments.Where(a => a.Arity.MinimumNumberOfValues > 0 || verb.Name == "set")
+                var words = HelpText.Path(subcommand).Split(' ').Skip(1).Concat(
+                    subcommand.Arguments.Where(a => a.Arity.MinimumNumberOfValues > 0 || subcommand.Name == "set")
                         .Select(_ => "x"));
                 var errors = _cli.ErrorLines.Length;
                 Assert.Equal(64, await _cli.Run([.. words, "--system", "etcd"]));
-                lines.Add($"{verb.Name} <{store.HelpName}>: {_cli.ErrorLines[errors]}");
+                lines.Add($"{subcommand.Name} <{store.HelpName}>: {_cli.ErrorLines[errors]}");
                 Assert.DoesNotContain("FILE", store.HelpName, StringComparison.Ordinal);
             }
         }
@@ -132,7 +132,7 @@ public sealed class ExternalStoreTests : IDisposable
     [InlineData("compare --systems etcd,redis --node-program new", "--node-program")]
     public async Task What_would_have_no_effect_beside_other_options_is_refused(string line, string option)
     {
-        await File.WriteAllTextAsync(Path.Combine(_cli.Folder, "client.json"),
+        await File.WriteAllTextAsync(Path.Combine(_cli.DirectoryPath, "client.json"),
             """{"promises": "nothing", "client": {"kind": "exec", "program": "new"}}""",
             TestContext.Current.CancellationToken);
         Assert.Equal(64, await _cli.Run(line.Split(' ')));
@@ -142,7 +142,7 @@ public sealed class ExternalStoreTests : IDisposable
     private static (string Value, string Beside) SampleOf(Option option) =>
         Samples.TryGetValue(option.Name, out var sample) ? sample
         : option.ValueType == typeof(bool) ? ("", "")
-        : (Flags.OfStores.Single(own => own.Flag.Name == option.Name).Option.Usual ?? "1MiB", "");
+        : (Flags.OfStores.Single(own => own.Flag.Name == option.Name).Option.Default ?? "1MiB", "");
 
     /// <summary>All that the engine is told, but for the spec, which has any option; null: refused.</summary>
     private async Task<string?> OutcomeAsync(string line)
@@ -153,8 +153,8 @@ public sealed class ExternalStoreTests : IDisposable
             return null;
         }
 
-        var (verb, shown) = (line.Split(' ')[0], _cli.Out[printed..]);
-        var run = verb == "compare" ? _cli.Comparison!.Cells[0][1] : verb == "shrink" ? _cli.Shrunk!.Run
+        var (subcommand, shown) = (line.Split(' ')[0], _cli.Out[printed..]);
+        var run = subcommand == "compare" ? _cli.Comparison!.Cells[0][1] : subcommand == "shrink" ? _cli.Shrunk!.Run
             : _cli.Captured!;
         object?[] facts =
         [
@@ -162,15 +162,15 @@ public sealed class ExternalStoreTests : IDisposable
                 .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
                 .Select(property => property.GetValue(run)),
             run.System.Program, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
-            verb == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count)
+            subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count)
                 : null,
-            verb == "shrink" ? (_cli.Shrunk!.Tries, _cli.Shrunk.BudgetNanos) : null,
+            subcommand == "shrink" ? (_cli.Shrunk!.Tries, _cli.Shrunk.BudgetNanos) : null,
         ];
         return string.Join('|', facts.Select(fact =>
             fact is IEnumerable items and not string ? string.Join(',', items.Cast<object>()) : fact));
     }
 
-    private IEnumerable<Verb> Verbs() => Below(CommandTree.Create(_cli.Context())).OfType<Verb>();
+    private IEnumerable<CliCommand> AllCommands() => Below(CommandTree.Create(_cli.Context())).OfType<CliCommand>();
 
     private static IEnumerable<Command> Below(Command command) =>
         command.Subcommands.SelectMany(child => Below(child).Prepend(child));

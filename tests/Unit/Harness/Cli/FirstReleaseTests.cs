@@ -47,11 +47,11 @@ public sealed class FirstReleaseTests
     [InlineData("workload dump", "workload count seed property")]
     [InlineData("doctor", "results")]
     [InlineData("completion", "")]
-    public void Every_verb_is_there_with_its_options(string verb, string options)
+    public void Every_command_is_there_with_its_options(string subcommand, string options)
     {
         using var cli = new CliRun();
         Command command = CommandTree.Create(cli.Context());
-        foreach (var word in verb.Split(' '))
+        foreach (var word in subcommand.Split(' '))
         {
             command = command.Subcommands.Single(each => each.Name == word);
         }

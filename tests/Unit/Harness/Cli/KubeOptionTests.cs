@@ -9,7 +9,7 @@ public sealed class KubeOptionTests
     [InlineData("run --cluster kubernetes --tls=false", false)]
     [InlineData("run --cluster kubernetes --system etcd --node-image registry.example/etcd:3", false)]
     [InlineData("run", false)]
-    public async Task Nodes_of_ours_speak_TLS_on_a_cluster_that_others_may_use_unless_told_otherwise(
+    public async Task Nodes_of_Testbed_speak_TLS_on_a_cluster_that_others_may_use_unless_told_otherwise(
         string args, bool isEncrypted)
     {
         using var cli = new CliRun();

@@ -14,20 +14,20 @@ public sealed class LauncherTests : IDisposable
         cd "$(dirname "$0")/.."
         echo "$1" >>built
         if [ "$1" = build ]; then
-          folder=harness/bin/Release/net10.0 name=harness
+          directory=harness/bin/Release/net10.0 name=harness
         else
           [ ! -f fails ] || exit 1
-          folder=artifacts/native/built name=testbed-node
+          directory=artifacts/native/built name=testbed-node
         fi
-        mkdir -p $folder
-        printf '#!/bin/sh\necho "nodes: ${TESTBED_NODE_PROGRAM##*/artifacts/}"\n' >$folder/$name
-        chmod +x $folder/$name
+        mkdir -p $directory
+        printf '#!/bin/sh\necho "nodes: ${TESTBED_NODE_PROGRAM##*/artifacts/}"\n' >$directory/$name
+        chmod +x $directory/$name
         """;
 
     private const string Native = "nodes: native/testbed-node\n";
-    private const string Usual = "nodes: \n";
+    private const string Defaults = "nodes: \n";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("testbed launcher ").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("testbed launcher ").FullName;
 
     public LauncherTests()
     {
@@ -41,10 +41,10 @@ public sealed class LauncherTests : IDisposable
         File.WriteAllText(In("bin/gcc"), "");
     }
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Nodes_are_built_ahead_of_time_once_and_again_when_their_source_has_changed()
+    public void Nodes_are_built_with_Native_AOT_once_and_again_when_their_source_has_changed()
     {
         Assert.Equal((Native, "build publish"), Start("run"));
         Assert.Equal((Native, ""), Start("compare"));
@@ -61,7 +61,7 @@ public sealed class LauncherTests : IDisposable
     [InlineData("run", "TESTBED_NODE_PROGRAM=")]
     public void Nobody_waits_for_them_who_measures_nothing_or_does_not_want_them(
         string words, string variable = "") =>
-        Assert.Equal((Usual, "build"), Start(words, variable));
+        Assert.Equal((Defaults, "build"), Start(words, variable));
 
     [Fact]
     public void Where_they_cannot_be_built_older_ones_are_not_used_and_it_is_not_tried_each_time()
@@ -69,19 +69,19 @@ public sealed class LauncherTests : IDisposable
         Start("run");
         File.WriteAllText(In("fails"), "");
         Change("nodes/Node.cs");
-        Assert.Equal((Usual, "build publish"), Start("run"));
+        Assert.Equal((Defaults, "build publish"), Start("run"));
         Assert.Contains(
-            "cannot be built ahead of time", File.ReadAllText(In("said")), StringComparison.Ordinal);
-        Assert.Equal((Usual, ""), Start("run"));
+            "cannot be built with Native AOT", File.ReadAllText(In("said")), StringComparison.Ordinal);
+        Assert.Equal((Defaults, ""), Start("run"));
     }
 
-    private string In(string name) => Path.Combine(_folder, name);
+    private string In(string name) => Path.Combine(_directory, name);
 
     // Newer than all builds so far, and older than the next one.
     private void Change(string name)
     {
         File.WriteAllText(In(name), "");
-        foreach (var file in Directory.EnumerateFiles(_folder, "*", SearchOption.AllDirectories))
+        foreach (var file in Directory.EnumerateFiles(_directory, "*", SearchOption.AllDirectories))
         {
             File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddDays(file == In(name) ? 2 : 1));
         }
@@ -89,12 +89,12 @@ public sealed class LauncherTests : IDisposable
 
     private (string Printed, string Built) Start(string words, string variable = "")
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "nodes are built ahead of time on Linux");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "nodes are built with Native AOT on Linux");
         File.WriteAllText(In("built"), "");
         var (code, printed) = Programs.Run(
             "sh", "-c",
             $"chmod +x \"$0\"/bin/*; unset TESTBED_NODE_PROGRAM; PATH=\"$0/bin:$PATH\" {variable} "
-            + $"sh \"$0/harness.sh\" {words} 2>\"$0/said\"", _folder);
+            + $"sh \"$0/harness.sh\" {words} 2>\"$0/said\"", _directory);
         Assert.True(code == 0, File.ReadAllText(In("said")));
         return (printed, string.Join(' ', File.ReadAllLines(In("built")).Order(StringComparer.Ordinal)));
     }

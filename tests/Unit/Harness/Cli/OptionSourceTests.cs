@@ -6,7 +6,7 @@ namespace Testbed.Tests.Unit.Cli;
 /// <summary>Options that do not stand on the command line.</summary>
 public sealed class OptionSourceTests
 {
-    private const string Usual = "rate=500\nkill: 2\n";
+    private const string Defaults = "rate=500\nkill: 2\n";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -51,8 +51,8 @@ public sealed class OptionSourceTests
     public async Task Thresholds_of_all_sources_add_up()
     {
         using var cli = new CliRun();
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "one"), "read.p50 < 1ms", Cancel);
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "two"), "read.p50 < 2ms", Cancel);
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "one"), "read.p50 < 1ms", Cancel);
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "two"), "read.p50 < 2ms", Cancel);
         await WriteAsync(cli, "limit=read.p99 < 20ms\nlimit=failed < 1%\nlimits=one");
         cli.Variables["TESTBED_LIMIT"] = "write.p99 < 1s";
         var options = await RunAsync(
@@ -65,7 +65,7 @@ public sealed class OptionSourceTests
         await WriteAsync(cli, "fail-on=goodput<-5%");
         Assert.Equal(
             0, await cli.Run("compare", "a", "b", "--options", "my.options", "--fail-on", "read-p99>+9%"));
-        Assert.Equal(["goodput", "read-p99"], cli.Comparison!.FailOn.Select(rule => rule.Figure));
+        Assert.Equal(["goodput", "read-p99"], cli.Comparison!.FailOn.Select(rule => rule.Metric));
     }
 
     [Theory]
@@ -109,14 +109,14 @@ public sealed class OptionSourceTests
         void Add(string name, string text, Encoding? encoding = null) => data.Add(
             name, [.. (encoding ?? new UTF8Encoding(false)).GetPreamble(),
                 .. (encoding ?? new UTF8Encoding(false)).GetBytes(text)]);
-        Add("plain", Usual);
+        Add("plain", Defaults);
         Add("no end of line", "rate=500\nkill=2");
         Add("Windows", "rate=500\r\n\r\nkill=2\r\n");
         Add("old Macintosh", "rate=500\rkill=2\r");
-        Add("byte-order mark", Usual, Encoding.UTF8);
-        Add("UTF-16", Usual, Encoding.Unicode);
-        Add("UTF-16, big end first", Usual, Encoding.BigEndianUnicode);
-        Add("UTF-16 without mark", Usual, new UnicodeEncoding(false, false));
+        Add("byte-order mark", Defaults, Encoding.UTF8);
+        Add("UTF-16", Defaults, Encoding.Unicode);
+        Add("UTF-16, big end first", Defaults, Encoding.BigEndianUnicode);
+        Add("UTF-16 without mark", Defaults, new UnicodeEncoding(false, false));
         Add("comments", "# of the night\n; old\n! older\n// k6\n\n  rate = 500   # a second\nkill=2 #\n");
         Add("capitals", "RATE: 500\nKill = 2\n");
         Add("as typed", "--rate 500\n--kill=2\n");
@@ -132,7 +132,7 @@ public sealed class OptionSourceTests
     public async Task A_file_means_the_same_however_it_was_saved(string name, byte[] bytes)
     {
         using var cli = new CliRun();
-        await File.WriteAllBytesAsync(Path.Combine(cli.Folder, "my.options"), bytes, Cancel);
+        await File.WriteAllBytesAsync(Path.Combine(cli.DirectoryPath, "my.options"), bytes, Cancel);
         var options = await RunAsync(cli, "run", "--options", "my.options");
         Assert.True((500, 2) == (options.RatePerSecond, options.Faults.Kill), name);
     }
@@ -237,7 +237,7 @@ public sealed class OptionSourceTests
     }
 
     private static Task WriteAsync(CliRun cli, string text) =>
-        File.WriteAllTextAsync(Path.Combine(cli.Folder, "my.options"), text, Cancel);
+        File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "my.options"), text, Cancel);
 
     private static async Task<RunOptions> RunAsync(CliRun cli, params string[] words)
     {

@@ -19,9 +19,9 @@ public sealed class ReleasedManifestTests
         using var cli = new CliRun();
         var text = await File.ReadAllTextAsync(
             Path.Combine(ProjectReferenceTests.Root, "tests/Unit/Harness/Cli/Data", name), Cancel);
-        var run = RunFolder.Create(cli.Folder, DateTimeOffset.UnixEpoch, "any", "a", "healthy");
+        var run = RunDirectory.Create(cli.DirectoryPath, DateTimeOffset.UnixEpoch, "any", "a", "healthy");
         await File.WriteAllTextAsync(
-            run.ManifestPath, text.Replace("/home/me", cli.Folder, StringComparison.Ordinal), Cancel);
+            run.ManifestPath, text.Replace("/home/me", cli.DirectoryPath, StringComparison.Ordinal), Cancel);
 
         // The description and the file of thresholds are gone.
         await File.WriteAllTextAsync(run.In("system.json"),
@@ -30,7 +30,7 @@ public sealed class ReleasedManifestTests
         Assert.Equal((0, ""), (await cli.Run("rerun", run.FullPath), cli.Error));
         var (then, again) = (run.ReadManifest(), cli.Captured!);
         var now = RunManifest.Build(
-            again, "r", DateTimeOffset.UnixEpoch, WorkloadChoice.Resolve(again, cli.Folder).Spec, "");
+            again, "r", DateTimeOffset.UnixEpoch, WorkloadChoice.Resolve(again, cli.DirectoryPath).Spec, "");
         string[] ofOneRun = ["seed_given", "key_prefix", "limits_file", "results", "data_elements"];
         Assert.All(then.Options.Where(option => option.Value.Length > 0 && !ofOneRun.Contains(option.Key)),
             option => Assert.Equal(option, KeyValuePair.Create(option.Key, now.Options[option.Key])));

@@ -59,7 +59,7 @@ public sealed class RerunTests
         using var cli = new CliRun();
         Write(cli, ["run", "--kill", "2", "--kill-at", "3s", "--no-restart"]);
         Assert.True((await RerunAsync(cli, "rerun", "latest", "--kill", "0")).Faults.IsEmpty);
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "o"), "kill=1", Cancel);
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "o"), "kill=1", Cancel);
         Assert.Equal(1, (await RerunAsync(cli, "rerun", "latest", "--options", "o")).Faults.Kill);
     }
 
@@ -91,13 +91,13 @@ public sealed class RerunTests
     public async Task What_is_no_longer_as_it_was_is_said_in_one_line()
     {
         using var cli = new CliRun();
-        var file = Path.Combine(cli.Folder, "mine");
+        var file = Path.Combine(cli.DirectoryPath, "mine");
         await File.WriteAllTextAsync(file, "recordcount=900\nfieldcount=4", Cancel);
         var run = Write(cli, ["run", "--workload", "mine"], manifest => manifest with
         {
             Options = new Dictionary<string, string>
             {
-                ["workload"] = file, ["node_program"] = Path.Combine(cli.Folder, "gone"),
+                ["workload"] = file, ["node_program"] = Path.Combine(cli.DirectoryPath, "gone"),
             },
             WorkloadProperties = new Dictionary<string, string> { ["recordcount"] = "50", ["fieldcount"] = "4" },
         });
@@ -106,7 +106,7 @@ public sealed class RerunTests
         var note = options.Notes[0];
         Assert.StartsWith(
             $"not as in {run.RunId}: {file} has changed, and what it said then counts: recordcount=50; "
-                + $"the node program {Path.Combine(cli.Folder, "gone")} is gone, and the one beside the harness runs",
+                + $"the node program {Path.Combine(cli.DirectoryPath, "gone")} is gone, and the one next to the harness runs",
             note, StringComparison.Ordinal);
         Assert.Equal(100, (await RerunAsync(cli, "rerun", "latest", "--records", "100")).Records);
         File.Delete(file);
@@ -124,7 +124,7 @@ public sealed class RerunTests
         string said, string now, string then, string? changed)
     {
         using var cli = new CliRun();
-        var file = Path.Combine(cli.Folder, "mine");
+        var file = Path.Combine(cli.DirectoryPath, "mine");
         await File.WriteAllTextAsync(file, now, Cancel);
         Write(cli, ["run", "--workload", "mine", .. said.Split(' ')], manifest => manifest with
         {
@@ -140,13 +140,13 @@ public sealed class RerunTests
     public async Task The_stored_spec_makes_the_same_run_with_description_and_thresholds_as_they_were()
     {
         using var cli = new CliRun();
-        var (store, limits) = (Path.Combine(cli.Folder, "mine.json"), Path.Combine(cli.Folder, "mine.txt"));
+        var (store, limits) = (Path.Combine(cli.DirectoryPath, "mine.json"), Path.Combine(cli.DirectoryPath, "mine.txt"));
         await File.WriteAllTextAsync(store, """{"like": "etcd", "title": "Before"}""", Cancel);
         await File.WriteAllTextAsync(limits, "read.p99 < 5s\nfailed < 1%", Cancel);
         var first = await RerunAsync(cli, "run", "--system", "mine.json", "--limits", "mine.txt", "--limit",
             "goodput > 5", "--chaos", "mild", "--rate", "1.5k", "--timeout", "1500us", "--label=--x");
         var manifest = RunManifest.Build(first, "r", DateTimeOffset.UnixEpoch,
-            WorkloadChoice.Resolve(first, cli.Folder).Spec, first.CompilePlan().ToJson());
+            WorkloadChoice.Resolve(first, cli.DirectoryPath).Spec, first.CompilePlan().ToJson());
         var run = Write(cli, [], _ => manifest with { Argv = ["words are not read"] });
         await File.WriteAllTextAsync(run.In("system.json"), first.System.SourceText, Cancel);
         Assert.DoesNotContain(await AsItWasAsync(), note => note.StartsWith("not as", StringComparison.Ordinal));
@@ -188,16 +188,16 @@ public sealed class RerunTests
             cli.ErrorLines[1], StringComparison.Ordinal);
     }
 
-    private static RunFolder Write(CliRun cli, string[] argv, Func<Manifest, Manifest>? change = null)
+    private static RunDirectory Write(CliRun cli, string[] argv, Func<Manifest, Manifest>? change = null)
     {
-        var folder = RunFolder.Create(
-            Path.Combine(cli.Folder, "results", "runs"), DateTimeOffset.UnixEpoch, "ecc", "a", "healthy");
-        var manifest = Sample.Manifest(folder.RunId) with
+        var directory = RunDirectory.Create(
+            Path.Combine(cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "ecc", "a", "healthy");
+        var manifest = Sample.Manifest(directory.RunId) with
         {
             Argv = argv, Seed = 4711, Options = new Dictionary<string, string>(),
         };
-        folder.Write(change?.Invoke(manifest) ?? manifest);
-        return folder;
+        directory.Write(change?.Invoke(manifest) ?? manifest);
+        return directory;
     }
 
     private static async Task<RunOptions> RerunAsync(CliRun cli, params string[] words)

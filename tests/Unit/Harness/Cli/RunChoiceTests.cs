@@ -26,11 +26,11 @@ public sealed class RunChoiceTests
     }
 
     [Fact]
-    public async Task A_file_or_folder_wins_over_a_label()
+    public async Task A_file_or_directory_wins_over_a_label()
     {
         using var cli = new CliRun();
         Write(cli, "20260101T000000Z", "mine");
-        Directory.CreateDirectory(Path.Combine(cli.Folder, "mine"));
+        Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine"));
         Assert.Equal(0, await cli.Run("compare", "mine", "mine"));
         Assert.Equal(["mine"], cli.Comparison!.Baseline);
     }
@@ -63,15 +63,15 @@ public sealed class RunChoiceTests
         Assert.Contains("4.32", cli.Out, StringComparison.Ordinal);
     }
 
-    private static RunFolder Write(CliRun cli, string time, string? label)
+    private static RunDirectory Write(CliRun cli, string time, string? label)
     {
-        var folder = RunFolder.Create(
-            Path.Combine(cli.Folder, "results", "runs"),
+        var directory = RunDirectory.Create(
+            Path.Combine(cli.DirectoryPath, "results", "runs"),
             DateTimeOffset.ParseExact(time, "yyyyMMdd'T'HHmmss'Z'", null), "raft", "a", "healthy");
-        folder.Write(Sample.Manifest(folder.RunId) with
+        directory.Write(Sample.Manifest(directory.RunId) with
         {
             Options = new Dictionary<string, string> { ["label"] = label ?? "" },
         });
-        return folder;
+        return directory;
     }
 }

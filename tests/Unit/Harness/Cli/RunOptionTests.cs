@@ -101,7 +101,7 @@ public sealed class RunOptionTests
         using var cli = new CliRun { NodeProgram = "/set/node" };
         Assert.Equal(0, await cli.Run(line.Split(' ')));
         Assert.Equal(
-            expected is null ? null : Path.GetFullPath(expected, cli.Folder), cli.Captured!.NodeProgram);
+            expected is null ? null : Path.GetFullPath(expected, cli.DirectoryPath), cli.Captured!.NodeProgram);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class RunOptionTests
         var settings = (await Parse("run", "--rebuild-rate", "2MiB")).Settings;
         var cluster = new ClusterOptions
         {
-            Strategy = "ecc", LogFolder = "logs", DataFolder = "data", Seed = 1, Settings = settings,
+            Strategy = "ecc", LogDirectory = "logs", DataDirectory = "data", Seed = 1, Settings = settings,
         };
         var words = NodeLaunch.Of(cluster, 0, new("", ["127.0.0.1:1", "127.0.0.1:2"], "data/n0"), new(), joins: false)
                 .Arguments.ToList();
@@ -245,7 +245,7 @@ public sealed class RunOptionTests
         },
         {
             "--cluster attach --nodes a:1,a:2,a:3 --kill 1",
-            "--kill 1: a cluster that is only attached to is not ours to harm; leave faults out"
+            "--kill 1: faults cannot be injected into an attached cluster; leave faults out"
         },
         {
             "--cluster attach --nodes a:1 --base-port 9000",
@@ -321,15 +321,15 @@ public sealed class RunOptionTests
     }
 
     [Fact]
-    public async Task A_property_file_is_read_from_the_current_folder()
+    public async Task A_property_file_is_read_from_the_current_directory()
     {
         using var cli = new CliRun();
         await File.WriteAllTextAsync(
-            Path.Combine(cli.Folder, "mine"), "recordcount=5\noperationcount=5\nreadproportion=1\n",
+            Path.Combine(cli.DirectoryPath, "mine"), "recordcount=5\noperationcount=5\nreadproportion=1\n",
             TestContext.Current.CancellationToken);
         Assert.Equal(0, await cli.Run("run", "--workload", "mine"));
         await File.WriteAllTextAsync(
-            Path.Combine(cli.Folder, "bad"), "recordcount=few\n", TestContext.Current.CancellationToken);
+            Path.Combine(cli.DirectoryPath, "bad"), "recordcount=few\n", TestContext.Current.CancellationToken);
         Assert.Equal(64, await cli.Run("run", "--workload", "bad"));
         Assert.StartsWith("bad:1: ", cli.ErrorLines[^1], StringComparison.Ordinal);
     }
@@ -348,7 +348,7 @@ public sealed class RunOptionTests
         string line, string arguments, int? operations, double seconds)
     {
         using var cli = new CliRun();
-        await File.WriteAllTextAsync(Path.Combine(cli.Folder, "mine"), $"recordcount=5\n{line}\n",
+        await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "mine"), $"recordcount=5\n{line}\n",
             TestContext.Current.CancellationToken);
         string[] words = ["run", "--workload", "mine",
             .. arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries)];
@@ -368,13 +368,13 @@ public sealed class RunOptionTests
     }
 
     [Fact]
-    public async Task A_results_folder_that_cannot_be_written_is_refused_before_the_run()
+    public async Task A_results_directory_that_cannot_be_written_is_refused_before_the_run()
     {
         using var cli = new CliRun();
-        var file = Path.Combine(cli.Folder, "file");
+        var file = Path.Combine(cli.DirectoryPath, "file");
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
         Assert.Equal(64, await cli.Run("run", "--results", file));
-        Assert.StartsWith($"cannot write to the results folder {file}: ", Assert.Single(cli.ErrorLines),
+        Assert.StartsWith($"cannot write to the results directory {file}: ", Assert.Single(cli.ErrorLines),
             StringComparison.Ordinal);
         Assert.Null(cli.Captured);
     }

@@ -47,7 +47,7 @@ public sealed class UpgradeOptionTests
         Assert.Equal($"--upgrade-to: there is no file {In(cli, "gone")}", cli.ErrorLines[0]);
     }
 
-    private static string In(CliRun cli, string name) => Path.Combine(cli.Folder, name);
+    private static string In(CliRun cli, string name) => Path.Combine(cli.DirectoryPath, name);
 
     private static CliRun WithPrograms()
     {

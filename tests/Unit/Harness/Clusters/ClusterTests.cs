@@ -161,7 +161,7 @@ public sealed class ClusterTests
     {
         var options = new ClusterOptions
         {
-            Strategy = "raft", Nodes = 3, LogFolder = "logs", DataFolder = "data", Seed = 7, Time = _time,
+            Strategy = "raft", Nodes = 3, LogDirectory = "logs", DataDirectory = "data", Seed = 7, Time = _time,
             Faults = faults,
         };
         var cluster = await Cluster.StartAsync(options, _ => _host, Cancel);

@@ -10,9 +10,9 @@ public sealed class LogTailTests
     [InlineData("one\ntwo\n\n", null, "two")]
     [InlineData("Unhandled exception. System.IO.IOException: gone\n   at A.B()\n   at Main()\n", 134,
         "Unhandled exception. System.IO.IOException: gone")]
-    [InlineData("testbed-node: not your folder\n2026 fail: Kestrel[13] disposed\n", 74,
-        "testbed-node: not your folder")]
-    [InlineData("testbed-node: not your folder\n2026 info: serves\n", 137, "2026 info: serves")]
+    [InlineData("testbed-node: not your directory\n2026 fail: Kestrel[13] disposed\n", 74,
+        "testbed-node: not your directory")]
+    [InlineData("testbed-node: not your directory\n2026 info: serves\n", 137, "2026 info: serves")]
     [InlineData("2026 fail: disk\n", 74, "2026 fail: disk")]
     public void The_line_that_matters_is_found(string text, int? exitCode, string expected) =>
         Assert.Equal(expected, LogTail.LastLineOf(text, exitCode));

@@ -12,7 +12,7 @@ namespace Testbed.Tests.Unit.Clusters;
 internal sealed class ScriptedNodes : INodeProbe, IDisposable
 {
     /// <summary>
-    /// Behaves: leaves a file that says it serves, then waits. Its data folder is the argument after --data.
+    /// Behaves: leaves a file that says it serves, then waits. Its data directory is the argument after --data.
     /// </summary>
     public const string Well = """
         while [ "$1" != --data ]; do shift; done
@@ -22,8 +22,8 @@ internal sealed class ScriptedNodes : INodeProbe, IDisposable
 
     public ScriptedNodes(string script)
     {
-        Folder = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
-        Program = Path.Combine(Folder, "node.sh");
+        DirectoryPath = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
+        Program = Path.Combine(DirectoryPath, "node.sh");
         File.WriteAllText(Program, "#!/bin/sh\n" + script + "\n");
         if (!OperatingSystem.IsWindows())
         {
@@ -32,7 +32,7 @@ internal sealed class ScriptedNodes : INodeProbe, IDisposable
         }
     }
 
-    public string Folder { get; }
+    public string DirectoryPath { get; }
 
     public string Program { get; }
 
@@ -42,8 +42,8 @@ internal sealed class ScriptedNodes : INodeProbe, IDisposable
     {
         Strategy = "raft",
         Nodes = nodes,
-        LogFolder = Path.Combine(Folder, "logs"),
-        DataFolder = Path.Combine(Folder, "data"),
+        LogDirectory = Path.Combine(DirectoryPath, "logs"),
+        DataDirectory = Path.Combine(DirectoryPath, "data"),
         NodeProgram = Program,
         Seed = 7,
     };
@@ -52,15 +52,15 @@ internal sealed class ScriptedNodes : INodeProbe, IDisposable
         Cluster.StartAsync(options, each => new ProcessHost(each, this), cancel);
 
     public string DataOf(int node) =>
-        Path.Combine(Folder, "data", string.Create(CultureInfo.InvariantCulture, $"n{node}"));
+        Path.Combine(DirectoryPath, "data", string.Create(CultureInfo.InvariantCulture, $"n{node}"));
 
     /// <summary>Serving once a node has left its file; good enough where nodes do not differ.</summary>
     public Task<bool> IsServingAsync(string address, CancellationToken cancel) =>
         Task.FromResult(Directory.EnumerateFiles(
-            Path.Combine(Folder, "data"), "serving", SearchOption.AllDirectories).Any());
+            Path.Combine(DirectoryPath, "data"), "serving", SearchOption.AllDirectories).Any());
 
     public Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel) =>
         Task.FromResult(Statuses.GetValueOrDefault(address));
 
-    public void Dispose() => Directory.Delete(Folder, recursive: true);
+    public void Dispose() => Directory.Delete(DirectoryPath, recursive: true);
 }

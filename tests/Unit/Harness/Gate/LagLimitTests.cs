@@ -8,7 +8,7 @@ public sealed class LagLimitTests
     [Fact]
     public void Runs_that_are_late_over_and_over_may_be_later_up_to_a_tenth_of_a_second()
     {
-        LagLimit limit = new(GateOptions.UsualRun.MaxLagNanos);
+        LagLimit limit = new(GateOptions.TypicalRun.MaxLagNanos);
         List<long> limits = [];
         foreach (long? lag in new long?[] { 30, null, 10, 30, 60, 40, 60, 400, 400, 400 })
         {

@@ -8,7 +8,7 @@ namespace Testbed.Tests.Unit.Gates;
 [Slow]
 public sealed class SourceTreeTests : IDisposable
 {
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -57,7 +57,7 @@ public sealed class SourceTreeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_name_that_is_no_commit_and_a_folder_without_the_project_are_one_line_each()
+    public async Task A_name_that_is_no_commit_and_a_directory_without_the_project_are_one_line_each()
     {
         var tree = await SourceTree.AroundAsync(await RepositoryAsync(), Cancel);
         var none = await Assert.ThrowsAsync<UsageException>(() => tree.CommitAsync("no-such-branch", Cancel));
@@ -130,9 +130,9 @@ public sealed class SourceTreeTests : IDisposable
         await GitAsync(root, "-c", "user.name=t", "-c", "user.email=t", "commit", "-q", "-m", "one more");
     }
 
-    private static async Task<string> GitAsync(string folder, params string[] words)
+    private static async Task<string> GitAsync(string directory, params string[] words)
     {
-        var result = await ProgramRun.RunAsync(["git", .. words], folder, new Dictionary<string, string>(), Cancel);
+        var result = await ProgramRun.RunAsync(["git", .. words], directory, new Dictionary<string, string>(), Cancel);
         Assert.True(result.ExitCode == 0, result.LastLine);
         return result.Output;
     }

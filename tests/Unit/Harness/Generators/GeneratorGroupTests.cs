@@ -35,10 +35,10 @@ public sealed class GeneratorGroupTests
         {
             RatePerSecond = 2_000, Seed = 7, LoadConcurrency = 8,
         };
-        using var root = new Unit.Results.TemporaryFolder();
-        var folder = RunFolder.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");
-        using var recorder = new RunRecorder(folder, DateTimeOffset.UtcNow, () => clock.NowNanos);
-        using var history = new HistoryWriter(folder.HistoryPath);
+        using var root = new Unit.Results.ScratchDirectory();
+        var directory = RunDirectory.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");
+        using var recorder = new RunRecorder(directory, DateTimeOffset.UtcNow, () => clock.NowNanos);
+        using var history = new HistoryWriter(directory.HistoryPath);
         recorder.SetPhase(PhaseNames.Load, 0);
         recorder.Start();
         var store = new MemoryClient();
@@ -60,7 +60,7 @@ public sealed class GeneratorGroupTests
         recorder.SetPhase(PhaseNames.Drain, clock.NowNanos);
         var final = await own.ReadAllAsync(1, Cancel);
         history.Complete();
-        var figures = recorder.Finish(clock.NowNanos);
+        var metrics = recorder.Finish(clock.NowNanos);
 
         var arrivals = ArrivalSchedule.Poisson(2_000, 7);
         var offered = 0;
@@ -71,11 +71,11 @@ public sealed class GeneratorGroupTests
 
         Assert.Empty(group.Problems);
         Assert.Equal(offered, report.Offered);
-        Assert.Equal(offered, figures.Offered);
+        Assert.Equal(offered, metrics.Offered);
         Assert.Equal(0, final.Unfinished + final.Corrupt);
         var check = ClockDoubt.Settle(
-            HistoryCheck.RunFile(folder.HistoryPath), group.ClockErrorNanos, Generators,
-            HistoryReader.Read(folder.HistoryPath), new YcsbWorkload(spec));
+            HistoryCheck.RunFile(directory.HistoryPath), group.ClockErrorNanos, Generators,
+            HistoryReader.Read(directory.HistoryPath), new YcsbWorkload(spec));
         Assert.True(
             check.Verdict == VerdictKind.Valid
                 || (isSetLater && check is { Verdict: VerdictKind.Unknown, Missing: not null }),
@@ -90,10 +90,10 @@ public sealed class GeneratorGroupTests
     {
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!;
         var clock = new RunClock();
-        using var root = new Unit.Results.TemporaryFolder();
-        var folder = RunFolder.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");
-        using var recorder = new RunRecorder(folder, DateTimeOffset.UtcNow, () => clock.NowNanos);
-        using var history = new HistoryWriter(folder.HistoryPath);
+        using var root = new Unit.Results.ScratchDirectory();
+        var directory = RunDirectory.Create(root.FullPath, DateTimeOffset.UtcNow, "raft", spec.Name, "healthy");
+        using var recorder = new RunRecorder(directory, DateTimeOffset.UtcNow, () => clock.NowNanos);
+        using var history = new HistoryWriter(directory.HistoryPath);
         await using var group = new GeneratorGroup(
             1, new Silent(), () => clock.NowNanos, recorder.CreateWorker(), history)
         {
@@ -133,7 +133,7 @@ public sealed class GeneratorGroupTests
         await using var link = await GeneratorLink.ConnectAsync(place, null, () => 0, _ => { }, Cancel);
 
         var refusal = await Assert.ThrowsAsync<ClusterStartException>(
-            () => link.PrepareAsync(job, Cancel, limit: TimeSpan.Zero));
+            () => link.PrepareAsync(job, Cancel, timeout: TimeSpan.Zero));
 
         Assert.Equal("it got its job, and was not heard of any more", refusal.Message);
     }

@@ -41,7 +41,7 @@ public sealed class ConnectionsTests
         foreach (var first in Enumerable.Range(0, 100).Select(part => job.PartOf(part, 100).Client)
             .Prepend(s_options))
         {
-            await using var connections = new Connections(Connections.Most, first, one =>
+            await using var connections = new Connections(Connections.Max, first, one =>
             {
                 seeds.Add(one.Seed);
                 return new MemoryClient();
@@ -49,6 +49,6 @@ public sealed class ConnectionsTests
         }
 
         Assert.Equal(s_options.Seed, seeds[0]);
-        Assert.Equal(101 * Connections.Most, seeds.Distinct().Count());
+        Assert.Equal(101 * Connections.Max, seeds.Distinct().Count());
     }
 }

@@ -127,20 +127,20 @@ public sealed class LoadGeneratorTests
         {
             var phase = generator.CreateClosedPhase(operations);
             generator.Engine.Start(phase);
-            var bytes = Allocation.Least(generator.Engine.Pump, rounds: 1);
+            var bytes = Allocation.Min(generator.Engine.Pump, rounds: 1);
             Assert.True(generator.Engine.IsQuiet());
             return bytes;
         }
 
         Allocated(20_000);
         var operationsBefore = sink.Operations;
-        var least = long.MaxValue;
-        for (var round = 0; round < 8 && least > 0; round++)
+        var min = long.MaxValue;
+        for (var round = 0; round < 8 && min > 0; round++)
         {
-            least = Math.Min(least, Allocated(20_000));
+            min = Math.Min(min, Allocated(20_000));
         }
 
-        Assert.Equal(0, least);
+        Assert.Equal(0, min);
         Assert.True(sink.Operations - operationsBefore > 8_000);
     }
 
@@ -151,7 +151,7 @@ public sealed class LoadGeneratorTests
             << 20, Seed = 1 };
         var generator = new LoadGenerator(
             new NoOpClient(), Ycsb("a", "valuesize=1048576"), options, new CountingSink(), new RunClock());
-        Assert.Equal(10, generator.MostInFlight);
+        Assert.Equal(10, generator.PeakInFlight);
     }
 
     [Theory]

@@ -61,10 +61,10 @@ public sealed class OperationTests
     [InlineData(Outcome.Unknown, Outcome.Unknown, Outcome.Unknown)]
     [InlineData(Outcome.NotFound, Outcome.Unknown, Outcome.Unknown)]
     public void A_write_ends_as_the_client_says(
-        Outcome client, Outcome figures, Outcome history)
+        Outcome client, Outcome metrics, Outcome history)
     {
         var (_, operation, entries) = One("a", client, "readproportion=0", "updateproportion=1");
-        Assert.Equal((OperationType.Update, figures), (operation.Type, operation.Outcome));
+        Assert.Equal((OperationType.Update, metrics), (operation.Type, operation.Outcome));
         var entry = Assert.Single(entries);
         Assert.Equal((HistoryKind.Write, history), (entry.Kind, entry.Outcome));
         Assert.NotEqual(0UL, entry.Value);

@@ -11,7 +11,7 @@ namespace Testbed.Tests.Unit.Clusters;
 
 public sealed class AttachmentTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(300);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -158,7 +158,7 @@ public sealed class AttachmentTests
                     Spec = typed ?? RunSpec.Empty, Cluster = "attach", AttachTo = addresses,
                     Settings = SystemSettings.None.With(EccSystem.Width, width),
                 },
-                this, Patience, Cancel);
+                this, WaitTimeout, Cancel);
 
         public Task<bool> IsServingAsync(string address, CancellationToken cancel) =>
             Task.FromResult(Statuses.ContainsKey(address));

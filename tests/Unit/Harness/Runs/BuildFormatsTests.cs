@@ -24,7 +24,7 @@ public sealed class BuildFormatsTests
         {
             var formats = Today(core.Name);
             Assert.Equal(FrameHello.CurrentVersion, formats.Wire);
-            Assert.Equal(FolderIdentity.FormatsOf(core).Keys, formats.Stored.Keys);
+            Assert.Equal(DirectoryIdentity.FormatsOf(core).Keys, formats.Stored.Keys);
             Assert.Null(formats.WhyNotAfter(formats, isStored: true));
         }
     }

@@ -183,16 +183,16 @@ public sealed class FaultBudgetTests
     }
 
     [Fact]
-    public void The_figures_of_a_run_say_the_usual_the_worst_and_for_how_long_it_was_not_the_usual()
+    public void The_metrics_of_a_run_say_the_usual_the_worst_and_for_how_long_it_was_not_the_usual()
     {
         BudgetRow[] rows =
         [
             new(0, 0, 0), new(10, 2, 2), new(20, 1, 2), new(30, 1, 2), new(40, -1, 1), new(50, 2, 2),
             new(60, 0, 0),
         ];
-        Assert.Equal(new BudgetFigures(new BudgetSpan(2, -1, 30), new BudgetSpan(2, 1, 10)),
-            BudgetFigures.Of(rows, 10, 60));
-        Assert.Null(BudgetFigures.Of(rows, 70, 80));
+        Assert.Equal(new BudgetMetrics(new BudgetSpan(2, -1, 30), new BudgetSpan(2, 1, 10)),
+            BudgetMetrics.Of(rows, 10, 60));
+        Assert.Null(BudgetMetrics.Of(rows, 70, 80));
     }
 
     /// <summary>The budget of five nodes of which all processes live, under a fault.</summary>
@@ -235,9 +235,9 @@ public sealed class FaultBudgetTests
 
     private static SeenNode Says(int node, Action<IStatusSink> report)
     {
-        var figures = new Figures();
-        report(figures);
-        return new SeenNode("up", new(new Dictionary<string, string>(figures.All) { ["node"] = $"n{node}" }));
+        var metrics = new RecordedStatus();
+        report(metrics);
+        return new SeenNode("up", new(new Dictionary<string, string>(metrics.All) { ["node"] = $"n{node}" }));
     }
 
     /// <summary>

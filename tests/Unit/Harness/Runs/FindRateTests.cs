@@ -13,7 +13,7 @@ namespace Testbed.Tests.Unit.Runs;
 public sealed class FindRateTests : IDisposable
 {
     private const double Highest = 2500;
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
     private readonly StringWriter _said = new() { NewLine = "\n" };
     private readonly List<RunOptions> _made = [];
 
@@ -24,7 +24,7 @@ public sealed class FindRateTests : IDisposable
     private RunOptions Options => new()
     {
         RatePerSecond = 1000, ResultsRoot = _temporary.FullPath,
-        Thresholds = new Thresholds { Limits = [Limit.Of("reads.p99", "<", 10_000, "10ms")] },
+        Thresholds = new Thresholds { Limits = [Threshold.Of("reads.p99", "<", 10_000, "10ms")] },
     };
 
     public void Dispose() => _temporary.Dispose();
@@ -34,21 +34,21 @@ public sealed class FindRateTests : IDisposable
     {
         Assert.Equal(ExitCodes.Ok, await FindAsync());
 
-        const string answer = "2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s does not";
+        const string answer = "2,480/s is the highest rate that meets reads.p99 < 10ms; 2,590/s does not";
         Assert.Equal(answer, Said[0]);
-        var folder = Said[1];
+        var directory = Said[1];
         Assert.Equal(["find-rate.csv", "find-rate.png", "find-rate.txt", "index.html"],
-            Directory.EnumerateFiles(folder).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
-        var rows = CsvRows.Read<RateRow>(Path.Combine(folder, "find-rate.csv"));
+            Directory.EnumerateFiles(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
+        var rows = CsvRows.Read<RateRow>(Path.Combine(directory, "find-rate.csv"));
         Assert.Equal(_made.Select(run => run.RatePerSecond!.Value).Order(), rows.Select(row => row.RatePerS));
         Assert.All(rows, row => Assert.Equal(
             row.RatePerS <= Highest ? ("met", 2_000.0) : ("missed", 50_000), (row.Result, row.LatencyP99Us!.Value)));
-        Assert.StartsWith(answer, await File.ReadAllTextAsync(Path.Combine(folder, "find-rate.txt"), Cancel),
+        Assert.StartsWith(answer, await File.ReadAllTextAsync(Path.Combine(directory, "find-rate.txt"), Cancel),
             StringComparison.Ordinal);
-        var page = await File.ReadAllTextAsync(Path.Combine(folder, "index.html"), Cancel);
-        Assert.Contains("keeps reads.p99 &lt; 10ms", page, StringComparison.Ordinal);
+        var page = await File.ReadAllTextAsync(Path.Combine(directory, "index.html"), Cancel);
+        Assert.Contains("meets reads.p99 &lt; 10ms", page, StringComparison.Ordinal);
         Assert.Contains("harness find-rate --rate 1000 --limit ", page, StringComparison.Ordinal);
-        Assert.All(_made, run => Assert.Equal(Path.Combine(folder, "runs"), run.ResultsRoot));
+        Assert.All(_made, run => Assert.Equal(Path.Combine(directory, "runs"), run.ResultsRoot));
         Assert.Equal(_made.Count, _made.Select(run => run.Seed).Distinct().Count());
     }
 
@@ -59,7 +59,7 @@ public sealed class FindRateTests : IDisposable
         {
             Verdict = VerdictKind.Void, ExitCode = ExitCodes.Void, ScheduleLagP99Ns = 1_000_000_000,
         }));
-        Assert.Equal("2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s could not be offered in full",
+        Assert.Equal("2,480/s is the highest rate that meets reads.p99 < 10ms; 2,590/s could not be offered in full",
             Said[0]);
         Assert.Contains(
             CsvRows.Read<RateRow>(Path.Combine(Said[1], "find-rate.csv")), row => row.Result == "overloaded");
@@ -69,7 +69,7 @@ public sealed class FindRateTests : IDisposable
     public async Task Where_no_rate_keeps_the_limits_the_exit_code_is_that_of_a_missed_limit()
     {
         Assert.Equal(ExitCodes.Missed, await FindAsync(run => run with { ExitCode = ExitCodes.Missed }));
-        Assert.StartsWith("no rate was found that keeps reads.p99 < 10ms; ", Said[0], StringComparison.Ordinal);
+        Assert.StartsWith("no rate was found that meets reads.p99 < 10ms; ", Said[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class FindRateTests : IDisposable
             Verdict = VerdictKind.Invalid, VerdictReason = "a stale read", ExitCode = ExitCodes.Invalid,
         }));
         Assert.Equal(2, _made.Count);
-        Assert.Equal("not done, for run r2 is INVALID: a stale read; so far: 1,000/s keeps reads.p99 < 10ms, "
+        Assert.Equal("not done, for run r2 is INVALID: a stale read; so far: 1,000/s meets reads.p99 < 10ms, "
             + "and none was too high", Said[0]);
 
         _made.Clear();
@@ -112,9 +112,9 @@ public sealed class FindRateTests : IDisposable
     public async Task What_so_many_runs_found_is_said_even_where_no_report_can_be_written()
     {
         var file = Path.Combine(_temporary.FullPath, "file");
-        await File.WriteAllTextAsync(file, "where the folder should be", Cancel);
+        await File.WriteAllTextAsync(file, "where the directory should be", Cancel);
         await Assert.ThrowsAsync<ResultsException>(() => FindAsync(root: file));
-        Assert.Equal(["2,480/s is the highest rate that keeps reads.p99 < 10ms; 2,590/s does not"], Said);
+        Assert.Equal(["2,480/s is the highest rate that meets reads.p99 < 10ms; 2,590/s does not"], Said);
     }
 
     [Fact]
@@ -126,8 +126,8 @@ public sealed class FindRateTests : IDisposable
             {
                 Limits =
                 [
-                    .. Options.Thresholds.Limits, Limit.Of("stored_per_byte", "<", 2, "2"),
-                    Limit.Of("writes.max", "<", 1_000_000, "1s in fault") with { Phase = PhaseNames.Fault },
+                    .. Options.Thresholds.Limits, Threshold.Of("stored_per_byte", "<", 2, "2"),
+                    Threshold.Of("writes.max", "<", 1_000_000, "1s in fault") with { Phase = PhaseNames.Fault },
                 ],
             },
         };
@@ -144,7 +144,7 @@ public sealed class FindRateTests : IDisposable
     }
 
     private Task<int> FindAsync(Func<Summary, Summary>? change = null, string? root = null) =>
-        FindRateCommand.ExecuteAsync(
+        FindRateExecutor.ExecuteAsync(
             Options with { ResultsRoot = root ?? _temporary.FullPath }, new QuietView(_said),
             (run, _, _) => Task.FromResult(Make(run, change ?? (r => r))), Cancel);
 
@@ -152,9 +152,9 @@ public sealed class FindRateTests : IDisposable
     {
         _made.Add(run);
         var micros = run.RatePerSecond <= Highest ? 2_000 : 50_000;
-        var reads = new OperationFigures("measured", "read", 100, 0, 0, 0, 0, 0, 100, micros, micros, micros, micros,
+        var reads = new OperationSummary("measured", "read", 100, 0, 0, 0, 0, 0, 100, micros, micros, micros, micros,
             micros, micros, micros, 0);
-        var summary = change(LimitCheck.Judge(
+        var summary = change(ThresholdCheck.Judge(
             Sample.Summary($"r{_made.Count}", complete: true) with { Limits = [], Operations = [reads] },
             run.Thresholds.All));
         var data = new RunData { Manifest = Sample.Manifest(summary.RunId), Summary = summary };

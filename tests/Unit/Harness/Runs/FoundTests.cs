@@ -95,13 +95,13 @@ public sealed class FoundTests
     private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(
         RunOptions options, HistoryOperation[] history, RunFindings found, long corrupt = 0)
     {
-        var figures = new RunFigures
+        var metrics = new RunMetrics
         {
             Phases = [], MeasuredNs = 1, ScheduleLagP99Ns = null, Attempted = 4, Offered = 4,
             Corrupt = corrupt, Reasons = [], Clamped = 0, Problem = null,
             Operations = [new("measured", "read", 4, 0, 0, 0, 0, 0, 4, 1, 1, 1, 1, 1, 1, 1, 0, 1)],
         };
-        return RunVerdict.Of(options, found, figures, HistoryCheck.Run(history, corrupt), null);
+        return RunVerdict.Of(options, found, metrics, HistoryCheck.Run(history, corrupt), null);
     }
 
     private static RunFindings Findings() => new()

@@ -18,7 +18,7 @@ public sealed class LossTests : IDisposable
     private readonly Nodes _nodes = new();
     private readonly AttachedCluster _cluster;
     private readonly CatchUpWatch _watch;
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public LossTests()
     {
@@ -129,8 +129,8 @@ public sealed class LossTests : IDisposable
             "all 0 operations are linearizable; the cluster declared its data LOST, for 3 of 5 nodes came back empty "
             + "and it survives 2: it refused 990 of 1,000 keys, nothing else was lost",
             summary.VerdictReason);
-        Assert.Equal(new LossFigures(3, 2, 990, 10), summary.DeclaredLost);
-        Assert.Equal(new RebuildFigures(1, "n0", "lost", 0, 256, null, 0, 0, null), summary.Rebuilds[0]);
+        Assert.Equal(new LossMetrics(3, 2, 990, 10), summary.DeclaredLost);
+        Assert.Equal(new RebuildMetrics(1, "n0", "lost", 0, 256, null, 0, 0, null), summary.Rebuilds[0]);
     }
 
     [Fact]
@@ -173,8 +173,8 @@ public sealed class LossTests : IDisposable
         var options = new RunOptions { AllowOutage = allowOutage };
         var plan =
             (options with { AllowOutage = true, Faults = new FaultRequest { Kill = 3 } }).CompilePlan();
-        var folder = RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
-        var tracker = new PhaseTracker(plan, new QuietView(TextWriter.Null), (_, _) => { }, folder, _ => { },
+        var directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
+        var tracker = new PhaseTracker(plan, new QuietView(TextWriter.Null), (_, _) => { }, directory, _ => { },
             () => 0);
         for (var node = 0; node < 3; node++)
         {
@@ -199,15 +199,15 @@ public sealed class LossTests : IDisposable
 
     private Summary Build(RunOptions options, RunFindings found)
     {
-        var figures = new RunFigures
+        var metrics = new RunMetrics
         {
             Phases = [], MeasuredNs = 1, Operations = [], ScheduleLagP99Ns = null, Attempted = 0, Offered = 0,
             Corrupt = 0,
             Reasons = [], Clamped = 0, Problem = null,
         };
-        var folder = RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
+        var directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
         return RunSummary.Build(
-            options, folder, found with { Check = HistoryCheck.Run([]), Figures = figures }, new DiskGuard());
+            options, directory, found with { Check = HistoryCheck.Run([]), Metrics = metrics }, new DiskGuard());
     }
 
     private static LoadReport Read(long unfinished, long ok) => new()

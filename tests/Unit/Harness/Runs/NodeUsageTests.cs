@@ -29,26 +29,26 @@ public sealed class NodeUsageTests
         usage.Add(Row(cpu: 5, rss: 400), measuring: true);
         usage.Add(Row(cpu: null, rss: null) with { State = "down" }, measuring: true);
         usage.Add(Row(cpu: 6, rss: 300), measuring: true);
-        Assert.Equal((3 + 6, 400), (usage[NodeFigure.Cpu], usage[NodeFigure.Rss]));
-        Assert.Equal(0, usage[NodeFigure.Sent]);
+        Assert.Equal((3 + 6, 400), (usage[NodeMetric.Cpu], usage[NodeMetric.Rss]));
+        Assert.Equal(0, usage[NodeMetric.Sent]);
     }
 
     [Fact]
-    public void A_figure_without_a_field_of_its_own_is_kept_by_its_name()
+    public void A_metric_without_a_field_of_its_own_is_kept_by_its_name()
     {
-        var threads = new NodeFigure("threads", r => r.StoreKeys, FigureUnit.Count) { Header = "threads" };
-        Assert.True(NodeFigures.IsMore(threads));
-        Assert.False(NodeFigures.IsMore(NodeFigure.Rss));
+        var threads = new NodeMetric("threads", r => r.StoreKeys, MetricUnit.Count) { Header = "threads" };
+        Assert.True(NodeTotals.IsMore(threads));
+        Assert.False(NodeTotals.IsMore(NodeMetric.Rss));
 
-        using var folder = new TemporaryFolder();
-        var run = RunFolder.Create(folder.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill1");
+        using var directory = new ScratchDirectory();
+        var run = RunDirectory.Create(directory.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill1");
         var summary = Sample.Summary(run.RunId, complete: true);
         run.Write(summary with
         {
             Nodes = [summary.Nodes[0] with { More = new Dictionary<string, double> { ["max_threads"] = 12 } }],
         });
         var node = run.ReadSummary()!.Nodes[0];
-        Assert.Equal((12, 100, 1.5), (node.Of(threads), node.Of(NodeFigure.Rss), node.Of(NodeFigure.Cpu)));
+        Assert.Equal((12, 100, 1.5), (node.Of(threads), node.Of(NodeMetric.Rss), node.Of(NodeMetric.Cpu)));
         Assert.Null(summary.Nodes[0].Of(threads));
     }
 

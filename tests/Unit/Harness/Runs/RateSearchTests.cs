@@ -39,7 +39,7 @@ public sealed class RateSearchTests(ITestOutputHelper output)
 
     /// <summary>
     /// A disturbed run can keep 45 to 90 % of the rate. The last machine is like a shared one with two
-    /// processors, where a third of the runs well below the highest rate missed, often several in a row.
+    /// CPUs, where a third of the runs well below the highest rate missed, often several in a row.
     /// </summary>
     [Theory]
     [InlineData(0.1, 0, 98, 22)]
@@ -47,7 +47,7 @@ public sealed class RateSearchTests(ITestOutputHelper output)
     [InlineData(0.45, 0.5, 90, 30)]
     [Slow]
     public void On_a_machine_that_disturbs_runs_searches_agree_within_10_percent(
-        double disturbed, double staysAsItWas, int leastPercent, int mostRuns)
+        double disturbed, double staysAsItWas, int minPercent, int maxRuns)
     {
         const int seed = 7;
         const int pairs = 200;
@@ -71,8 +71,8 @@ public sealed class RateSearchTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"seed {seed}: {runs / 2.0 / pairs:0.0} runs a search, {alike} of {pairs} pairs agree");
-        Assert.InRange(runs / 2.0 / pairs, 10, mostRuns);
-        Assert.InRange(100.0 * alike / pairs, leastPercent, 100);
+        Assert.InRange(runs / 2.0 / pairs, 10, maxRuns);
+        Assert.InRange(100.0 * alike / pairs, minPercent, 100);
     }
 
     [Fact]

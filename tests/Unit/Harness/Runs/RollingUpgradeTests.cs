@@ -15,7 +15,7 @@ namespace Testbed.Tests.Unit.Runs;
 public sealed class RollingUpgradeTests : IDisposable
 {
     private const long Minute = 60_000_000_000;
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
     private readonly CancellationTokenSource _end = new();
     private readonly List<string> _phases = [];
     private readonly RunClock _clock = new();
@@ -41,8 +41,8 @@ public sealed class RollingUpgradeTests : IDisposable
             nodes.Log);
         Assert.Null(upgrade.Unfinished);
         Assert.Equal(("old", "new", 3, 3),
-            (upgrade.Figures.From, upgrade.Figures.To, upgrade.Figures.Nodes, upgrade.Figures.Upgraded));
-        Assert.True(upgrade.Figures.TookNs >= upgrade.Figures.SlowestNs);
+            (upgrade.Metrics.From, upgrade.Metrics.To, upgrade.Metrics.Nodes, upgrade.Metrics.Upgraded));
+        Assert.True(upgrade.Metrics.TookNs >= upgrade.Metrics.SlowestNs);
         Assert.Equal([PhaseNames.Steady, PhaseNames.Upgrade, PhaseNames.Recovered], _phases);
         var rows = tracker.Rows(0);
         Assert.Equal(["restart n0", "restart n1", "restart n2"], rows.Select(row => $"{row.Kind} {row.Node}"));
@@ -58,8 +58,8 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgrade.RunAsync(0, Minute, Cancel);
 
         Assert.Equal(["n0 ends", "n0 runs new", "n0 holds", "n1 ends"], nodes.Log);
-        Assert.Equal("1 of 3 nodes held their share with the other build: n1 did not start", upgrade.Unfinished);
-        Assert.Null(upgrade.Figures.TookNs);
+        Assert.Equal("1 of 3 nodes caught up on the new build: n1 did not start", upgrade.Unfinished);
+        Assert.Null(upgrade.Metrics.TookNs);
         Assert.Equal(
             [FaultState.Healed, FaultState.NotHealed], tracker.Records.Select(record => record.State));
     }
@@ -73,7 +73,7 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgrade.RunAsync(0, until, Cancel);
 
         Assert.DoesNotContain("n1 ends", nodes.Log);
-        Assert.Equal("0 of 3 nodes held their share with the other build: the measured time was over; give more "
+        Assert.Equal("0 of 3 nodes caught up on the new build: the measured time was over; give more "
             + "with --duration", upgrade.Unfinished);
     }
 
@@ -83,18 +83,18 @@ public sealed class RollingUpgradeTests : IDisposable
         var watch = new CatchUpWatch(nodes, _clock);
         var tracker = new PhaseTracker(
             RollingUpgrade.PlanOf(options), new QuietView(TextWriter.Null), (phase, _) => _phases.Add(phase),
-            RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", PhaseNames.Upgrade),
+            RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", PhaseNames.Upgrade),
             record => watch.Begin(record.Fault.Id, record.Node!.Value, _end.Token), () => 0);
         tracker.Begin(0, until);
         return (new RollingUpgrade(options, nodes, tracker, watch, () => _clock.NowNanos), tracker);
     }
 
-    /// <summary>Nodes that hold their share again the third time somebody asks.</summary>
+    /// <summary>Nodes that have caught up again the third time somebody asks.</summary>
     private sealed class Nodes : ICluster
     {
-        private const int Questions = 3;
+        private const int Probes = 3;
         private readonly string[] _programs = ["old", "old", "old"];
-        private readonly int[] _asked = [Questions, Questions, Questions];
+        private readonly int[] _asked = [Probes, Probes, Probes];
         private readonly ConcurrentQueue<string> _log = new();
 
         public event Action<int, string>? UnexpectedExit
@@ -138,7 +138,7 @@ public sealed class RollingUpgradeTests : IDisposable
         public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
         {
             var asked = Interlocked.Increment(ref _asked[node]);
-            if (asked == Questions && !StaysBehind)
+            if (asked == Probes && !StaysBehind)
             {
                 _log.Enqueue($"n{node} holds");
             }
@@ -146,7 +146,7 @@ public sealed class RollingUpgradeTests : IDisposable
             return Task.FromResult<NodeStatus?>(new(new Dictionary<string, string>
             {
                 ["source"] = _programs[node],
-                ["caught_up"] = asked >= Questions && !StaysBehind ? "1" : "0",
+                ["caught_up"] = asked >= Probes && !StaysBehind ? "1" : "0",
             }));
         }
 

@@ -73,7 +73,7 @@ public sealed class ShrinkTests
         var calm = Sample.Summary("r", complete: true);
         var wrong = calm with { Verdict = VerdictKind.Invalid };
         var ended = calm with { Verdict = VerdictKind.Void, Nodes = [Node("up"), Node("down")] };
-        var missed = calm with { Limits = [new LimitFinding("read.p99 < 20ms", false, "30 ms", 30_000, "us")] };
+        var missed = calm with { Limits = [new ThresholdFinding("read.p99 < 20ms", false, "30 ms", 30_000, "us")] };
         Assert.Null(Symptom.Of(calm));
         Assert.Null(Symptom.Of(calm with { Verdict = VerdictKind.Void }));
         Assert.Equal("wrong answers", Symptom.Of(wrong with { Nodes = ended.Nodes })!.Text);
@@ -107,7 +107,7 @@ public sealed class ShrinkTests
         Evidence = "why",
     };
 
-    private static NodeFigures Node(string state) => new("n0", null, null, null, null, null, 0, true, state);
+    private static NodeTotals Node(string state) => new("n0", null, null, null, null, null, 0, true, state);
 
     private static PlannedFault[] Plan(int count) =>
         [.. Enumerable.Range(1, count).Select(id => Fault(id, id, id + 1))];

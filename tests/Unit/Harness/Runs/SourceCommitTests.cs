@@ -11,7 +11,7 @@ public sealed class SourceCommitTests
     [Fact]
     public void A_store_has_the_commit_of_its_description_or_of_the_working_directory_but_never_that_of_Testbed()
     {
-        using var temporary = new TemporaryFolder();
+        using var temporary = new ScratchDirectory();
         var store = Directory.CreateDirectory(temporary.In("store")).FullName;
         var elsewhere = Directory.CreateDirectory(temporary.In("elsewhere")).FullName;
         var description = Path.Combine(store, "store.json");

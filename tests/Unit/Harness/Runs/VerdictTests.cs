@@ -16,7 +16,7 @@ namespace Testbed.Tests.Unit.Runs;
 public sealed class VerdictTests : IDisposable
 {
     private const long Second = 1_000_000_000;
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public void Dispose() => _temporary.Dispose();
 
@@ -61,12 +61,12 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1.5, 0.3, "ECC was overloaded and the load came late, for the nodes took 1.5 of 2 processors")]
-    [InlineData(0.6, 1.1, "the load generator was overloaded, for it took 1.1 of 2 processors")]
-    [InlineData(0.6, 0.3, "the load came late though nodes and load generator took only 0.9 of 2 processors")]
-    public void Who_had_the_processors_is_to_blame_for_a_late_load(double nodes, double generator, string why)
+    [InlineData(1.5, 0.3, "ECC was overloaded and the load came late, for the nodes took 1.5 of 2 CPUs")]
+    [InlineData(0.6, 1.1, "the load generator was overloaded, for it took 1.1 of 2 CPUs")]
+    [InlineData(0.6, 0.3, "the load came late though nodes and load generator took only 0.9 of 2 CPUs")]
+    public void Who_had_the_CPUs_is_to_blame_for_a_late_load(double nodes, double generator, string why)
     {
-        var found = new RunFindings { FinalRead = Final, Processors = new ProcessorUse(2, nodes, generator) };
+        var found = new RunFindings { FinalRead = Final, Cpus = new CpuUsage(2, nodes, generator) };
         var summary = Summarise(
             new RunOptions(), Reads(1000, 0, 100), found, f => f with { ScheduleLagP99Ns = 60_000_000 });
         Assert.Equal(why + ": schedule lag p99 60.0 ms, allowed 50 ms; lower --rate", summary.VerdictReason);
@@ -97,7 +97,7 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Fact]
-    public void Summaries_of_earlier_releases_are_held_against_limits_with_the_figures_they_have()
+    public void Summaries_of_earlier_releases_are_held_against_limits_with_the_metrics_they_have()
     {
         var old = Reads(995, 5, null) with { LatencyP99Us = 10, LatencyP999Us = 30_000 };
         Assert.NotNull(Missed(new Thresholds { MaxReadP99Nanos = 20_000_000 }, old));
@@ -124,11 +124,11 @@ public sealed class VerdictTests : IDisposable
         {
             Verdict = verdict, Complete = false, ExitCode = ExitCodes.Interrupted,
         };
-        Assert.Equal(expected, CompareCommand.Held(summary, new Thresholds()).ExitCode);
+        Assert.Equal(expected, CompareExecutor.Held(summary, new Thresholds()).ExitCode);
     }
 
     [Fact]
-    public void Files_that_could_not_be_written_make_the_run_void_and_its_figures_are_kept()
+    public void Files_that_could_not_be_written_make_the_run_void_and_its_metrics_are_kept()
     {
         var disk = new DiskGuard();
         disk.Try(() => throw new IOException("No space left on device"));
@@ -199,34 +199,34 @@ public sealed class VerdictTests : IDisposable
         Assert.Equal(theory, bytes.TheoryStoredPerLogical!.Value, 9);
     }
 
-    private static OperationFigures Reads(long ok, long failed, double? p99Us) => new(
+    private static OperationSummary Reads(long ok, long failed, double? p99Us) => new(
         "measured", "read", ok, 0, failed, 0, 0, 0, ok, p99Us, p99Us, p99Us, p99Us, p99Us, p99Us, p99Us, 0, p99Us);
 
-    /// <summary>What a valid run with these figures says of limits; null: it keeps them.</summary>
-    private static string? Missed(Thresholds limits, params OperationFigures[] operations)
+    /// <summary>What a valid run with these metrics says of limits; null: it keeps them.</summary>
+    private static string? Missed(Thresholds limits, params OperationSummary[] operations)
     {
-        var judged = LimitCheck.Judge(
+        var judged = ThresholdCheck.Judge(
             Sample.Summary("r", complete: true) with { Operations = operations, VerdictReason = "" }, limits.All);
         return judged.ExitCode == ExitCodes.Missed ? judged.VerdictReason[", but ".Length..] : null;
     }
 
     private Summary Summarise(
-        RunOptions options, OperationFigures? measured, RunFindings? found = null,
-        Func<RunFigures, RunFigures>? change = null, DiskGuard? disk = null)
+        RunOptions options, OperationSummary? measured, RunFindings? found = null,
+        Func<RunMetrics, RunMetrics>? change = null, DiskGuard? disk = null)
     {
         found ??= new RunFindings { FinalRead = Final };
-        var figures = new RunFigures
+        var metrics = new RunMetrics
         {
             Phases = [], MeasuredNs = Second, Operations = measured is null ? [] : [measured],
             ScheduleLagP99Ns = null, Attempted = measured?.Offered ?? 0, Offered = measured?.Offered ?? 0,
             Corrupt = 0, Reasons = [], Clamped = 0, Problem = null,
         };
-        found = found with { Check = HistoryCheck.Run([]), Figures = change?.Invoke(figures) ?? figures };
-        return RunSummary.Build(options, Folder(), found, disk ?? new DiskGuard());
+        found = found with { Check = HistoryCheck.Run([]), Metrics = change?.Invoke(metrics) ?? metrics };
+        return RunSummary.Build(options, DirectoryPath(), found, disk ?? new DiskGuard());
     }
 
-    private RunFolder Folder() =>
-        RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill1");
+    private RunDirectory DirectoryPath() =>
+        RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill1");
 
     /// <summary>A tracker of one kill, what it says of phases, and records of the kill.</summary>
     private (Func<Func<long>, PhaseTracker> Tracker, List<string> Phases, Func<FaultState, FaultRecord> Fault)
@@ -236,7 +236,7 @@ public sealed class VerdictTests : IDisposable
         List<string> phases = [];
         return (
             successes => new PhaseTracker(plan, new QuietView(TextWriter.Null),
-                (name, from) => phases.Add($"{name} {from / Second}"), Folder(), _ => { }, successes),
+                (name, from) => phases.Add($"{name} {from / Second}"), DirectoryPath(), _ => { }, successes),
             phases,
             state => new FaultRecord { Fault = plan.Faults[0], Node = 1, State = state, RequestedNanos = 0 });
     }

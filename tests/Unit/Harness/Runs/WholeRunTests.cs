@@ -22,7 +22,7 @@ public sealed class WholeRunTests : IDisposable
     private const int Records = 50;
 
     private readonly FakeTimeProvider _time = new();
-    private readonly TemporaryFolder _results = new();
+    private readonly ScratchDirectory _results = new();
     private readonly CancellationTokenSource _ctrlC = new();
     private readonly PhaseView _view = new();
     private readonly FakeHost _host;
@@ -51,18 +51,18 @@ public sealed class WholeRunTests : IDisposable
     [Fact]
     public void A_healthy_run_is_valid_and_counts_every_operation()
     {
-        var (summary, folder) = Run(Options);
+        var (summary, directory) = Run(Options);
 
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
         Assert.Equal(["start", "load", PhaseNames.WarmUp, "steady", "drain", "check"], _view.Phases);
         Assert.Equal(8 * Second, summary.MeasuredNs);
         Assert.Equal((800, 800), Measured(summary));
-        Assert.Equal(new ReadBackFigures(Records, 0), summary.ReadBack);
+        Assert.Equal(new ReadBackMetrics(Records, 0), summary.ReadBack);
 
         // All that the store was asked is in the history, but for the read that waits for its first answer.
         Assert.Equal(_store.Data.Submitted.Count - 1, summary.Check.Operations);
         Assert.All(summary.Nodes, node => Assert.Equal(0.8, node.CpuSeconds!.Value, 0.01));
-        Assert.InRange(folder.ReadNodes().Count / 3, 4 * 10, 4 * 13);
+        Assert.InRange(directory.ReadNodes().Count / 3, 4 * 10, 4 * 13);
         Assert.True(_host.IsDisposed);
     }
 
@@ -82,13 +82,13 @@ public sealed class WholeRunTests : IDisposable
     [Fact]
     public void A_kill_takes_the_run_through_fault_and_recovery()
     {
-        var (summary, folder) = Run(With("kill:n0@2s for 3s"));
+        var (summary, directory) = Run(With("kill:n0@2s for 3s"));
 
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
         Assert.Equal(["steady", "fault", "degraded", "recovery", "recovered", "drain"], _view.Phases[3..^1]);
 
         // Away for 3 s, and for the 300 ms in which it starts.
-        var fault = Assert.Single(folder.ReadFaults());
+        var fault = Assert.Single(directory.ReadFaults());
         Assert.InRange(fault.HealedNs!.Value - fault.AppliedNs!.Value, 3_300 * Milli, 3_400 * Milli);
         Assert.InRange(Measured(summary).Ok, 800 - 331, 800 - 329);
         Assert.NotNull(Assert.Single(summary.Faults).CaughtUpNs);
@@ -105,9 +105,9 @@ public sealed class WholeRunTests : IDisposable
         bool IsDead(KvOperation operation) => !_host.IsServing(1) && operation.Key.Span[^1] % 3 == 0;
         _store.Millis = operation => IsDead(operation) ? 300 : random.Next(1, 4) * random.Next(1, 9);
         _store.Data.Script = operation => IsDead(operation) ? Outcome.Unknown : null;
-        var (summary, folder) = Run(With(fault) with { DurationNanos = 12 * Second });
-        var recomputed = new RecomputedSummary(folder.FullPath);
-        var findings = new Findings(RunData.Load(folder.FullPath));
+        var (summary, directory) = Run(With(fault) with { DurationNanos = 12 * Second });
+        var recomputed = new RecomputedSummary(directory.FullPath);
+        var findings = new Findings(RunData.Load(directory.FullPath));
 
         Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.False(recomputed.Disagreements().Any(), string.Join('\n', recomputed.Disagreements()));
@@ -146,11 +146,11 @@ public sealed class WholeRunTests : IDisposable
     {
         _store.IsLinearizable = isLinearizable;
         After(PhaseNames.Drain, 500, () => _store.Data.Records.Remove(_store.Data.Records.Keys.First()));
-        var (summary, folder) = Run(Options);
+        var (summary, directory) = Run(Options);
 
         Assert.Equal((verdict, exitCode, true), Ending(summary));
         Assert.Equal(1, summary.Check.LostWrites);
-        Assert.True(File.Exists(folder.TimelinePath));
+        Assert.True(File.Exists(directory.TimelinePath));
 
         // The final read, a second after the measured time, on the clock of the charts.
         Assert.Contains("read absent from 9.", summary.Check.Counterexample, StringComparison.Ordinal);
@@ -215,12 +215,12 @@ public sealed class WholeRunTests : IDisposable
     public void Ctrl_C_keeps_what_was_measured_and_ends_the_cluster(string phase, int measured)
     {
         After(phase, 1, _ctrlC.Cancel);
-        var (summary, folder) = Run(With("kill:n1@2s for 3s"));
+        var (summary, directory) = Run(With("kill:n1@2s for 3s"));
 
         Assert.Equal((VerdictKind.Unchecked, ExitCodes.Interrupted, false), Ending(summary));
         Assert.Equal(phase, _view.Phases[..^1].Last(name => name == phase || name != PhaseNames.Drain));
         Assert.InRange(Measured(summary).Ok, measured, measured + 1);
-        Assert.False(HistoryReader.Read(folder.HistoryPath).Truncated);
+        Assert.False(HistoryReader.Read(directory.HistoryPath).Truncated);
         Assert.True(_host.IsDisposed);
     }
 
@@ -244,11 +244,11 @@ public sealed class WholeRunTests : IDisposable
         }
     };
 
-    private (Summary Summary, RunFolder Folder) Run(RunOptions options)
+    private (Summary Summary, RunDirectory DirectoryPath) Run(RunOptions options)
     {
-        var result = _time.Run(() => RunCommand.MakeAsync(options, _view, _time, _ => _host, _ctrlC.Token));
+        var result = _time.Run(() => RunExecutor.MakeAsync(options, _view, _time, _ => _host, _ctrlC.Token));
         TestContext.Current.TestOutputHelper?.WriteLine(result.Text);
-        return (result.Summary, RunFolder.Open(result.Folder));
+        return (result.Summary, RunDirectory.Open(result.DirectoryPath));
     }
 
     private sealed class PhaseView : IRunView

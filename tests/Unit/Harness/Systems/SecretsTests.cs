@@ -54,16 +54,16 @@ public sealed class SecretsTests
               "start": { "program": "x", "arguments": "-a {env:SECRETS_TEST} {{env:SECRETS_TEST}}" } }
             """;
         Environment.SetEnvironmentVariable("SECRETS_TEST", "it's {port}");
-        using var folder = new TemporaryFolder();
-        File.WriteAllText(folder.In("n0.log"), "started\nx -a 'it'\\''s {port}'\nit's {port} is wrong\n");
+        using var directory = new ScratchDirectory();
+        File.WriteAllText(directory.In("n0.log"), "started\nx -a 'it'\\''s {port}'\nit's {port} is wrong\n");
         var system = Read(text);
-        system.RedactLogs(folder.FullPath);
+        system.RedactLogs(directory.FullPath);
 
         Assert.Equal(["-a", "it's {port}", "{env:SECRETS_TEST}"], system.Arguments(SystemFileTests.Start(0, "memory")));
         Assert.Equal(text, system.SourceText);
         Assert.Equal(
             ["started", "x -a '{env:SECRETS_TEST}'", "{env:SECRETS_TEST} is wrong"],
-            File.ReadAllLines(folder.In("n0.log")));
+            File.ReadAllLines(directory.In("n0.log")));
     }
 
     [Fact]
@@ -76,11 +76,11 @@ public sealed class SecretsTests
         }
 
         const UnixFileMode mine = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var folder = new TemporaryFolder();
-        File.WriteAllText(folder.In("mine.json"), """{ "like": "etcd" }""");
-        File.SetUnixFileMode(folder.In("mine.json"), mine);
-        ExternalSystems.Load(folder.In("mine.json")).SaveSource(folder.In("copy.json"));
-        Assert.Equal(mine, File.GetUnixFileMode(folder.In("copy.json")));
+        using var directory = new ScratchDirectory();
+        File.WriteAllText(directory.In("mine.json"), """{ "like": "etcd" }""");
+        File.SetUnixFileMode(directory.In("mine.json"), mine);
+        ExternalSystems.Load(directory.In("mine.json")).SaveSource(directory.In("copy.json"));
+        Assert.Equal(mine, File.GetUnixFileMode(directory.In("copy.json")));
     }
 
     private static ExternalSystem Read(string text) => new(SystemFile.Read("mine", text, ExternalSystems.TextOf));

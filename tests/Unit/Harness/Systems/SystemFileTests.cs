@@ -13,7 +13,7 @@ namespace Testbed.Tests.Unit.Systems;
 /// <summary>External stores are what their files say, however somebody saved those.</summary>
 public sealed class SystemFileTests
 {
-    private const string Least = """
+    private const string Min = """
         {
           "promises": "nothing",
           "start": { "program": "mystore", "arguments": ["--port", "{port}", "--dir", "{data}"] },
@@ -31,7 +31,7 @@ public sealed class SystemFileTests
     [Fact]
     public void A_few_lines_are_enough()
     {
-        var system = new ExternalSystem(Read(Least));
+        var system = new ExternalSystem(Read(Min));
         Assert.Equal(("mine", "mine", false), (system.Name, system.Facts.Title, system.Facts.IsLinearizable));
         Assert.Equal([Durability.Memory], system.DurabilityLevels);
         Assert.Equal(["--port", "7001", "--dir", "/d/n1"], system.Arguments(Start(1, "memory")));
@@ -50,18 +50,18 @@ public sealed class SystemFileTests
     [InlineData("a schema for an editor")]
     public void A_file_means_the_same_however_it_was_saved(string how)
     {
-        using var folder = new TemporaryFolder();
-        var path = Path.Combine(folder.FullPath, "Mine.JSON");
+        using var directory = new ScratchDirectory();
+        var path = Path.Combine(directory.FullPath, "Mine.JSON");
         var text = how switch
         {
-            "windows lines" => Least.Replace("\n", "\r\n", StringComparison.Ordinal),
-            "comments" => "// mine\n" + Least.Replace("\"client\"", "/* what it speaks */ \"client\"", StringComparison.Ordinal),
-            "a comma too many" => Least.Replace("\"etcd\"", "\"etcd\",", StringComparison.Ordinal),
-            "other capitals" => Least.Replace("\"promises\": \"nothing\"", "\"Promises\": \"Nothing\"", StringComparison.Ordinal),
-            "arguments in one text" => Least.Replace(
+            "windows lines" => Min.Replace("\n", "\r\n", StringComparison.Ordinal),
+            "comments" => "// mine\n" + Min.Replace("\"client\"", "/* what it speaks */ \"client\"", StringComparison.Ordinal),
+            "a comma too many" => Min.Replace("\"etcd\"", "\"etcd\",", StringComparison.Ordinal),
+            "other capitals" => Min.Replace("\"promises\": \"nothing\"", "\"Promises\": \"Nothing\"", StringComparison.Ordinal),
+            "arguments in one text" => Min.Replace(
                 """["--port", "{port}", "--dir", "{data}"]""", "\"--port {port} --dir {data}\"", StringComparison.Ordinal),
-            "a schema for an editor" => Least.Replace("{\n  \"promises\"", "{\n  \"$schema\": \"x\",\n  \"promises\"", StringComparison.Ordinal),
-            _ => Least,
+            "a schema for an editor" => Min.Replace("{\n  \"promises\"", "{\n  \"$schema\": \"x\",\n  \"promises\"", StringComparison.Ordinal),
+            _ => Min,
         };
         File.WriteAllText(path, text, how == "utf-16" ? Encoding.Unicode : new UTF8Encoding(how == "utf-8 with mark"));
 
@@ -85,7 +85,7 @@ public sealed class SystemFileTests
     [InlineData("\"client\": \"etcd\"", "\"about\": \"x\"", "mine:1: the file needs client, which is one of ")]
     public void What_is_wrong_is_one_line_with_its_place(string right, string wrong, string line)
     {
-        var text = Least.Replace(right, wrong, StringComparison.Ordinal);
+        var text = Min.Replace(right, wrong, StringComparison.Ordinal);
         var e = Assert.Throws<UsageException>(() => Read(text));
         Assert.StartsWith(line, e.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', e.Message);
@@ -152,7 +152,7 @@ public sealed class SystemFileTests
     [Fact]
     public void A_program_that_is_not_there_is_named_with_what_to_do()
     {
-        var system = new ExternalSystem(Read(Least.Replace(
+        var system = new ExternalSystem(Read(Min.Replace(
             "\"promises\"", "\"install\": \"make install\", \"promises\"", StringComparison.Ordinal)));
         Assert.Equal(
             "there is no program 'mystore' on the PATH; install it with: make install; or name it with --node-program",
@@ -171,10 +171,10 @@ public sealed class SystemFileTests
             return;
         }
 
-        using var folder = new TemporaryFolder();
-        var file = folder.In("mine.json");
-        File.WriteAllText(file, Least.Replace("\"mystore\"", $"\"{program}\"", StringComparison.Ordinal));
-        var path = folder.In("mystore");
+        using var directory = new ScratchDirectory();
+        var file = directory.In("mine.json");
+        File.WriteAllText(file, Min.Replace("\"mystore\"", $"\"{program}\"", StringComparison.Ordinal));
+        var path = directory.In("mystore");
         File.WriteAllText(path, "#!/bin/sh\n");
         Assert.Equal(
             $"{path} may not be executed; allow it with: chmod +x {path}", ExternalSystems.Load(file).Missing);
@@ -194,12 +194,12 @@ public sealed class SystemFileTests
             return;
         }
 
-        using var folder = new TemporaryFolder();
-        var file = folder.In("mine.json");
+        using var directory = new ScratchDirectory();
+        var file = directory.In("mine.json");
         File.WriteAllText(file, $$"""
             { "promises": "nothing", "install": "make", "client": { "kind": "exec", "program": "{{program}}" } }
             """);
-        var path = folder.In("client.py");
+        var path = directory.In("client.py");
         File.WriteAllText(path, "#!/usr/bin/env python3\n");
         Assert.Equal(
             $"{path} may not be executed; allow it with: chmod +x {path}", ExternalSystems.Load(file).Missing);
@@ -272,6 +272,6 @@ public sealed class SystemFileTests
         Node = node, Addresses = [.. Places.Select(place => place.Address)], Places = Places,
         Layout = new ClusterLayout(Places.Length, 1, SystemSettings.None),
         Durability = DurabilityWords.Parse(level)!.Value,
-        DataFolder = $"/d/n{node}", Seed = 1, Metrics = "off",
+        DataDirectory = $"/d/n{node}", Seed = 1, Metrics = "off",
     };
 }

@@ -23,9 +23,9 @@ public sealed class SystemTests
     [MemberData(nameof(Names))]
     public void A_manifest_of_the_first_release_means_what_the_description_says(string name)
     {
-        using var results = new TemporaryFolder();
+        using var results = new ScratchDirectory();
         var facts = KnownSystems.Of(name).Facts;
-        var run = RunFolder.Create(results.FullPath, DateTimeOffset.UnixEpoch, name, "a", "healthy");
+        var run = RunDirectory.Create(results.FullPath, DateTimeOffset.UnixEpoch, name, "a", "healthy");
         run.Write(Sample.Manifest(run.RunId) with { Strategy = name, SystemFacts = facts });
         var path = run.In("manifest.json");
         var lines = JsonNode.Parse(File.ReadAllText(path))!.AsObject();
@@ -43,7 +43,7 @@ public sealed class SystemTests
             SystemSettings.None, (all, option) => all.With(option, option.Words.LastOrDefault("4096")));
         var options = new ClusterOptions
         {
-            Strategy = name, LogFolder = "logs", DataFolder = "data", Seed = 1, Settings = settings,
+            Strategy = name, LogDirectory = "logs", DataDirectory = "data", Seed = 1, Settings = settings,
         };
         string[] Given(ClusterOptions of) =>
             [.. NodeLaunch.Of(of, 0, new("", ["127.0.0.1:1"], "data/n0"), new(), joins: false)
@@ -58,7 +58,7 @@ public sealed class SystemTests
     [MemberData(nameof(Names))]
     public async Task Only_nodes_of_a_run_that_harms_them_from_within_are_told_to_let_it(string name)
     {
-        var options = new ClusterOptions { Strategy = name, LogFolder = "logs", DataFolder = "data", Seed = 1 };
+        var options = new ClusterOptions { Strategy = name, LogDirectory = "logs", DataDirectory = "data", Seed = 1 };
         Assert.DoesNotContain("--allow-faults", await ArgumentsAsync(options));
         Assert.Contains("--allow-faults", await ArgumentsAsync(options with { Faults = [FaultKinds.Clock] }));
 
@@ -73,12 +73,12 @@ public sealed class SystemTests
     [Fact]
     public void A_state_file_has_a_line_for_every_option_so_that_earlier_versions_find_theirs()
     {
-        using var folder = new TemporaryFolder();
-        var path = Path.Combine(folder.FullPath, "cluster.json");
+        using var directory = new ScratchDirectory();
+        var path = Path.Combine(directory.FullPath, "cluster.json");
         var state = new ClusterState
         {
             StartedUtc = "2026-01-02T03:04:05Z", Strategy = "ecc", DataElements = 2, Durability = "os", Seed = 7,
-            DataFolder = "/d/data", LogFolder = "/d/logs", Members = [],
+            DataDirectory = "/d/data", LogDirectory = "/d/logs", Members = [],
             Settings = SystemSettings.None.With(EccSystem.RebuildRate, "4096").With(EccSystem.Width, "fixed"),
         };
         state.Save(path);

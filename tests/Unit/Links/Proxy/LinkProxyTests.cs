@@ -198,7 +198,7 @@ public sealed class LinkProxyTests
     [InlineData("a>b:delay=100", 100)]
     [InlineData("a>b:delay=120,jitter=20", 100)]
     [InlineData("a>b:rate=100000", 200)]
-    public async Task Over_a_slow_link_bytes_and_the_end_take_their_time(string rule, int leastMillis)
+    public async Task Over_a_slow_link_bytes_and_the_end_take_their_time(string rule, int minMillis)
     {
         await using var links = new ProxyFixture();
         var (a, b) = await links.ConnectAsync("a");
@@ -207,7 +207,7 @@ public sealed class LinkProxyTests
         await SendAsync(a, new byte[20_000]);
         a.Shutdown(SocketShutdown.Send);
         Assert.Equal(20_000, (await ReceiveAsync(b, 20_001)).Length);
-        Assert.True(Stopwatch.GetElapsedTime(begun).TotalMilliseconds >= leastMillis);
+        Assert.True(Stopwatch.GetElapsedTime(begun).TotalMilliseconds >= minMillis);
 
         await SendAsync(b, World);
         Assert.Equal(World, await ReceiveAsync(a, World.Length));

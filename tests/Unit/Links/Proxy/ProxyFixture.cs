@@ -9,7 +9,7 @@ namespace Testbed.Tests.Unit.Links;
 /// </summary>
 internal sealed class ProxyFixture : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly TcpListener _a = Listener();
     private readonly TcpListener _b = Listener();
@@ -58,7 +58,7 @@ internal sealed class ProxyFixture : IAsyncDisposable
     public async Task<Socket> AcceptAsync(string party)
     {
         var socket = await (party == "a" ? _a : _b).AcceptSocketAsync(Cancel).AsTask()
-            .WaitAsync(Limit, Cancel);
+            .WaitAsync(WaitTimeout, Cancel);
         _sockets.Add(socket);
         return socket;
     }
@@ -78,7 +78,7 @@ internal sealed class ProxyFixture : IAsyncDisposable
     public static async Task<byte[]> ReceiveAsync(Socket socket, int count)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(WaitTimeout);
         var bytes = new byte[count];
         var filled = 0;
         while (filled < count && await socket.ReceiveAsync(bytes.AsMemory(filled), limit.Token) is > 0
@@ -93,7 +93,7 @@ internal sealed class ProxyFixture : IAsyncDisposable
     /// <summary>Waits until something is so.</summary>
     public static async Task UntilAsync(Func<bool> condition)
     {
-        for (var deadline = DateTime.UtcNow + Limit; !condition();)
+        for (var deadline = DateTime.UtcNow + WaitTimeout; !condition();)
         {
             Assert.True(DateTime.UtcNow < deadline, "it never became so");
             await Task.Yield();

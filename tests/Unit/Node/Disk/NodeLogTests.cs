@@ -74,15 +74,15 @@ public sealed class NodeLogTests
     [Fact]
     public async Task A_writer_that_falls_idle_marks_its_last_record()
     {
-        using var folder = new TemporaryFolder();
-        using var disk = new DiskLogDirectory(folder.FullPath);
+        using var directory = new ScratchDirectory();
+        using var disk = new DiskLogDirectory(directory.FullPath);
         var writer = new Writer(disk);
         for (var i = 0; i < 3; i++)
         {
             await writer.AppendAsync();
         }
 
-        var extent = Path.Combine(folder.FullPath, WriteAheadLog.ExtentFile);
+        var extent = Path.Combine(directory.FullPath, WriteAheadLog.ExtentFile);
         Assert.True(SpinWait.SpinUntil(() => File.ReadAllBytes(extent)[24] == 3, TimeSpan.FromSeconds(20)));
         writer.Log.Stop();
     }

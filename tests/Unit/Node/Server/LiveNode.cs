@@ -16,7 +16,7 @@ internal sealed class LiveNode : IDisposable
     /// <param name="storeBytes">What its store takes.</param>
     /// <param name="change">Changes its options.</param>
     public LiveNode(
-        int nodes, long storeBytes = KvStore.UsualLimitBytes, Func<NodeOptions, NodeOptions>? change = null)
+        int nodes, long storeBytes = KvStore.DefaultLimitBytes, Func<NodeOptions, NodeOptions>? change = null)
     {
         var addresses = string.Join(',', Enumerable.Range(0, nodes).Select(n => $"127.0.0.1:{7001 + n}"));
         var parsed = NodeOptions.Parse(

@@ -14,9 +14,9 @@ public sealed class PeerStreamTests
         using var node = new LiveNode(3);
         var service = new KvStoreService(node.Runtime);
         using var first = new Peer(service);
-        await first.Answered.Task.WaitAsync(Patience, Cancel);
+        await first.Answered.Task.WaitAsync(WaitTimeout, Cancel);
         using var second = new Peer(service, beforeAnswer: first.Call);
-        await second.Answered.Task.WaitAsync(Patience, Cancel);
+        await second.Answered.Task.WaitAsync(WaitTimeout, Cancel);
         var ended = await Assert.ThrowsAsync<StreamEndedException>(() => first.Call);
         Assert.Equal("the peer has opened another stream", ended.Message);
         Assert.False(second.Call.IsCompleted);
@@ -28,14 +28,14 @@ public sealed class PeerStreamTests
         using var node = new LiveNode(3);
         var service = new KvStoreService(node.Runtime);
         using var present = new Peer(service);
-        await present.Answered.Task.WaitAsync(Patience, Cancel);
+        await present.Answered.Task.WaitAsync(WaitTimeout, Cancel);
         using var late = new Peer(service, isGone: true);
         var refused = await Assert.ThrowsAsync<StreamEndedException>(() => late.Call);
         Assert.Equal(StreamEnd.Cancelled, refused.End);
         Assert.False(present.Call.IsCompleted);
     }
 
-    private static TimeSpan Patience => TimeSpan.FromSeconds(20);
+    private static TimeSpan WaitTimeout => TimeSpan.FromSeconds(20);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -9,7 +9,7 @@ internal static class EtcdData
     public const string Variable = "TESTBED_ETCD_TESTDATA";
     public const string DebianRoot = "/usr/share/gocode/src/go.etcd.io/etcd/raft";
 
-    /// <summary>Stands for the files of a folder that is not there.</summary>
+    /// <summary>Stands for the files of a directory that is not there.</summary>
     private const string Absent = "(absent)";
 
     public static string Root => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } named
@@ -24,9 +24,9 @@ internal static class EtcdData
     /// </summary>
     public static IEnumerable<string> Files(string part)
     {
-        var folder = Path.Combine(Root, part);
-        var names = Directory.Exists(folder)
-            ? Directory.EnumerateFiles(folder).Select(f => Path.GetFileName(f)).Where(IsTest)
+        var directory = Path.Combine(Root, part);
+        var names = Directory.Exists(directory)
+            ? Directory.EnumerateFiles(directory).Select(f => Path.GetFileName(f)).Where(IsTest)
             : [];
         return names.Order(StringComparer.Ordinal).DefaultIfEmpty(Absent);
     }
@@ -37,7 +37,7 @@ internal static class EtcdData
     public static IReadOnlyList<DataDrivenCase> Cases(string part, string file)
     {
         var why = $"no files in {Path.Combine(Root, part)} "
-            + $"(Debian: golang-etcd-server-dev, elsewhere: {Variable} names the folder)";
+            + $"(Debian: golang-etcd-server-dev, elsewhere: {Variable} names the directory)";
         Installed.Require(file != Absent, why);
         return DataDrivenReader.ReadFile(At(part, file));
     }

@@ -4,7 +4,7 @@ using Testbed.Wire;
 namespace Testbed.Tests.Unit.Raft;
 
 /// <summary>
-/// Level memory: founders whose folders were emptied, too, so that nothing tells their next processes what
+/// Level memory: founders whose directories were emptied, too, so that nothing tells their next processes what
 /// they did. These found a cluster only if none can have had a leader.
 /// </summary>
 public sealed class ForgottenFoundersTests

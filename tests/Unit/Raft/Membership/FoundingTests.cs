@@ -183,10 +183,10 @@ public sealed class FoundingTests
         {
             Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.AddLearner, added).Status);
             cluster.Boot(added);
-            cluster.Until(() => cluster[added].Figure("part") == "learner", "a learner");
+            cluster.Until(() => cluster[added].Metric("part") == "learner", "a learner");
             cluster.Settle();
             Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.Promote, added).Status);
-            cluster.Until(() => cluster[added].Figure("part") == "voter", "a voter");
+            cluster.Until(() => cluster[added].Metric("part") == "voter", "a voter");
             cluster.Settle();
         }
 
@@ -197,7 +197,7 @@ public sealed class FoundingTests
         foreach (var founder in (int[])[0, 1])
         {
             Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.Remove, founder).Status);
-            cluster.Until(() => cluster[founder].Figure("part") == "removed", "a founder is gone");
+            cluster.Until(() => cluster[founder].Metric("part") == "removed", "a founder is gone");
             cluster.Settle();
             cluster.Kill(founder);
         }
@@ -371,7 +371,7 @@ public sealed class FoundingTests
     /// <summary>Foundings around one table, and all they ever told.</summary>
     private sealed class Table
     {
-        private const long Patience = 100;
+        private const long WaitTimeout = 100;
 
         private readonly Founding[] _processes;
         private readonly string[,] _heard;
@@ -472,7 +472,7 @@ public sealed class FoundingTests
             for (var round = 0; _processes.Any(p => !p.IsComplete) && !(Restarts > 0 && AnyComplete); round++)
             {
                 Assert.True(round < 40, "never founded");
-                _now += Patience / 4;
+                _now += WaitTimeout / 4;
                 for (var from = 0; from < _processes.Length; from++)
                 {
                     _processes[from].Tick(_now + from);
@@ -491,7 +491,7 @@ public sealed class FoundingTests
 
         private void Begin(int node, ulong nonce)
         {
-            _processes[node] = new Founding(node, _processes.Length, nonce, FoundingRight.Yes, Patience);
+            _processes[node] = new Founding(node, _processes.Length, nonce, FoundingRight.Yes, WaitTimeout);
             _processes[node].Consider();
             Note(node);
         }

@@ -17,10 +17,10 @@ public sealed class JoiningTests
         var stages = Stages(cluster, follower);
         var (before, after) = (Row(follower, 1), Row(follower, 2));
         Assert.Equal([before, $"{before} | {follower}.2", $"{after} & {before}", after], stages);
-        Assert.Equal("1", cluster.Leader.Figure("snapshots_sent"));
-        Assert.Equal("1", cluster.Leader.Figure("members_replaced"));
+        Assert.Equal("1", cluster.Leader.Metric("snapshots_sent"));
+        Assert.Equal("1", cluster.Leader.Metric("members_replaced"));
         Assert.Equal(
-            ("voter", "2"), (cluster[follower].Figure("part"), cluster[follower].Figure("incarnation")));
+            ("voter", "2"), (cluster[follower].Metric("part"), cluster[follower].Metric("incarnation")));
         cluster.Settle();
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[follower]));
     }
@@ -217,7 +217,7 @@ public sealed class JoiningTests
                 Assert.Equal(KvStatus.Ok, cluster.Put($"k{round}.{node}"));
                 cluster.Kill(node);
                 cluster.Boot(node);
-                cluster.Until(() => cluster[node].Figure("part") == "voter", "it votes again");
+                cluster.Until(() => cluster[node].Metric("part") == "voter", "it votes again");
                 cluster.Until(() => !cluster.Leader.Raft.Roster.Configuration.IsJoint, "the change is over");
             }
         }
@@ -236,7 +236,7 @@ public sealed class JoiningTests
         cluster.Kill(follower);
         cluster.Boot(follower, amnesia: true);
         cluster.Run(50_000);
-        cluster.Until(() => cluster[follower].Figure("part") == "voter", "it votes again");
+        cluster.Until(() => cluster[follower].Metric("part") == "voter", "it votes again");
         cluster.Settle();
         cluster.Kill(follower);
         cluster.Boot(follower);
@@ -269,10 +269,10 @@ public sealed class JoiningTests
         cluster.Run(1_000_000);
         Assert.Equal(0U, cluster[3].Raft.Incarnation);
         Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.AddLearner, 3).Status);
-        cluster.Until(() => cluster[3].Figure("part") == "learner", "a learner");
+        cluster.Until(() => cluster[3].Metric("part") == "learner", "a learner");
         cluster.Settle();
         Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.Promote, 3).Status);
-        cluster.Until(() => cluster[3].Figure("part") == "voter", "a voter");
+        cluster.Until(() => cluster[3].Metric("part") == "voter", "a voter");
         cluster.Settle();
         Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.Remove, 3).Status);
         cluster.Until(() => TestCluster.Members(cluster.Leader) == "0.1 1.1 2.1", "three again");
@@ -373,7 +373,7 @@ public sealed class JoiningTests
         cluster.Sees = (_, _, _) => Look();
         Look();
         cluster.Until(
-            () => cluster[node].Figure("part") == "voter"
+            () => cluster[node].Metric("part") == "voter"
                 && !cluster.Leader.Raft.Roster.Configuration.IsJoint,
             "it votes");
         Look();

@@ -182,7 +182,7 @@ public sealed class PaperMembershipTests
         Assert.Equal(KvStatus.Ok, leader.Admin(RaftAdminKind.Remove, node).Status);
         cluster.Until(() => leader.Raft.Role == RaftRole.Follower, "it steps down", 100_000);
         Assert.Equal(leader.Raft.Commit, heartbeats);
-        Assert.Equal("removed", leader.Figure("part"));
+        Assert.Equal("removed", leader.Metric("part"));
         cluster.Until(() => cluster.LeaderOrNull is not null, "another leader");
         Assert.NotEqual(node, cluster.LeaderNode);
         Assert.Equal(KvStatus.Ok, cluster.Put("k"));
@@ -245,7 +245,7 @@ public sealed class PaperMembershipTests
         var cluster = new TestCluster(3, isVolatile: false).Ready();
         cluster.Leader.Admin(RaftAdminKind.AddLearner, 3);
         cluster.Boot(3);
-        cluster.Until(() => cluster[3].Figure("part") == "learner", "a learner");
+        cluster.Until(() => cluster[3].Metric("part") == "learner", "a learner");
         cluster.Settle();
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[3]));
         var asked = false;
@@ -306,16 +306,16 @@ public sealed class PaperMembershipTests
         AcknowledgeAll();
         Assert.Equal(KvStatus.Ok, leader.Admin(RaftAdminKind.Remove, 1).Status);
         AcknowledgeAll();
-        Assert.Equal(("n0.1", "1"), (leader.Figure("voters"), leader.Figure("membership_changing")));
+        Assert.Equal(("n0.1", "1"), (leader.Metric("voters"), leader.Metric("membership_changing")));
         Assert.Equal("n0.1 n1.1", VotersAfterCrash());
 
         leader.Advance(leader.Options.HeartbeatMicros);
         leader.Sync();
-        Assert.Equal("0", leader.Figure("membership_changing"));
+        Assert.Equal("0", leader.Metric("membership_changing"));
         Assert.Equal("n0.1", VotersAfterCrash());
 
         string VotersAfterCrash() =>
-            new TestNode(0, 2, leader.Records.SkipLast(leader.Unsynced)).Figure("voters");
+            new TestNode(0, 2, leader.Records.SkipLast(leader.Unsynced)).Metric("voters");
 
         void AcknowledgeAll()
         {

@@ -69,7 +69,7 @@ public sealed class QuorumTests
         Rosters.Begin(tracker, "v1 v2 v3 v4 v5 l6", 1);
         tracker.Adopt(Rosters.Join(tracker.Roster, "r1 v7"), 1);
         var sum = 0UL;
-        Assert.Equal(0, Allocation.Least(() =>
+        Assert.Equal(0, Allocation.Min(() =>
         {
             for (var index = 1UL; index < 1000; index++)
             {

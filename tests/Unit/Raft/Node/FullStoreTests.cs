@@ -36,7 +36,7 @@ public sealed class FullStoreTests
         {
             cluster.Kill(node);
             cluster.Ready().Boot(node).Store.LimitBytes = 10_000;
-            cluster.Until(() => cluster[node].Figure("part") == "voter"
+            cluster.Until(() => cluster[node].Metric("part") == "voter"
                 && cluster.LeaderOrNull?.Raft.Changes.IsUnderWay == false, "it votes again");
             cluster.Settle();
             Assert.Equal(accepted, cluster[node].Store.Count);

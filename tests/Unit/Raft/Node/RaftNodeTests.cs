@@ -259,27 +259,27 @@ public sealed class RaftNodeTests
         node.Core.Flush(node);
         node.Receive(
             2, new RaftMessage { Kind = RaftMessageKind.AppendReply, Term = 1, Index = 1, AgreesAtMost = 0 });
-        var figures = new Figures();
-        node.Core.Report(figures);
-        Assert.Equal("1", figures["peers_behind_log"]);
-        Assert.Equal("201", figures["commit_index"]);
+        var metrics = new RecordedStatus();
+        node.Core.Report(metrics);
+        Assert.Equal("1", metrics["peers_behind_log"]);
+        Assert.Equal("201", metrics["commit_index"]);
     }
 
     [Fact]
     public void A_node_reports_what_hosts_and_harness_rely_on()
     {
         var node = Leader(3, out var ready);
-        var figures = new Figures();
-        node.Core.Report(figures);
-        Assert.Equal(("leader", "n0", "0"), (figures["role"], figures["leader"], figures["ready"]));
+        var metrics = new RecordedStatus();
+        node.Core.Report(metrics);
+        Assert.Equal(("leader", "n0", "0"), (metrics["role"], metrics["leader"], metrics["ready"]));
         ready();
-        node.Core.Report(figures);
-        Assert.Equal(("1", "1", "1"), (figures["ready"], figures["caught_up"], figures["term"]));
+        node.Core.Report(metrics);
+        Assert.Equal(("1", "1", "1"), (metrics["ready"], metrics["caught_up"], metrics["term"]));
         foreach (var name in (string[])["store_keys", "store_payload_bytes", "store_key_bytes",
             "store_metadata_bytes",
             "store_total_bytes", "commit_index", "applied_index", "last_index", "puts", "gets", "elections"])
         {
-            Assert.NotEmpty(figures[name]);
+            Assert.NotEmpty(metrics[name]);
         }
     }
 

@@ -91,7 +91,7 @@ public sealed class EntryLogTests
         var log = new EntryLog(chunkBytes: 4096);
         var entry = new byte[100];
         Work(1_000);
-        Assert.InRange(Allocation.Least(() => Work(10_000)), 0, 1_000);
+        Assert.InRange(Allocation.Min(() => Work(10_000)), 0, 1_000);
 
         void Work(int count)
         {

@@ -163,7 +163,7 @@ public sealed class FlowTests
         Assert.Equal(RaftRole.Leader, node.Raft.Role);
         node.Advance(60_000);
         Assert.Equal(RaftRole.Follower, node.Raft.Role);
-        Assert.Equal("1", node.Figure("stuck_disks"));
+        Assert.Equal("1", node.Metric("stuck_disks"));
         Assert.Equal(KvStatus.Unknown, Assert.Single(node.TakeAnswers(9)).Status);
     }
 
@@ -179,7 +179,7 @@ public sealed class FlowTests
             Wait(300_000);
         }
 
-        Assert.Equal((RaftRole.Leader, "0"), (node.Raft.Role, node.Figure("stuck_disks")));
+        Assert.Equal((RaftRole.Leader, "0"), (node.Raft.Role, node.Metric("stuck_disks")));
 
         void Wait(long micros)
         {

@@ -144,7 +144,7 @@ public sealed class FollowerLogTests
         node.Receive(1, new RaftMessage { Kind = RaftMessageKind.Heartbeat, Term = 1 });
         node.Advance(3_000_000);
         Assert.Equal(votes, node.Raft.Election.PreVotes > 0);
-        Assert.Equal(votes ? "voter" : "learner", node.Figure("part"));
+        Assert.Equal(votes ? "voter" : "learner", node.Metric("part"));
     }
 
     [Fact]

@@ -16,8 +16,8 @@ public sealed class LostMajorityTests
     {
         var cluster = Forgetful(3, 0, 1);
         cluster.Until(() => cluster.Alive.All(a => a.Process.Core.IsLost), "LOST");
-        Assert.Equal("lost", cluster[0].Figure("standing"));
-        Assert.Equal("1", cluster[2].Figure("lost"));
+        Assert.Equal("lost", cluster[0].Metric("standing"));
+        Assert.Equal("1", cluster[2].Metric("lost"));
         cluster[2].Request(9, 1, KvKind.Put, "key", "v");
         var answer = Assert.Single(cluster[2].TakeAnswers(9));
         Assert.Equal(KvStatus.Busy, answer.Status);

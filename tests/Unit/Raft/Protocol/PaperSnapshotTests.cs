@@ -20,8 +20,8 @@ public sealed class PaperSnapshotTests
 
         cluster.Settle();
         Assert.All(cluster.Alive, a => Assert.NotEmpty(a.Process.Releases));
-        Assert.All(cluster.Alive, a => Assert.NotEqual("0", a.Process.Figure("checkpoints")));
-        Assert.All(cluster.Alive, a => Assert.Equal("0", a.Process.Figure("snapshots_installed")));
+        Assert.All(cluster.Alive, a => Assert.NotEqual("0", a.Process.Metric("checkpoints")));
+        Assert.All(cluster.Alive, a => Assert.Equal("0", a.Process.Metric("snapshots_installed")));
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class PaperSnapshotTests
     {
         var (cluster, follower) = SnapshotTests.Behind();
         cluster.Reconnect(cluster.LeaderNode, follower);
-        cluster.Until(() => cluster[follower].Figure("snapshots_installed") == "1", "installed");
+        cluster.Until(() => cluster[follower].Metric("snapshots_installed") == "1", "installed");
         var log = cluster[follower].Raft.Log;
         Assert.Equal(cluster.Leader.Raft.Term, log.BaseTerm);
         Assert.Equal(KvStatus.Ok, cluster.Put("k"));
@@ -48,9 +48,9 @@ public sealed class PaperSnapshotTests
 
         cluster.Leader.Admin(RaftAdminKind.AddLearner, 3);
         cluster.Boot(3);
-        cluster.Until(() => cluster[3].Figure("part") == "learner", "a learner");
+        cluster.Until(() => cluster[3].Metric("part") == "learner", "a learner");
         cluster.Settle();
-        Assert.Equal("1", cluster[3].Figure("snapshots_installed"));
+        Assert.Equal("1", cluster[3].Metric("snapshots_installed"));
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[3]));
     }
 
@@ -65,7 +65,7 @@ public sealed class PaperSnapshotTests
         {
             cluster.Kill(node);
             cluster.Boot(node);
-            cluster.Until(() => cluster[node].Figure("part") == "voter", "it votes again");
+            cluster.Until(() => cluster[node].Metric("part") == "voter", "it votes again");
             cluster.Ready();
 
             // Carried out again it would fail: the key no longer holds what it expects.
@@ -140,7 +140,7 @@ public sealed class PaperSnapshotTests
         var cluster = new TestCluster(3, isVolatile: false).Ready();
         cluster.Leader.Admin(RaftAdminKind.AddLearner, 3);
         cluster.Boot(3);
-        cluster.Until(() => cluster[3].Figure("part") == "learner", "a learner");
+        cluster.Until(() => cluster[3].Metric("part") == "learner", "a learner");
         cluster.Settle();
         var node = cluster.LeaderNode;
         cluster.Loses = (from, to, _) => to == node && from != 3;

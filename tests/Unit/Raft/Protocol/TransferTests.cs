@@ -16,7 +16,7 @@ public sealed class TransferTests
         Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.Transfer, next).Status);
         cluster.Deliver();
         Assert.Equal((next, term + 1), (cluster.LeaderNode, cluster.Leader.Raft.Term));
-        Assert.Equal("1", cluster.Leader.Figure("leader_transfers"));
+        Assert.Equal("1", cluster.Leader.Metric("leader_transfers"));
         Assert.Equal(KvStatus.Ok, cluster.Put("k"));
     }
 
@@ -96,7 +96,7 @@ public sealed class TransferTests
         Assert.True(cluster[next].Raft.Applied < 20);
         cluster.Until(() => cluster.LeaderOrNull is not null && cluster.LeaderNode == next,
             "the successor leads");
-        Assert.Equal("1", cluster[next].Figure("snapshots_installed"));
+        Assert.Equal("1", cluster[next].Metric("snapshots_installed"));
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class TransferTests
         Assert.Equal(KvStatus.Rejected, cluster.Leader.Admin(RaftAdminKind.Transfer, 7).Status);
         cluster.Leader.Admin(RaftAdminKind.AddLearner, 3);
         cluster.Boot(3);
-        cluster.Until(() => cluster[3].Figure("part") == "learner", "a learner");
+        cluster.Until(() => cluster[3].Metric("part") == "learner", "a learner");
         Assert.Equal(KvStatus.Rejected, cluster.Leader.Admin(RaftAdminKind.Transfer, 3).Status);
         var away = Other(cluster);
         cluster.Kill(away);

@@ -86,14 +86,14 @@ public sealed class RaftSessionTests
     }
 
     [Fact]
-    public void Figures_tell_of_sessions()
+    public void Metrics_tell_of_sessions()
     {
         var session = OpenSession(1);
         var put = Write(KvKind.Put, "k", "1", new SessionStamp(session, 1, 1));
         Ask([put, put]);
-        var figures = new Figures();
-        _node.Core.Report(figures);
-        var text = figures.ToString();
+        var metrics = new RecordedStatus();
+        _node.Core.Report(metrics);
+        var text = metrics.ToString();
         Assert.Contains("sessions=1", text, StringComparison.Ordinal);
         Assert.Contains("session_results=1", text, StringComparison.Ordinal);
         Assert.Contains("retries_deduplicated=1", text, StringComparison.Ordinal);

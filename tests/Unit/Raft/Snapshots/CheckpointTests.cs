@@ -14,13 +14,13 @@ public sealed class CheckpointTests
     {
         var node = Single(o => o with { CheckpointBytes = 5_000 });
         Put(node, 400, keys: 4);
-        Assert.InRange(int.Parse(node.Figure("checkpoints")), 2, 12);
+        Assert.InRange(int.Parse(node.Metric("checkpoints")), 2, 12);
         Assert.NotEmpty(node.Releases);
         Assert.InRange(node.Records.Count - node.Releases[^1].Released, 1, 200);
 
         var large = Single(o => o with { CheckpointBytes = 5_000, CheckpointStoreTimes = 1_000 });
         Put(large, 400, keys: 4);
-        Assert.Equal("0", large.Figure("checkpoints"));
+        Assert.Equal("0", large.Metric("checkpoints"));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class CheckpointTests
         Assert.InRange(
             node.Records.Where(r => r.Type == RaftRecords.Snapshot).Sum(r => r.Payload.Length),
             4 * 1024 * 1024, 5 * 1024 * 1024);
-        for (var syncs = 0; node.Figure("checkpoints") == "0"; syncs++)
+        for (var syncs = 0; node.Metric("checkpoints") == "0"; syncs++)
         {
             Assert.True(syncs < 10, "it never ends");
             node.Sync();
@@ -129,7 +129,7 @@ public sealed class CheckpointTests
         cluster.Deliver();
         cluster.Leader.Admin(RaftAdminKind.AddLearner, 3);
         cluster.Boot(3);
-        cluster.Until(() => cluster[3].Figure("part") == "learner", "a learner");
+        cluster.Until(() => cluster[3].Metric("part") == "learner", "a learner");
         for (var i = 0; i < 60; i++)
         {
             cluster.Put($"k{i % 3}", $"value {i}");
@@ -201,7 +201,7 @@ public sealed class CheckpointTests
         cluster.Frozen = -1;
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Settle();
-        Assert.Equal("2", process.Figure("snapshots_installed"));
+        Assert.Equal("2", process.Metric("snapshots_installed"));
         for (var durable = 0; durable <= process.Records.Count; durable++)
         {
             CheckSame(process, durable);
@@ -235,7 +235,7 @@ public sealed class CheckpointTests
             node.Sync();
         }
 
-        Assert.Equal((index - 1, "0"), (node.Raft.Applied, node.Figure("checkpoints")));
+        Assert.Equal((index - 1, "0"), (node.Raft.Applied, node.Metric("checkpoints")));
 
         // n1 is gone, and n2, whose voice it takes to commit anything, has nothing yet.
         node.Elect();
@@ -260,16 +260,16 @@ public sealed class CheckpointTests
         cluster.Loses = (_, to, m) => to == follower && m.Kind == RaftMessageKind.SnapshotChunk
             && m.Piece == 1;
         cluster.Reconnect(cluster.LeaderNode, follower);
-        cluster.Until(() => cluster.Leader.Figure("snapshots_sent") == "1", "the first snapshot");
-        var before = int.Parse(cluster.Leader.Figure("checkpoints"));
+        cluster.Until(() => cluster.Leader.Metric("snapshots_sent") == "1", "the first snapshot");
+        var before = int.Parse(cluster.Leader.Metric("checkpoints"));
         for (var i = 0; i < 50; i++)
         {
             cluster.Put($"k{i % 30}", new string('z', 50));
         }
 
         cluster.Run(5_000_000);
-        Assert.InRange(int.Parse(cluster.Leader.Figure("checkpoints")), before + 1, before + 3);
-        Assert.InRange(int.Parse(cluster.Leader.Figure("snapshots_sent")), 4, 7);
+        Assert.InRange(int.Parse(cluster.Leader.Metric("checkpoints")), before + 1, before + 3);
+        Assert.InRange(int.Parse(cluster.Leader.Metric("snapshots_sent")), 4, 7);
     }
 
     [Fact]

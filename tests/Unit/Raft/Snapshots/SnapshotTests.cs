@@ -16,11 +16,11 @@ public sealed class SnapshotTests
         var (cluster, follower) = Behind();
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Settle();
-        Assert.Equal("1", cluster[follower].Figure("snapshots_installed"));
+        Assert.Equal("1", cluster[follower].Metric("snapshots_installed"));
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[follower]));
         Assert.Equal(KvStatus.Ok, cluster.Put("next"));
         cluster.Settle();
-        Assert.Equal("1", cluster.Leader.Figure("snapshots_sent"));
+        Assert.Equal("1", cluster.Leader.Metric("snapshots_sent"));
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class SnapshotTests
         cluster.Put("last");
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Settle();
-        Assert.Equal("1", cluster[follower].Figure("snapshots_installed"));
-        Assert.Equal("1", cluster[follower].Figure("sessions"));
+        Assert.Equal("1", cluster[follower].Metric("snapshots_installed"));
+        Assert.Equal("1", cluster[follower].Metric("sessions"));
         Assert.True(cluster[follower].Raft.Book.MayJoin(new NodeId(5)));
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[follower]));
     }
@@ -54,13 +54,13 @@ public sealed class SnapshotTests
         var index = leader.Raft.Applied;
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Loses = (_, _, _) => false;
-        for (var i = 0; process.Figure("snapshots_installed") == "0"; i++)
+        for (var i = 0; process.Metric("snapshots_installed") == "0"; i++)
         {
             Assert.True(i < 10_000);
             var (kind, value) = i % 3 == 0 ? (KvKind.Delete, "") : (KvKind.Put, $"new{i}");
             leader.Request(9, (ulong)i + 1_000, kind, $"k{i % 30}", value);
             cluster.Step();
-            if (process.Figure("snapshots_installed") != "0")
+            if (process.Metric("snapshots_installed") != "0")
             {
                 break;
             }
@@ -90,14 +90,14 @@ public sealed class SnapshotTests
         }
 
         Assert.Equal(index, node.Raft.Applied);
-        Assert.Equal("1", node.Figure("snapshots_installed"));
+        Assert.Equal("1", node.Metric("snapshots_installed"));
         node.Receive(0, pieces[^1]);
         node.Receive(0, pieces[0]);
         node.Sync();
         Assert.Contains(
             node.TakeTo(0), m => m is { Kind: RaftMessageKind.AppendReply,
                 IsAccepted: true } && m.Index == index);
-        Assert.Equal("1", node.Figure("snapshots_installed"));
+        Assert.Equal("1", node.Metric("snapshots_installed"));
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class SnapshotTests
             var bytes = pieces[damaged].Payload.ToArray();
             bytes[bytes.Length / 2] ^= 4;
             Assert.Equal(0UL, Give(node, pieces[damaged] with { Payload = bytes }));
-            Assert.Equal("1", node.Figure("snapshots_damaged"));
+            Assert.Equal("1", node.Metric("snapshots_damaged"));
             Assert.Equal(0UL, node.Raft.Applied);
             pieces.ForEach(p => node.Receive(0, p));
             Assert.Equal(index, node.Raft.Applied);
@@ -169,7 +169,7 @@ public sealed class SnapshotTests
         };
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Settle();
-        Assert.Equal("2", cluster.Leader.Figure("snapshots_sent"));
+        Assert.Equal("2", cluster.Leader.Metric("snapshots_sent"));
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[follower]));
     }
 
@@ -195,7 +195,7 @@ public sealed class SnapshotTests
         }
 
         cluster.Settle();
-        Assert.Equal((1, "1"), (first, cluster.Leader.Figure("snapshots_sent")));
+        Assert.Equal((1, "1"), (first, cluster.Leader.Metric("snapshots_sent")));
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[follower]));
     }
 
@@ -207,10 +207,10 @@ public sealed class SnapshotTests
             && m.Piece == 3;
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Run(1_900_000);
-        Assert.Equal("1", cluster.Leader.Figure("snapshots_sent"));
+        Assert.Equal("1", cluster.Leader.Metric("snapshots_sent"));
         cluster.Loses = (_, _, _) => false;
         cluster.Run(200_000);
-        Assert.Equal("2", cluster.Leader.Figure("snapshots_sent"));
+        Assert.Equal("2", cluster.Leader.Metric("snapshots_sent"));
         cluster.Settle();
         Assert.Equal(TestCluster.State(cluster.Leader), TestCluster.State(cluster[follower]));
     }
@@ -235,9 +235,9 @@ public sealed class SnapshotTests
         // The first one is asked first, and is never done.
         cluster.Loses = (_, to, m) => to == behind[0] && m.Kind == RaftMessageKind.SnapshotChunk;
         behind.ForEach(n => cluster.Reconnect(leader, n));
-        cluster.Until(() => cluster[behind[1]].Figure("snapshots_installed") == "1",
+        cluster.Until(() => cluster[behind[1]].Metric("snapshots_installed") == "1",
             "the other one's snapshot");
-        Assert.Equal((leader, "0"), (cluster.LeaderNode, cluster[behind[0]].Figure("snapshots_installed")));
+        Assert.Equal((leader, "0"), (cluster.LeaderNode, cluster[behind[0]].Metric("snapshots_installed")));
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class SnapshotTests
         var value = new string('y', 40);
         var written = 0;
         cluster.Reconnect(cluster.LeaderNode, follower);
-        for (var i = 0; process.Figure("snapshots_installed") == "0"; i++, written += value.Length)
+        for (var i = 0; process.Metric("snapshots_installed") == "0"; i++, written += value.Length)
         {
             Assert.True(i < 100);
             leader.Request(9, (ulong)i + 1_000, KvKind.Put, $"k{i}", value);
@@ -260,7 +260,7 @@ public sealed class SnapshotTests
 
         Assert.True(written > leader.Options.RetainedLogBytes, "more than is kept for nobody");
         cluster.Settle();
-        Assert.Equal("1", leader.Figure("snapshots_sent"));
+        Assert.Equal("1", leader.Metric("snapshots_sent"));
         Assert.Equal(TestCluster.State(leader), TestCluster.State(process));
     }
 
@@ -277,7 +277,7 @@ public sealed class SnapshotTests
         }
 
         var (old, next) = (cluster.LeaderNode, 3 - follower - cluster.LeaderNode);
-        Assert.Equal("0", cluster[follower].Figure("snapshots_installed"));
+        Assert.Equal("0", cluster[follower].Metric("snapshots_installed"));
         Assert.Equal(KvStatus.Ok, cluster.Leader.Admin(RaftAdminKind.Transfer, next).Status);
         cluster.Reconnect(next, follower);
         cluster.Until(() => cluster.LeaderOrNull is not null && cluster.LeaderNode == next, "another leader");
@@ -300,7 +300,7 @@ public sealed class SnapshotTests
         pieces.ForEach(p => node.Receive(2, p with { Term = p.Term + 1, To = 2 }));
         Assert.Empty(node.TakeTo(2));
         pieces.ForEach(p => node.Receive(2, p with { Term = p.Term + 1 }));
-        Assert.Equal("1", node.Figure("snapshots_installed"));
+        Assert.Equal("1", node.Metric("snapshots_installed"));
     }
 
     [Fact]
@@ -313,9 +313,9 @@ public sealed class SnapshotTests
         });
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Deliver();
-        var start = long.Parse(cluster.Leader.Figure("snapshot_bytes_sent"));
+        var start = long.Parse(cluster.Leader.Metric("snapshot_bytes_sent"));
         cluster.Run(200_000);
-        var sent = long.Parse(cluster.Leader.Figure("snapshot_bytes_sent")) - start;
+        var sent = long.Parse(cluster.Leader.Metric("snapshot_bytes_sent")) - start;
         Assert.InRange(sent, 1_600, 2_400);
         Assert.Equal(KvStatus.Ok, cluster.Put("meanwhile"));
         cluster.Settle();
@@ -327,11 +327,11 @@ public sealed class SnapshotTests
     {
         var (cluster, follower) = Behind();
         cluster.Run(2_000_000);
-        Assert.Equal("0", cluster.Leader.Figure("snapshots_sent"));
-        Assert.Equal("1", cluster.Leader.Figure("peers_behind_log"));
+        Assert.Equal("0", cluster.Leader.Metric("snapshots_sent"));
+        Assert.Equal("1", cluster.Leader.Metric("peers_behind_log"));
         cluster.Reconnect(cluster.LeaderNode, follower);
         cluster.Settle();
-        Assert.Equal("0", cluster.Leader.Figure("peers_behind_log"));
+        Assert.Equal("0", cluster.Leader.Metric("peers_behind_log"));
     }
 
     [Fact]
@@ -425,7 +425,7 @@ public sealed class SnapshotTests
         var (cluster, follower) = Behind(o => o with { SnapshotWindowChunks = 1 });
         var leader = cluster.Leader;
         cluster.Reconnect(cluster.LeaderNode, follower);
-        while (leader.Figure("snapshots_sent") == "0")
+        while (leader.Metric("snapshots_sent") == "0")
         {
             cluster.Step();
         }

@@ -12,11 +12,11 @@ public class ChartTests
 
     [Theory]
     [MemberData(nameof(Shapes))]
-    public void Every_figure_of_every_shape_of_run_draws_as_svg_without_nonsense(string shape)
+    public void Every_metric_of_every_shape_of_run_draws_as_svg_without_nonsense(string shape)
     {
-        foreach (Figure figure in RunDocument.Charts(new Findings(Run(shape))))
+        foreach (Chart chart in RunDocument.Charts(new Findings(Run(shape))))
         {
-            string svg = SvgRenderer.Render(figure);
+            string svg = SvgRenderer.Render(chart);
 
             XElement root = XElement.Parse(svg);
             Assert.Equal("div", root.Name.LocalName);
@@ -32,16 +32,16 @@ public class ChartTests
     [InlineData("fault budget")]
     public void Every_panel_of_a_png_has_its_title_and_something_drawn(string shape)
     {
-        foreach (Figure figure in RunDocument.Charts(new Findings(Run(shape))))
+        foreach (Chart chart in RunDocument.Charts(new Findings(Run(shape))))
         {
-            using SKBitmap bitmap = SKBitmap.Decode(PngRenderer.Render(figure));
+            using SKBitmap bitmap = SKBitmap.Decode(PngRenderer.Render(chart));
 
-            Assert.Equal(Figure.Width * PngRenderer.Scale, bitmap.Width);
-            foreach (PlacedPanel placed in FigureLayout.Of(figure).Panels)
+            Assert.Equal(Chart.Width * PngRenderer.Scale, bitmap.Width);
+            foreach (PlacedPanel placed in ChartLayout.Of(chart).Panels)
             {
                 Assert.True(Marked(bitmap, placed.Header) > 50,
-                    $"{figure.Name}: header of {placed.Panel.Title}");
-                Assert.True(Marked(bitmap, placed.Data) > 200, $"{figure.Name}: {placed.Panel.Title}");
+                    $"{chart.Name}: header of {placed.Panel.Title}");
+                Assert.True(Marked(bitmap, placed.Data) > 200, $"{chart.Name}: {placed.Panel.Title}");
             }
         }
     }
@@ -49,7 +49,7 @@ public class ChartTests
     [Fact]
     public void An_absent_kind_of_operation_is_said_and_not_drawn()
     {
-        Figure spectrum = LatencySpectrumChart.Build(new Findings(Run("read only")));
+        Chart spectrum = LatencySpectrumChart.Build(new Findings(Run("read only")));
 
         Assert.Equal("no writes in this workload", spectrum.Panels[1].Empty);
         Assert.Equal("No operation was measured", TimelineChart.Build(new Findings(Run("nothing"))).Title);
@@ -58,8 +58,8 @@ public class ChartTests
     [Fact]
     public void The_title_of_the_timeline_is_its_finding()
     {
-        Figure quiet = TimelineChart.Build(new Findings(new FakeRun().Build()));
-        Figure gap = TimelineChart.Build(new Findings(new FakeRun { Gap = true }.Build()));
+        Chart quiet = TimelineChart.Build(new Findings(new FakeRun().Build()));
+        Chart gap = TimelineChart.Build(new Findings(new FakeRun { Gap = true }.Build()));
 
         Assert.Matches(
             "offered; 2 nodes down for a while; longest stall from the first fault on: reads "
@@ -136,12 +136,12 @@ public class ChartTests
             ? r with { StorePayloadBytes = null, NetworkTxBytes = null }
             : r)];
 
-        Figure figure = ResourcesChart.Build(new Findings(run with { Nodes = rows }));
+        Chart chart = ResourcesChart.Build(new Findings(run with { Nodes = rows }));
 
-        LineMark all = figure.Panels.Single(
+        LineMark all = chart.Panels.Single(
             p => p.Title == "Stored payload").Marks.OfType<LineMark>().First();
         Assert.All(all.Ys, y => Assert.Equal(18, y, 6));
-        all = figure.Panels.Single(p => p.Title == "Network sent").Marks.OfType<LineMark>().First();
+        all = chart.Panels.Single(p => p.Title == "Network sent").Marks.OfType<LineMark>().First();
         Assert.All(all.Ys, y => Assert.InRange(y, 5, 6));
     }
 

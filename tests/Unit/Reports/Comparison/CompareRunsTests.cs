@@ -7,7 +7,7 @@ namespace Testbed.Tests.Unit.Reports;
 /// <summary>Runs of a comparison that are not good or come twice, and what is counted.</summary>
 public sealed class CompareRunsTests : IDisposable
 {
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public void Dispose() => _temporary.Dispose();
 
@@ -85,7 +85,7 @@ public sealed class CompareRunsTests : IDisposable
     }
 
     [Fact]
-    public void The_few_figures_that_decide_come_first_and_the_first_sentence_is_the_answer()
+    public void The_few_metrics_that_decide_come_first_and_the_first_sentence_is_the_answer()
     {
         RunData[] before = [.. Enumerable.Range(0, 4).Select(i => Run(i, cpu: 60 + (0.1 * i)))];
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Run(i + 10, cpu: 81 + (0.1 * i)))];
@@ -122,12 +122,12 @@ public sealed class CompareRunsTests : IDisposable
     {
         RunData[] before = [.. Enumerable.Range(0, 4).Select(i => Slowed(i, 1))];
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Slowed(i + 10, 2))];
-        const string figures =
+        const string metrics =
             "reads p50 (2.00x), reads p99 (2.00x), updates p50 (2.00x), updates p99 (2.00x)";
         const string enough = "; 4 would be enough (compare --repeat 4).";
 
         ComparisonModel three = Model(before[..3], after[..3]);
-        Assert.Equal("candidate against baseline, 3 pairs: inconclusive with fewer than 4 pairs: " + figures,
+        Assert.Equal("candidate against baseline, 3 pairs: inconclusive with fewer than 4 pairs: " + metrics,
             CompareText.Headline(three));
         Assert.Contains(CompareText.Notes(three), note => note.EndsWith(enough, StringComparison.Ordinal)
             && note.StartsWith("reads p50, reads p99, updates p50 and 3 more: inconclusive although the "
@@ -136,7 +136,7 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Contains(enough, HtmlWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
 
         ComparisonModel four = Model(before, after);
-        Assert.Equal("candidate against baseline, 4 pairs: worse in " + figures, CompareText.Headline(four));
+        Assert.Equal("candidate against baseline, 4 pairs: worse in " + metrics, CompareText.Headline(four));
         Assert.Null(four.PairsNeeded);
 
         static RunData Slowed(int run, double slowness)
@@ -175,7 +175,7 @@ public sealed class CompareRunsTests : IDisposable
     [InlineData("read-p99>20ms", null)]
     [InlineData("read-p99", null)]
     [InlineData("goodput<-100%", null)]
-    public void A_rule_is_a_figure_and_a_change(string text, string? meant) =>
+    public void A_rule_is_a_metric_and_a_change(string text, string? meant) =>
         Assert.Equal(meant, FailRule.Parse(text)?.ToString());
 
     private static RunData Run(int seed, double cpu)
@@ -194,12 +194,12 @@ public sealed class CompareRunsTests : IDisposable
     private string Save(string strategy)
     {
         RunData run = new FakeRun { Seconds = 3, Kills = 0, Rate = 100, Strategy = strategy }.Build();
-        RunFolder folder =
-            RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, strategy, "b", "kill2");
-        folder.Write(run.Manifest with { RunId = folder.RunId });
-        folder.Write(run.Summary with { RunId = folder.RunId });
-        CsvRows.Write(folder.WindowsPath, run.Windows);
-        return folder.FullPath;
+        RunDirectory directory =
+            RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, strategy, "b", "kill2");
+        directory.Write(run.Manifest with { RunId = directory.RunId });
+        directory.Write(run.Summary with { RunId = directory.RunId });
+        CsvRows.Write(directory.WindowsPath, run.Windows);
+        return directory.FullPath;
     }
 
     private ComparisonResult Write(string[] left, string[] right, Func<Summary, Summary>? judge = null) =>

@@ -9,7 +9,7 @@ public sealed class SeveralTextTests
     private const string Note = "store: keeps all versions.";
 
     [Fact]
-    public void A_run_with_wrong_answers_is_named_above_the_figures()
+    public void A_run_with_wrong_answers_is_named_above_the_metrics()
     {
         SeveralModel model = new([Runs("raft"), Runs("ecc"), Runs("store", VerdictKind.Invalid)]);
 

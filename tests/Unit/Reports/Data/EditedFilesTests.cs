@@ -7,20 +7,20 @@ using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Reports;
 
-/// <summary>Run folders whose files somebody saved again, edited or not.</summary>
+/// <summary>Run directories whose files somebody saved again, edited or not.</summary>
 public sealed class EditedFilesTests : IDisposable
 {
-    private readonly TemporaryFolder _temporary = new();
-    private readonly RunFolder _folder;
+    private readonly ScratchDirectory _temporary = new();
+    private readonly RunDirectory _directory;
 
     public EditedFilesTests()
     {
         RunData run = new FakeRun { Seconds = 3, Rate = 50, Kills = 1 }.Build();
-        _folder = RunFolder.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", "kill1");
-        _folder.Write(run.Manifest);
-        _folder.Write(run.Summary);
-        CsvRows.Write(_folder.WindowsPath, run.Windows);
-        CsvRows.Write(_folder.FaultsPath, run.Faults);
+        _directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", "kill1");
+        _directory.Write(run.Manifest);
+        _directory.Write(run.Summary);
+        CsvRows.Write(_directory.WindowsPath, run.Windows);
+        CsvRows.Write(_directory.FaultsPath, run.Faults);
     }
 
     public void Dispose() => _temporary.Dispose();
@@ -32,7 +32,7 @@ public sealed class EditedFilesTests : IDisposable
     public void A_file_saved_in_another_encoding_or_with_other_line_ends_gives_the_same_report(string name)
     {
         string before = Render();
-        foreach (string path in new[] { _folder.SummaryPath, _folder.ManifestPath })
+        foreach (string path in new[] { _directory.SummaryPath, _directory.ManifestPath })
         {
             string text = File.ReadAllText(path).Replace("\n", "\r\n", StringComparison.Ordinal);
             File.WriteAllText(path, text, Encoding.GetEncoding(name));
@@ -46,19 +46,19 @@ public sealed class EditedFilesTests : IDisposable
     public void Wide_text_without_a_mark_trailing_commas_and_comments_are_read_too()
     {
         string before = Render();
-        string text = File.ReadAllText(_folder.SummaryPath).Replace(
+        string text = File.ReadAllText(_directory.SummaryPath).Replace(
             "\"complete\": true,", "\"complete\": true, // as I remember", StringComparison.Ordinal);
         text = text[..text.LastIndexOf('}')].TrimEnd() + ",\n}\n";
-        File.WriteAllBytes(_folder.SummaryPath, Encoding.Unicode.GetBytes(text));
+        File.WriteAllBytes(_directory.SummaryPath, Encoding.Unicode.GetBytes(text));
         Assert.Equal(before, Render());
     }
 
     [Fact]
     public void Letters_survive_a_program_that_saves_no_Unicode()
     {
-        _folder.Write(_folder.ReadManifest() with { Labels = ["Köln"] });
-        File.WriteAllText(_folder.ManifestPath, File.ReadAllText(_folder.ManifestPath), Encoding.Latin1);
-        Assert.Equal(["Köln"], _folder.ReadManifest().Labels);
+        _directory.Write(_directory.ReadManifest() with { Labels = ["Köln"] });
+        File.WriteAllText(_directory.ManifestPath, File.ReadAllText(_directory.ManifestPath), Encoding.Latin1);
+        Assert.Equal(["Köln"], _directory.ReadManifest().Labels);
     }
 
     [Theory]
@@ -68,11 +68,11 @@ public sealed class EditedFilesTests : IDisposable
     [InlineData("\"notes\": [", "\"notes\": [null,", "notes[0] is null")]
     public void What_is_wrong_is_said_in_one_line_with_the_file(string old, string changed, params string[] said)
     {
-        string text = File.ReadAllText(_folder.SummaryPath);
+        string text = File.ReadAllText(_directory.SummaryPath);
         Assert.Contains(old, text, StringComparison.Ordinal);
-        File.WriteAllText(_folder.SummaryPath, text.Replace(old, changed, StringComparison.Ordinal));
+        File.WriteAllText(_directory.SummaryPath, text.Replace(old, changed, StringComparison.Ordinal));
         string message = Assert.Throws<ResultsException>(() => Render()).Message;
-        Assert.StartsWith($"{_folder.SummaryPath} is malformed: ", message, StringComparison.Ordinal);
+        Assert.StartsWith($"{_directory.SummaryPath} is malformed: ", message, StringComparison.Ordinal);
         Assert.All(said, words => Assert.Contains(words, message, StringComparison.Ordinal));
         Assert.DoesNotContain('\n', message);
     }
@@ -83,7 +83,7 @@ public sealed class EditedFilesTests : IDisposable
     [InlineData(false)]
     public void Any_member_that_was_edited_gives_a_report_or_one_line(bool isSummary)
     {
-        string path = isSummary ? _folder.SummaryPath : _folder.ManifestPath;
+        string path = isSummary ? _directory.SummaryPath : _directory.ManifestPath;
         string original = File.ReadAllText(path);
         string[] values = ["null", "\"text\"", "-1", "9000000000000000000", "[]", "{}"];
         List<string> places = [];
@@ -116,17 +116,17 @@ public sealed class EditedFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_report_that_cannot_be_written_is_one_line_with_the_folder()
+    public void A_report_that_cannot_be_written_is_one_line_with_the_directory()
     {
-        File.WriteAllText(_folder.ReportFolder, "a file where the folder should be");
-        string message = Assert.Throws<ResultsException>(() => RunReport.Write(_folder.FullPath)).Message;
-        Assert.StartsWith($"Cannot write {_folder.ReportFolder}: ", message, StringComparison.Ordinal);
+        File.WriteAllText(_directory.ReportDirectory, "a file where the directory should be");
+        string message = Assert.Throws<ResultsException>(() => RunReport.Write(_directory.FullPath)).Message;
+        Assert.StartsWith($"Cannot write {_directory.ReportDirectory}: ", message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', message);
     }
 
     private string Render()
     {
-        RunData run = RunData.Load(_folder.FullPath);
+        RunData run = RunData.Load(_directory.FullPath);
         Findings findings = new(run);
         return SummaryForms.Render(run) + HtmlWriter.Write(RunDocument.Of(findings.Run));
     }

@@ -10,7 +10,7 @@ public sealed class RunDataTests : IDisposable
     public void Dispose() => Directory.Delete(root, recursive: true);
 
     [Fact]
-    public void A_run_that_was_written_to_a_folder_reads_back_the_same()
+    public void A_run_that_was_written_to_a_directory_reads_back_the_same()
     {
         RunData written = new FakeRun { Seconds = 6 }.Build();
 
@@ -20,26 +20,27 @@ public sealed class RunDataTests : IDisposable
         Assert.Equal(written.Windows[^1], read.Windows[^1]);
         Assert.Equal(written.Faults, read.Faults);
         Assert.Equal(written.Nodes, read.Nodes);
-        Assert.Equal(SummaryForms.Render(written with { Folder = read.Folder }), SummaryForms.Render(read));
+        Assert.Equal(SummaryForms.Render(written with { DirectoryPath = read.DirectoryPath }),
+            SummaryForms.Render(read));
     }
 
     [Fact]
-    public void The_report_is_made_from_the_folder_alone()
+    public void The_report_is_made_from_the_directory_alone()
     {
-        string folder = Save(new FakeRun { Seconds = 6, Kills = 1 }.Build(), withSummary: true);
+        string directory = Save(new FakeRun { Seconds = 6, Kills = 1 }.Build(), withSummary: true);
 
-        IReadOnlyList<string> files = RunReport.Write(folder, new PngRenderer());
+        IReadOnlyList<string> files = RunReport.Write(directory, new PngRenderer());
 
-        Assert.Contains(Path.Combine(folder, "report", "index.html"), files);
+        Assert.Contains(Path.Combine(directory, "report", "index.html"), files);
         Assert.All(files, f => Assert.True(File.Exists(f)));
     }
 
     [Fact]
     public void A_run_that_was_cut_off_still_has_a_report_that_says_so()
     {
-        string folder = Save(new FakeRun { Seconds = 6, Kills = 1 }.Build(), withSummary: false);
+        string directory = Save(new FakeRun { Seconds = 6, Kills = 1 }.Build(), withSummary: false);
 
-        RunData run = RunData.Load(folder);
+        RunData run = RunData.Load(directory);
 
         Assert.False(run.Summary.Complete);
         Assert.StartsWith("UNCHECKED  the run was cut off", SummaryForms.Render(run),
@@ -50,7 +51,7 @@ public sealed class RunDataTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_that_is_no_run_is_refused_with_its_name()
+    public void A_directory_that_is_no_run_is_refused_with_its_name()
     {
         ResultsException error = Assert.Throws<ResultsException>(() => RunData.Load(root));
 
@@ -163,18 +164,18 @@ public sealed class RunDataTests : IDisposable
 
     private string Save(RunData run, bool withSummary)
     {
-        RunFolder folder = RunFolder.Create(
+        RunDirectory directory = RunDirectory.Create(
             root, DateTimeOffset.UnixEpoch, run.Manifest.Strategy, "b", "kill2");
-        folder.Write(run.Manifest);
-        CsvRows.Write(folder.WindowsPath, run.Windows);
-        CsvRows.Write(folder.LatencyPath, run.Latencies);
-        CsvRows.Write(folder.FaultsPath, run.Faults);
-        CsvRows.Write(folder.NodesPath, run.Nodes);
+        directory.Write(run.Manifest);
+        CsvRows.Write(directory.WindowsPath, run.Windows);
+        CsvRows.Write(directory.LatencyPath, run.Latencies);
+        CsvRows.Write(directory.FaultsPath, run.Faults);
+        CsvRows.Write(directory.NodesPath, run.Nodes);
         if (withSummary)
         {
-            folder.Write(run.Summary);
+            directory.Write(run.Summary);
         }
 
-        return folder.FullPath;
+        return directory.FullPath;
     }
 }

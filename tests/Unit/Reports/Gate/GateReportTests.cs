@@ -12,7 +12,7 @@ public sealed class GateReportTests : IDisposable
     private static readonly OperationCost Put =
         new("raft", "put", 1024, 100, 1000, 500_000, 100, 500, 510_000, 900_000);
 
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public void Dispose() => _temporary.Dispose();
 
@@ -85,7 +85,7 @@ public sealed class GateReportTests : IDisposable
         Assert.Equal("LIMIT MISSED: " + missed, GateDocument.Sentence(gate));
         JUnitCase[] cases = [.. GateDocument.Cases(gate).Where(c => c.Suite == "limits")];
         Assert.Equal(("read.p99 < 20ms", missed), (Assert.Single(cases).Name, cases[0].Failure));
-        Assert.Equal(new GateLimit("read.p99 < 20ms", 3, 4), Assert.Single(GateFile.Of(gate).Limits));
+        Assert.Equal(new GateThreshold("read.p99 < 20ms", 3, 4), Assert.Single(GateFile.Of(gate).Limits));
         Assert.Contains("runs: 8 in turns; 1 more did not count and was made again",
             PlainWriter.Write(GateDocument.Of(gate), 200),
             StringComparison.Ordinal);
@@ -110,17 +110,17 @@ public sealed class GateReportTests : IDisposable
     private string Save(int round, bool? keepsLimit = null)
     {
         RunData run = new FakeRun(++_saved) { Seconds = 3, Kills = 0, Rate = 500 }.Build();
-        RunFolder folder = RunFolder.Create(
+        RunDirectory directory = RunDirectory.Create(
             _temporary.In("runs"), DateTimeOffset.UnixEpoch.AddSeconds(_saved), "ecc", "a", "kill1");
-        folder.Write(run.Manifest with { RunId = folder.RunId, Seed = (ulong)round });
-        folder.Write(run.Summary with
+        directory.Write(run.Manifest with { RunId = directory.RunId, Seed = (ulong)round });
+        directory.Write(run.Summary with
         {
-            RunId = folder.RunId,
-            Limits = keepsLimit is bool isMet ? [new LimitFinding("read.p99 < 20ms", isMet, "1 ms", 1000, "us")] : [],
+            RunId = directory.RunId,
+            Limits = keepsLimit is bool isMet ? [new ThresholdFinding("read.p99 < 20ms", isMet, "1 ms", 1000, "us")] : [],
             Bytes = run.Summary.Bytes with { CpuMicrosPerOperation = 60 + (_saved * 7 % 5 * 0.3) },
         });
-        CsvRows.Write(folder.WindowsPath, run.Windows);
-        return folder.FullPath;
+        CsvRows.Write(directory.WindowsPath, run.Windows);
+        return directory.FullPath;
     }
 
     private string Read(string file) => File.ReadAllText(_temporary.In(file));

@@ -100,16 +100,16 @@ public sealed class BrowserTests
 
     private static Visit Look()
     {
-        using TemporaryFolder temporary = new();
+        using ScratchDirectory temporary = new();
         RunData run = new FakeRun().Build();
-        RunFolder folder = RunFolder.Create(temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", "kill2");
-        folder.Write(run.Manifest);
-        folder.Write(run.Summary);
-        CsvRows.Write(folder.WindowsPath, run.Windows);
-        CsvRows.Write(folder.LatencyPath, run.Latencies);
-        CsvRows.Write(folder.FaultsPath, run.Faults);
-        CsvRows.Write(folder.NodesPath, run.Nodes);
-        Findings findings = new(RunData.Load(folder.FullPath));
+        RunDirectory directory = RunDirectory.Create(temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "b", "kill2");
+        directory.Write(run.Manifest);
+        directory.Write(run.Summary);
+        CsvRows.Write(directory.WindowsPath, run.Windows);
+        CsvRows.Write(directory.LatencyPath, run.Latencies);
+        CsvRows.Write(directory.FaultsPath, run.Faults);
+        CsvRows.Write(directory.NodesPath, run.Nodes);
+        Findings findings = new(RunData.Load(directory.FullPath));
         string page = temporary.In("run.html");
         File.WriteAllText(page, HtmlWriter.Write(RunDocument.Of(findings.Run)));
 
@@ -126,7 +126,7 @@ public sealed class BrowserTests
         (int exitCode, string text) = Programs.Run(
             "node", "-e", reader.ReadToEnd(), Installed.Program("chromium"), page, comparison, sweep);
         Assert.Equal(0, exitCode);
-        return new Visit(JsonNode.Parse(text)!, File.ReadAllLines(folder.WindowsPath), findings.Clock);
+        return new Visit(JsonNode.Parse(text)!, File.ReadAllLines(directory.WindowsPath), findings.Clock);
     }
 
     private sealed record Visit(JsonNode Seen, string[] Windows, ReportClock Clock);

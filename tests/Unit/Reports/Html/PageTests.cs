@@ -9,15 +9,15 @@ namespace Testbed.Tests.Unit.Reports;
 public sealed class PageTests : IDisposable
 {
     private const string Attack = "<script>alert('x')</script>";
-    private readonly string folder = Directory.CreateTempSubdirectory("testbed-reports-").FullName;
+    private readonly string directory = Directory.CreateTempSubdirectory("testbed-reports-").FullName;
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     [Fact]
     public void A_run_gives_four_pictures_and_one_page()
     {
         IReadOnlyList<string> files =
-            RunReport.Write(new FakeRun { Seconds = 12 }.Build(), folder, new PngRenderer());
+            RunReport.Write(new FakeRun { Seconds = 12 }.Build(), directory, new PngRenderer());
 
         Assert.Equal(
             ["bytes.png", "index.html", "latency-spectrum.png", "resources.png", "timeline.png"],
@@ -96,7 +96,7 @@ public sealed class PageTests : IDisposable
     public void What_the_script_reads_are_the_numbers_that_are_drawn()
     {
         Findings findings = new(new FakeRun { Seconds = 20, Gap = true }.Build());
-        JsonNode data = JsonNode.Parse(FigureData.Json(TimelineChart.Build(findings))!)!;
+        JsonNode data = JsonNode.Parse(ChartData.Json(TimelineChart.Build(findings))!)!;
         JsonNode goodput = data["panels"]![1]!;
         JsonNode windows = goodput["series"]![0]!;
         Assert.Equal(findings.Reads.GoodPerSecond, windows["v"]!.AsArray().Select(v => (double)v!));
@@ -112,7 +112,7 @@ public sealed class PageTests : IDisposable
         RunData run = new FakeRun { Seconds = 3 }.Build();
         ComparisonModel model = Model([run], [run]);
         Assert.Equal(["compare-latency", "compare-timeline"],
-            ComparisonCharts.All(model).Where(f => FigureData.Json(f) is not null).Select(f => f.Name));
+            ComparisonCharts.All(model).Where(f => ChartData.Json(f) is not null).Select(f => f.Name));
     }
 
     [Fact]
@@ -146,16 +146,16 @@ public sealed class PageTests : IDisposable
         RunData aot = os with { Manifest = os.Manifest with { NodeBuild = "aot" } };
 
         ComparisonResult refused =
-            ComparisonReport.Write([os], [fsync], Path.Combine(folder, "a"), force: false);
+            ComparisonReport.Write([os], [fsync], Path.Combine(directory, "a"), force: false);
         ComparisonResult build =
-            ComparisonReport.Write([os], [aot], Path.Combine(folder, "b"), force: false);
+            ComparisonReport.Write([os], [aot], Path.Combine(directory, "b"), force: false);
         ComparisonResult forced =
-            ComparisonReport.Write([os], [fsync], Path.Combine(folder, "c"), force: true);
+            ComparisonReport.Write([os], [fsync], Path.Combine(directory, "c"), force: true);
 
         Assert.True(refused.Refused);
         Assert.Contains("the durability level differs: os / fsync", refused.Text, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Path.Combine(folder, "a")));
-        Assert.Contains("the node build differs: compiled at run time / built ahead of time", build.Text,
+        Assert.False(Directory.Exists(Path.Combine(directory, "a")));
+        Assert.Contains("the node build differs: JIT-compiled / built with Native AOT", build.Text,
             StringComparison.Ordinal);
         Assert.False(forced.Refused);
         Assert.Contains("FORCED although the durability level differs", forced.Text,
@@ -190,7 +190,7 @@ public sealed class PageTests : IDisposable
         RunData ecc = new FakeRun(6) { Seconds = 6, Slowness = 1.2 }.Build();
 
         ComparisonResult result =
-            ComparisonReport.Write([raft], [ecc], folder, false, painter: new PngRenderer());
+            ComparisonReport.Write([raft], [ecc], directory, false, painter: new PngRenderer());
 
         Assert.Equal(
             ["compare-bytes.png", "compare-latency.png", "compare-ratios.png", "compare-timeline.png",
@@ -201,7 +201,7 @@ public sealed class PageTests : IDisposable
             result.Text, StringComparison.Ordinal);
         Assert.Contains("one pair: no interval", result.Text, StringComparison.Ordinal);
         Assert.All(result.Text.Split('\n'), l => Assert.True(l.Length <= 100, l));
-        Assert.InRange(new FileInfo(Path.Combine(folder, "index.html")).Length, 20_000, 300_000);
+        Assert.InRange(new FileInfo(Path.Combine(directory, "index.html")).Length, 20_000, 300_000);
     }
 
     [Fact]

@@ -3,9 +3,9 @@ using Testbed.Reports;
 namespace Testbed.Tests.Unit.Reports;
 
 /// <summary>
-/// Whole series of runs from drawn figures. Their noise has the shape of that of real runs: slow times of the
-/// machine that last for several runs and meet all figures, tails far noisier than the rest, and single runs
-/// beside which something else had the processors.
+/// Whole series of runs from drawn metrics. Their noise has the shape of that of real runs: slow times of the
+/// machine that last for several runs and meet all metrics, tails far noisier than the rest, and single runs
+/// beside which something else had the CPUs.
 /// </summary>
 public sealed class SeriesRuleTests(ITestOutputHelper output)
 {
@@ -39,7 +39,7 @@ public sealed class SeriesRuleTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nodes_that_need_30_percent_more_processor_time_are_caught_in_a_few_rounds()
+    public void Nodes_that_need_30_percent_more_CPU_time_are_caught_in_a_few_rounds()
     {
         var ends = Series(500, 1, slower: 0.3);
 

@@ -49,8 +49,8 @@ public class StatisticsTests
         Gen.Select(Gen.Double[1, 1000], Gen.Int[2, 30], Gen.Int[1, 60]).Sample((evidence, pairs, freedom) =>
         {
             double t = Evidence.Needed(evidence, pairs / 2.0, freedom);
-            double most = Evidence.Of(double.PositiveInfinity, pairs / 2.0, freedom);
-            Assert.Equal(double.IsInfinity(t), most <= evidence);
+            double max = Evidence.Of(double.PositiveInfinity, pairs / 2.0, freedom);
+            Assert.Equal(double.IsInfinity(t), max <= evidence);
             Assert.True(double.IsInfinity(t)
                 || Math.Abs((Evidence.Of(t, pairs / 2.0, freedom) / evidence) - 1) < 1e-6);
         }, iter: 500);
@@ -95,7 +95,7 @@ public class StatisticsTests
     public void A_change_must_be_so_many_times_the_noise_of_a_run_as_the_manual_says(
         int pairs, double cpu, double others)
     {
-        // Half of 5 % goes to processor time, a tenth to each other figure that decides.
+        // Half of 5 % goes to CPU time, a tenth to each other metric that decides.
         PairedChange change = new PairedChange(0, Math.Sqrt(2.0 / 3), 1.5, 3).Over(pairs);
         Assert.Equal((cpu, others), (Math.Round(change.Reach(40), 1), Math.Round(change.Reach(200), 1)));
     }

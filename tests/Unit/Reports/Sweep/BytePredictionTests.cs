@@ -11,7 +11,7 @@ namespace Testbed.Tests.Unit.Reports;
 /// </summary>
 public sealed class BytePredictionTests
 {
-    private const int KeyBytes = BytePrediction.UsualKeyBytes;
+    private const int KeyBytes = BytePrediction.DefaultKeyBytes;
     private static readonly byte[] Key = [.. Enumerable.Repeat((byte)'k', KeyBytes)];
 
     public static TheoryData<string, int, int> Messages()
@@ -116,14 +116,14 @@ public sealed class BytePredictionTests
         var memory = ecc.StoredTotal(1024) / raft.StoredTotal(1024);
         Assert.InRange(memory, 0.37, 0.40);
         var put = ecc.Put(1024).Total / raft.Put(1024).Total;
-        Assert.InRange(put.Least, 0.48, 0.56);
-        Assert.InRange(put.Most, 0.48, 0.56);
+        Assert.InRange(put.Min, 0.48, 0.56);
+        Assert.InRange(put.Max, 0.48, 0.56);
         var get = ecc.Get(1024).Total / raft.Get(1024).Total;
-        Assert.InRange(get.Least, 1.05, 1.12);
-        Assert.InRange(get.Most, 1.2, 1.3);
-        Assert.InRange(ecc.SendsLessPerPutFrom(raft, b => b.Least)!.Value, 100, 260);
-        Assert.InRange(ecc.SendsLessPerPutFrom(raft, b => b.Most)!.Value, 100, 260);
-        Assert.Null(raft.SendsLessPerPutFrom(ecc, b => b.Most));
+        Assert.InRange(get.Min, 1.05, 1.12);
+        Assert.InRange(get.Max, 1.2, 1.3);
+        Assert.InRange(ecc.SendsLessPerPutFrom(raft, b => b.Min)!.Value, 100, 260);
+        Assert.InRange(ecc.SendsLessPerPutFrom(raft, b => b.Max)!.Value, 100, 260);
+        Assert.Null(raft.SendsLessPerPutFrom(ecc, b => b.Max));
     }
 
     [Theory]
@@ -139,14 +139,14 @@ public sealed class BytePredictionTests
         const int value = 6 << 20;
         Assert.Equal(times, ecc.StoredPayload(value) / value, 3);
         Assert.Equal(times, ecc.StoredTotal(value) / value, 3);
-        Assert.Equal(times, ecc.Put(value).Total.Least / value, 2);
-        Assert.Equal(times, ecc.Put(value).ByClients.Most / value, 2);
-        Assert.Equal(1, ecc.Get(value).Total.Most / value, 2);
+        Assert.Equal(times, ecc.Put(value).Total.Min / value, 2);
+        Assert.Equal(times, ecc.Put(value).ByClients.Max / value, 2);
+        Assert.Equal(1, ecc.Get(value).Total.Max / value, 2);
         var raft = new BytePrediction { Redundancy = Redundancy.Replication, Nodes = nodes,
             DataElements = 1 };
         Assert.Equal(nodes, raft.StoredTotal(value) / value, 3);
-        Assert.InRange(raft.Put(value).Total.Most / value, nodes, nodes * 1.001);
-        Assert.Equal(1, raft.Get(value).Total.Most / value, 2);
+        Assert.InRange(raft.Put(value).Total.Max / value, nodes, nodes * 1.001);
+        Assert.Equal(1, raft.Get(value).Total.Max / value, 2);
     }
 
     [Fact]
@@ -161,8 +161,8 @@ public sealed class BytePredictionTests
         var raft = Of("raft");
         var lease = (raft with { LeaseReads = true }).Get(1024).Total;
         Assert.Equal(2 * (WireBytes.Alone(WireBytes.Heartbeat) + WireBytes.Alone(WireBytes.HeartbeatReply)),
-            raft.Get(1024).Total.Most - lease.Most);
-        Assert.Equal(raft.Get(1024).Total.Least, lease.Least);
+            raft.Get(1024).Total.Max - lease.Max);
+        Assert.Equal(raft.Get(1024).Total.Min, lease.Min);
     }
 
     [Fact]

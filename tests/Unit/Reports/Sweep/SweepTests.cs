@@ -9,24 +9,24 @@ namespace Testbed.Tests.Unit.Reports;
 public sealed class SweepTests : IDisposable
 {
     private static readonly int[] Sizes = [128, 1024, 16 * 1024];
-    private readonly string folder = Directory.CreateTempSubdirectory("testbed-reports-").FullName;
+    private readonly string directory = Directory.CreateTempSubdirectory("testbed-reports-").FullName;
 
-    public void Dispose() => Directory.Delete(folder, recursive: true);
+    public void Dispose() => Directory.Delete(directory, recursive: true);
 
     [Fact]
     public void A_sweep_gives_two_pictures_its_tables_one_page_and_a_comparison_of_each_size()
     {
         ComparisonResult result =
-            SweepReport.Write(Side("raft"), Side("ecc"), folder, false, new PngRenderer());
+            SweepReport.Write(Side("raft"), Side("ecc"), directory, false, new PngRenderer());
 
         Assert.False(result.Refused);
         Assert.Equal(["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep.csv", "sweep.txt"],
-            Directory.GetFiles(folder).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
+            Directory.GetFiles(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
         Assert.Equal(["128B", "16KiB", "1KiB"],
-            Directory.GetDirectories(folder).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
+            Directory.GetDirectories(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
         Assert.All(result.Files, f => Assert.True(new FileInfo(f).Length > 0, f));
-        Assert.True(File.Exists(Path.Combine(folder, "1KiB", "compare-ratios.png")));
-        string page = File.ReadAllText(Path.Combine(folder, "index.html"));
+        Assert.True(File.Exists(Path.Combine(directory, "1KiB", "compare-ratios.png")));
+        string page = File.ReadAllText(Path.Combine(directory, "index.html"));
         Assert.Contains("href=\"16KiB/index.html\"", page, StringComparison.Ordinal);
         Assert.Contains("<div class=\"verdict\"><b>MEASURED</b>", page, StringComparison.Ordinal);
         Assert.DoesNotContain("NaN", page, StringComparison.Ordinal);
@@ -35,7 +35,7 @@ public sealed class SweepTests : IDisposable
     }
 
     [Fact]
-    public void What_the_design_lets_expect_without_figures_is_said_where_strategies_are_compared()
+    public void What_the_design_lets_expect_without_metrics_is_said_where_strategies_are_compared()
     {
         string[] notes = [.. SweepText.Notes(Model(Side("raft"), Side("ecc")))];
         Assert.Contains(
@@ -58,14 +58,14 @@ public sealed class SweepTests : IDisposable
         SweepModel model = Model(Side("raft"), Side("ecc"));
         SweepRow stored = model.Find(SweepMetrics.StoredTotal, 1024)!;
         Assert.Equal(5.5, stored.Baseline.Measured!.Value, 9);
-        Assert.Equal(Prediction("raft").StoredTotal(1024) / 1024, stored.Baseline.Predicted!.Value.Least, 9);
-        Assert.Equal(5.5 / stored.Baseline.Predicted.Value.Least - 1, stored.Baseline.Deviation!.Value, 9);
+        Assert.Equal(Prediction("raft").StoredTotal(1024) / 1024, stored.Baseline.Predicted!.Value.Min, 9);
+        Assert.Equal(5.5 / stored.Baseline.Predicted.Value.Min - 1, stored.Baseline.Deviation!.Value, 9);
         Assert.Equal(2.2 / 5.5, stored.Ratio!.Value, 9);
 
         // Halfway between the bounds: no deviation.
         SweepRow put = model.Find(SweepMetrics.SentPerPut, 128)!;
         Bounds bounds = Prediction("ecc").Put(128).Total * (1 / 128.0);
-        Assert.Equal((bounds.Least + bounds.Most) / 2, put.Candidate.Measured!.Value, 3);
+        Assert.Equal((bounds.Min + bounds.Max) / 2, put.Candidate.Measured!.Value, 3);
         Assert.Equal(0.0, put.Candidate.Deviation!.Value);
 
         // 100 MB of stores and 7 MB of log over 20 MB of values; ECC has no log.
@@ -75,7 +75,7 @@ public sealed class SweepTests : IDisposable
         Assert.Equal(5.75, model.Find(SweepMetrics.Heap, 1024)!.Baseline.Measured!.Value, 9);
         Assert.Equal(7, model.Find(SweepMetrics.Rss, 1024)!.Baseline.Measured!.Value, 9);
 
-        // Nothing is predicted for processor time.
+        // Nothing is predicted for CPU time.
         Assert.All(model.Of(SweepMetrics.Cpu),
             r => Assert.True(r.Baseline is { Measured: not null, Predicted: null }));
     }
@@ -90,17 +90,17 @@ public sealed class SweepTests : IDisposable
             .Sum(o => o.Ok + o.Unknown);
         double gets = model.Cells[1].Model.Candidate[0].Total.Where(o => o.Operation == "read")
             .Sum(o => o.Ok + o.Unknown);
-        double wanted = ((puts * ecc.Put(1024).Total.Least) + (gets * ecc.Get(1024).Total.Least))
+        double wanted = ((puts * ecc.Put(1024).Total.Min) + (gets * ecc.Get(1024).Total.Min))
             / (puts + gets) / 1024;
-        Assert.Equal(wanted, row.Candidate.Predicted!.Value.Least, 9);
+        Assert.Equal(wanted, row.Candidate.Predicted!.Value.Min, 9);
     }
 
     [Fact]
     public void The_csv_has_a_row_for_every_metric_size_and_run()
     {
         SweepModel model = Model([.. Side("raft"), .. Side("raft")], [.. Side("ecc"), .. Side("ecc")]);
-        CsvRows.Write(Path.Combine(folder, "sweep.csv"), SweepDocument.Rows(model));
-        string[] lines = File.ReadAllLines(Path.Combine(folder, "sweep.csv"));
+        CsvRows.Write(Path.Combine(directory, "sweep.csv"), SweepDocument.Rows(model));
+        string[] lines = File.ReadAllLines(Path.Combine(directory, "sweep.csv"));
         Assert.Equal(
             "metric,value_bytes,side,strategy,run,measured,predicted_least,predicted_most,deviation",
             lines[0]);
@@ -108,32 +108,32 @@ public sealed class SweepTests : IDisposable
         Assert.All(lines, l => Assert.Equal(8, l.Count(c => c == ',')));
         string[] put = lines.First(
             l => l.StartsWith("sent_per_put,1024,candidate,ecc", StringComparison.Ordinal)).Split(',');
-        Assert.Equal(Prediction("ecc").Put(1024).Total.Least
+        Assert.Equal(Prediction("ecc").Put(1024).Total.Min
             / 1024, double.Parse(put[6], CultureInfo.InvariantCulture), 9);
     }
 
     [Fact]
-    public void Every_figure_draws_predictions_dashed_and_points_as_dots()
+    public void Every_metric_draws_predictions_dashed_and_points_as_dots()
     {
-        foreach (Figure figure in SweepCharts.All(Model(Side("raft"), Side("ecc"))))
+        foreach (Chart chart in SweepCharts.All(Model(Side("raft"), Side("ecc"))))
         {
-            string svg = SvgRenderer.Render(figure);
+            string svg = SvgRenderer.Render(chart);
             Assert.Equal("div", XElement.Parse(svg).Name.LocalName);
             Assert.DoesNotContain("NaN", svg, StringComparison.Ordinal);
             Assert.DoesNotContain("Infinity", svg, StringComparison.Ordinal);
             Assert.Contains("stroke-dasharray", svg, StringComparison.Ordinal);
-            Assert.All(figure.Panels, p => Assert.True(p.Empty is null, $"{p.Title}: {p.Empty}"));
-            Assert.True(figure.Panels.Sum(p => p.Marks.OfType<LineMark>().Count(m => m.DotRadius > 0)) >= 8);
-            Assert.True(PngRenderer.Render(figure).Length > 10_000);
+            Assert.All(chart.Panels, p => Assert.True(p.Empty is null, $"{p.Title}: {p.Empty}"));
+            Assert.True(chart.Panels.Sum(p => p.Marks.OfType<LineMark>().Count(m => m.DotRadius > 0)) >= 8);
+            Assert.True(PngRenderer.Render(chart).Length > 10_000);
         }
     }
 
     [Fact]
     public void The_sizes_that_the_script_reads_are_those_that_were_measured()
     {
-        foreach (Figure figure in SweepCharts.All(Model(Side("raft"), Side("ecc"))))
+        foreach (Chart chart in SweepCharts.All(Model(Side("raft"), Side("ecc"))))
         {
-            JsonNode data = JsonNode.Parse(FigureData.Json(figure)!)!;
+            JsonNode data = JsonNode.Parse(ChartData.Json(chart)!)!;
             Assert.All(data["xs"]!.AsArray(), places => Assert.Equal(
                 Sizes, places!.AsArray().Select(x => (int)Math.Round(Math.Pow(10, (double)x!), 2))));
         }
@@ -145,10 +145,10 @@ public sealed class SweepTests : IDisposable
         RunData[] nothing = [.. Sizes.Select(s => Sized(FakeRun.Nothing(), s))];
         SweepModel model = Model(nothing, nothing);
         Assert.DoesNotContain("NaN", PlainWriter.Write(SweepDocument.Of(model)), StringComparison.Ordinal);
-        foreach (Figure figure in SweepCharts.All(model))
+        foreach (Chart chart in SweepCharts.All(model))
         {
-            Assert.DoesNotContain("NaN", SvgRenderer.Render(figure), StringComparison.Ordinal);
-            Assert.Contains(figure.Panels, p => p.Empty is not null);
+            Assert.DoesNotContain("NaN", SvgRenderer.Render(chart), StringComparison.Ordinal);
+            Assert.Contains(chart.Panels, p => p.Empty is not null);
         }
     }
 
@@ -178,11 +178,11 @@ public sealed class SweepTests : IDisposable
         RunData[] fsync =
             [.. Side("ecc").Select(r => r with { Manifest = r.Manifest with { Durability = "fsync" } })];
         ComparisonResult refused = SweepReport.Write(
-            Side("raft"), fsync, Path.Combine(folder, "r"), force: false);
+            Side("raft"), fsync, Path.Combine(directory, "r"), force: false);
         Assert.True(refused.Refused);
         Assert.Contains("durability level", refused.Text, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Path.Combine(folder, "r")));
-        Assert.False(SweepReport.Write(Side("raft"), fsync, Path.Combine(folder, "f"), force: true).Refused);
+        Assert.False(Directory.Exists(Path.Combine(directory, "r")));
+        Assert.False(SweepReport.Write(Side("raft"), fsync, Path.Combine(directory, "f"), force: true).Refused);
     }
 
     [Theory]
@@ -222,7 +222,7 @@ public sealed class SweepTests : IDisposable
                 Bytes = run.Summary.Bytes
                     with { LogicalBytes = measured ? 20_000_000 : 0, StoredTotalBytes = store },
                 Memory = measured
-                    ? new MemoryFigures(
+                    ? new MemoryMetrics(
                         store, ecc ? null : log, store + 10_000_000, 5_000_000,
                         store + 60_000_000, 30_000_000)
                     : null,
@@ -236,9 +236,9 @@ public sealed class SweepTests : IDisposable
         };
     }
 
-    private static TrafficFigures Traffic(string phase, string operation, SentBounds sent) => new(
-        phase, operation, 1000, (long)(500 * (sent.ByClients.Least + sent.ByClients.Most)),
-        (long)(500 * (sent.ByNodes.Least + sent.ByNodes.Most)));
+    private static TrafficMetrics Traffic(string phase, string operation, SentBounds sent) => new(
+        phase, operation, 1000, (long)(500 * (sent.ByClients.Min + sent.ByClients.Max)),
+        (long)(500 * (sent.ByNodes.Min + sent.ByNodes.Max)));
 
     private static BytePrediction Prediction(string strategy) =>
         new() { Redundancy = strategy == "ecc" ? Redundancy.ErasureCoding : Redundancy.Replication, Nodes = 5,

@@ -30,9 +30,9 @@ public class SummaryTextTests
     }
 
     [Theory]
-    [InlineData("aot", "nodes built ahead of time; seed")]
-    [InlineData("readytorun", "nodes compiled in advance; seed")]
-    [InlineData("jit", "nodes compiled at run time; seed")]
+    [InlineData("aot", "nodes built with Native AOT; seed")]
+    [InlineData("readytorun", "nodes built with ReadyToRun; seed")]
+    [InlineData("jit", "nodes JIT-compiled; seed")]
     [InlineData("", "process cluster; seed")]
     public void How_the_nodes_were_compiled_is_said_in_words(string build, string words)
     {
@@ -103,7 +103,7 @@ public class SummaryTextTests
         Assert.Equal(text, Units.Nanos(nanos));
 
     [Fact]
-    public void Missing_figures_are_a_dash()
+    public void Missing_metrics_are_a_dash()
     {
         Assert.Equal("-", Units.Nanos(null));
         Assert.Equal("-", Units.Bytes(double.NaN));

@@ -21,7 +21,7 @@ public sealed class TableLayoutTests
         TableLayout.Lines(Rows, column => column < 2));
 
     [Fact]
-    public void Where_it_is_too_wide_rows_go_on_below_and_figures_stay_below_their_names() => Assert.Equal(
+    public void Where_it_is_too_wide_rows_go_on_below_and_metrics_stay_below_their_names() => Assert.Equal(
         [
             "run               verdict",
             "    goodput/s  p99 ms",

@@ -12,13 +12,13 @@ public sealed class AvailabilityTests
     {
         // A kill at 10.05 s: writes fail for 0.5 s, reads go on.
         var windows = Windows(0, 300, (i, _) => i is >= 100 and < 105 ? "write-failed" : "ok");
-        var figures = Only(windows, Kill(10 * Second + 50 * Ms, healed: 20 * Second));
-        Assert.Equal(0, figures.DetectNs);
-        Assert.Equal(0, figures.UnavailableReadNs);
-        Assert.Equal(500 * Ms, figures.UnavailableWriteNs);
-        Assert.Equal(450 * Ms, figures.FirstSuccessNs);
-        Assert.Equal(450 * Ms, figures.FullRecoveryNs);
-        Assert.Equal((4 * 190) + (95 * 200), figures.OkWhileDown);
+        var metrics = Only(windows, Kill(10 * Second + 50 * Ms, healed: 20 * Second));
+        Assert.Equal(0, metrics.DetectNs);
+        Assert.Equal(0, metrics.UnavailableReadNs);
+        Assert.Equal(500 * Ms, metrics.UnavailableWriteNs);
+        Assert.Equal(450 * Ms, metrics.FirstSuccessNs);
+        Assert.Equal(450 * Ms, metrics.FullRecoveryNs);
+        Assert.Equal((4 * 190) + (95 * 200), metrics.OkWhileDown);
     }
 
     [Fact]
@@ -27,8 +27,8 @@ public sealed class AvailabilityTests
         var windows = Windows(0, 300, (_, _) => "ok");
         var stop = Kill(10 * Second, healed: 20 * Second) with { ObservedNs = 10_250 * Ms };
         Assert.Equal(100 * 200, Only(windows, stop).OkWhileDown);
-        var figures = Assert.Single(Availability.Compute(windows, [stop], fault => fault.ObservedNs));
-        Assert.Equal(97 * 200, figures.OkWhileDown);
+        var metrics = Assert.Single(Availability.Compute(windows, [stop], fault => fault.ObservedNs));
+        Assert.Equal(97 * 200, metrics.OkWhileDown);
     }
 
     [Fact]
@@ -41,9 +41,9 @@ public sealed class AvailabilityTests
             return row.TNs < 10 * Second || row.TNs >= 15 * Second ? row
                 : row with { LatencyP50Us = waits, LatencyP99Us = waits, LatencyMaxUs = waits };
         }).ToList();
-        var figures = Only(windows, Kill(10 * Second, healed: 15 * Second));
-        Assert.Equal(0, figures.OkWhileDown);
-        Assert.Equal(5 * Second, figures.FirstSuccessNs);
+        var metrics = Only(windows, Kill(10 * Second, healed: 15 * Second));
+        Assert.Equal(0, metrics.OkWhileDown);
+        Assert.Equal(5 * Second, metrics.FirstSuccessNs);
         Assert.Equal(
             [("read", 51 * 190, 190), ("update", 51 * 10, 10)],
             OperationTimes.Of(windows).Within(9_900 * Ms, 15 * Second)
@@ -64,17 +64,17 @@ public sealed class AvailabilityTests
         // What is due in the second after the kill waits 1.4 s; later operations are as fast as ever.
         var windows = Windows(0, 300, (_, _) => "ok").Select(row => row.TNs / Second != 10 ? row
             : row with { LatencyP50Us = 1.4e6, LatencyP99Us = 1.4e6, LatencyMaxUs = 1.4e6 }).ToList();
-        var figures = Only(windows, Kill(10 * Second, healed: 20 * Second));
-        Assert.Equal((Second, Second), (figures.FirstSuccessNs!.Value, figures.FullRecoveryNs!.Value));
+        var metrics = Only(windows, Kill(10 * Second, healed: 20 * Second));
+        Assert.Equal((Second, Second), (metrics.FirstSuccessNs!.Value, metrics.FullRecoveryNs!.Value));
     }
 
     [Fact]
     public void A_fault_that_nobody_notices_costs_nothing()
     {
-        var figures = Only(Windows(0, 300, (_, _) => "ok"), Kill(10 * Second, healed: 20 * Second));
-        Assert.Null(figures.DetectNs);
-        Assert.Equal((0, 0), (figures.UnavailableReadNs!.Value, figures.UnavailableWriteNs!.Value));
-        Assert.Equal((0, 0), (figures.FirstSuccessNs!.Value, figures.FullRecoveryNs!.Value));
+        var metrics = Only(Windows(0, 300, (_, _) => "ok"), Kill(10 * Second, healed: 20 * Second));
+        Assert.Null(metrics.DetectNs);
+        Assert.Equal((0, 0), (metrics.UnavailableReadNs!.Value, metrics.UnavailableWriteNs!.Value));
+        Assert.Equal((0, 0), (metrics.FirstSuccessNs!.Value, metrics.FullRecoveryNs!.Value));
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class AvailabilityTests
         [
             Kill(10 * Second, healed: 15 * Second), Kill(11 * Second, healed: 20 * Second) with { Id = 2 },
         ];
-        Assert.All(Availability.Compute(windows, kills), figures => Assert.Null(figures.DetectNs));
+        Assert.All(Availability.Compute(windows, kills), metrics => Assert.Null(metrics.DetectNs));
 
         // A restart begins to be undone as soon as the node is gone.
         var restart = kills[0] with { HealRequestedNs = kills[0].ObservedNs };
@@ -116,28 +116,28 @@ public sealed class AvailabilityTests
     [Fact]
     public void Success_never_again_is_unknown()
     {
-        var figures = Only(
+        var metrics = Only(
             Windows(0, 200, (i, _) => i >= 100 ? "write-failed" : "ok"), Kill(10 * Second, null));
-        Assert.Null(figures.FirstSuccessNs);
-        Assert.Equal(10 * Second, figures.UnavailableWriteNs);
+        Assert.Null(metrics.FirstSuccessNs);
+        Assert.Equal(10 * Second, metrics.UnavailableWriteNs);
     }
 
     [Fact]
-    public void A_fault_that_was_never_applied_has_no_figures()
+    public void A_fault_that_was_never_applied_has_no_metrics()
     {
-        var figures = Only(Windows(0, 100, (_, _) => "ok"),
+        var metrics = Only(Windows(0, 100, (_, _) => "ok"),
             new FaultRow(1, "kill", "n1", 1, null, null, null, null, "", ""));
         Assert.Equal(
-            new FaultFigures(1, "kill", "n1", null, null, null, null, null, null, null, null, 0), figures);
+            new FaultMetrics(1, "kill", "n1", null, null, null, null, null, null, null, null, 0), metrics);
     }
 
     [Fact]
     public void Without_windows_or_faults_nothing_breaks()
     {
         Assert.Empty(Availability.Compute([], []));
-        var figures = Only([], Kill(Second, null));
-        Assert.Null(figures.FullRecoveryNs);
-        Assert.Null(figures.FirstSuccessNs);
+        var metrics = Only([], Kill(Second, null));
+        Assert.Null(metrics.FullRecoveryNs);
+        Assert.Null(metrics.FirstSuccessNs);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class AvailabilityTests
         Assert.Null(Availability.Compute(windows, [Kill(Second, healed: null), late])[1].FullRecoveryNs);
     }
 
-    private static FaultFigures Only(IReadOnlyList<WindowRow> windows, FaultRow fault) =>
+    private static FaultMetrics Only(IReadOnlyList<WindowRow> windows, FaultRow fault) =>
         Assert.Single(Availability.Compute(windows, [fault]));
 
     private static FaultRow Kill(long applied, long? healed) =>

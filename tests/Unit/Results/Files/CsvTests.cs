@@ -120,15 +120,15 @@ public sealed class CsvTests
     [Fact]
     public void A_file_that_is_not_there_has_no_rows()
     {
-        using var folder = new TemporaryFolder();
-        Assert.Empty(CsvRows.Read<LatencyRow>(folder.In("latency.csv")));
+        using var directory = new ScratchDirectory();
+        Assert.Empty(CsvRows.Read<LatencyRow>(directory.In("latency.csv")));
     }
 
     [Fact]
     public void Of_an_unfinished_file_all_whole_lines_are_read()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("latency.csv");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("latency.csv");
         using (var appender = new CsvAppender<LatencyRow>(path))
         {
             appender.Append(new LatencyRow("steady", "read", "ok", "latency", 50, 1.5, 10));
@@ -143,8 +143,8 @@ public sealed class CsvTests
     [Fact]
     public void Samples_of_runs_from_before_rebuilds_were_sampled_can_be_read()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("nodes.csv");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("nodes.csv");
         File.WriteAllText(path,
             "t_ns,node,state,cpu_seconds,rss_bytes,working_set_bytes,cache_bytes,network_rx_bytes,network_tx_bytes,interface_rx_bytes,"
             + "interface_tx_bytes,disk_read_bytes,disk_write_bytes,store_payload_bytes,store_total_bytes,store_keys,role\n"
@@ -179,8 +179,8 @@ public sealed class CsvTests
     [MemberData(nameof(SavedTables))]
     public void A_table_means_the_same_however_it_was_saved(string name, byte[] bytes)
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("latency.csv");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("latency.csv");
         File.WriteAllBytes(path, bytes);
         var rows = CsvRows.Read<LatencyRow>(path);
         Assert.True(rows.Count == 2, name);
@@ -195,8 +195,8 @@ public sealed class CsvTests
         "line 1: it must name the columns, and lacks phase, operation, outcome, kind, percentile, value_us, count")]
     public void What_is_wrong_in_a_table_is_one_line_with_the_column(string text, string why)
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("latency.csv");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("latency.csv");
         File.WriteAllText(path, text);
         Assert.Equal($"{path} {why}",
             Assert.Throws<ResultsException>(() => CsvRows.Read<LatencyRow>(path)).Message);
@@ -205,8 +205,8 @@ public sealed class CsvTests
     [Fact]
     public void A_malformed_line_is_named()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("latency.csv");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("latency.csv");
         File.WriteAllText(path,
             "phase,operation,outcome,kind,percentile,value_us,count\na,b,c,d,1,2,3\na,b,c,d,1,\"2,5\",3\n");
         var e = Assert.Throws<ResultsException>(() => CsvRows.Read<LatencyRow>(path));
@@ -216,8 +216,8 @@ public sealed class CsvTests
     /// <summary>What was released stays as it is; further columns stand behind the first ones.</summary>
     private static void Check<T>(T[] rows, string expected, int columns = int.MaxValue)
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("rows.csv");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("rows.csv");
         CsvRows.Write(path, rows);
         var written = columns == int.MaxValue ? File.ReadAllText(path)
             : string.Concat(File.ReadLines(path).Select(l => string.Join(',', l.Split(',').Take(columns)) + "\n"));

@@ -23,8 +23,8 @@ public sealed class HistoryFileTests
     public void A_history_looks_like_this()
     {
         using var _ = new CommaCulture();
-        using var folder = new TemporaryFolder();
-        var path = folder.In("history.jsonl.gz");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("history.jsonl.gz");
         Write(path, Sample);
         using var text = new StreamReader(new GZipStream(File.OpenRead(path), CompressionMode.Decompress));
         Assert.Equal(
@@ -127,8 +127,8 @@ public sealed class HistoryFileTests
     [Fact]
     public void Many_threads_may_write_and_nothing_is_lost()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("history.jsonl.gz");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("history.jsonl.gz");
         const int Each = 25_000;
         using (var writer = new HistoryWriter(path))
         {
@@ -156,8 +156,8 @@ public sealed class HistoryFileTests
     [Fact]
     public void A_history_that_was_cut_off_is_read_up_to_the_damage()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("history.jsonl.gz");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("history.jsonl.gz");
         var operations = Enumerable.Range(1, 5_000).Select(i => new HistoryOperation(
             0, HistoryKind.Write, i * 7919L % 1000, (ulong)i, i * 1000, (i * 1000) + (i * 31 % 900),
             Outcome.Ok)).ToArray();
@@ -178,8 +178,8 @@ public sealed class HistoryFileTests
     [Fact]
     public void What_was_written_a_while_ago_is_readable_while_the_file_is_still_open()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("history.jsonl.gz");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("history.jsonl.gz");
         using var writer = new HistoryWriter(path);
         writer.Add(HistoryEvent.Invocation(Sample[0]));
         SpinWait.SpinUntil(() => writer.Written == 1, TimeSpan.FromSeconds(20));
@@ -189,8 +189,8 @@ public sealed class HistoryFileTests
         {
             writer.Add(HistoryEvent.Completion(Sample[0]));
             writer.Add(HistoryEvent.Invocation(Sample[0]));
-            File.Copy(path + PartialFile.Suffix, folder.In("copy.gz"), overwrite: true);
-            open = HistoryReader.Read(folder.In("copy.gz")).Operations.Count;
+            File.Copy(path + PartialFile.Suffix, directory.In("copy.gz"), overwrite: true);
+            open = HistoryReader.Read(directory.In("copy.gz")).Operations.Count;
         }
 
         Assert.True(open > 0);
@@ -287,8 +287,8 @@ public sealed class HistoryFileTests
     [InlineData("ba", VerdictKind.Invalid)]
     public void Appends_join_texts_in_the_model_kv(string read, VerdictKind verdict)
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("history.jsonl");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("history.jsonl");
         File.WriteAllText(path, string.Create(CultureInfo.InvariantCulture, $$"""
             {"process":1,"type":"invoke","f":"put","key":1,"value":"","time":1}
             {"process":1,"type":"ok","f":"put","key":1,"time":2}
@@ -306,17 +306,17 @@ public sealed class HistoryFileTests
     [Fact]
     public void The_verdict_on_a_file_is_the_checkers_and_corrupt_reads_make_it_invalid()
     {
-        using var folder = new TemporaryFolder();
-        var path = folder.In("history.jsonl.gz");
+        using var directory = new ScratchDirectory();
+        var path = directory.In("history.jsonl.gz");
         Write(path, Sample[..3]);
         Assert.Equal(VerdictKind.Valid, HistoryCheck.RunFile(path).Verdict);
         Assert.Equal(VerdictKind.Invalid, HistoryCheck.RunFile(path, corruptReads: 1).Verdict);
         var lost = Sample[0] with { Value = 77, InvokeNanos = 2_500, CompleteNanos = 2_600 };
         var check = HistoryCheck.Run([.. Sample[..3], lost]);
         Assert.Equal(VerdictKind.Invalid, check.Verdict);
-        Assert.Equal(1, check.ToFigures().LostWrites);
+        Assert.Equal(1, check.ToMetrics().LostWrites);
         Assert.Contains(
-            "lost acknowledged write", check.ToFigures().Counterexample, StringComparison.Ordinal);
+            "lost acknowledged write", check.ToMetrics().Counterexample, StringComparison.Ordinal);
         Assert.Equal("lost acknowledged write", Assert.Single(check.ToFile().Violations).Kind);
     }
 

@@ -30,11 +30,11 @@ public sealed class DowntimeTests
 
         Assert.Equal(
             [
-                new DowntimeFigures("steady", 0, 400 * Ms, 400 * Ms),
-                new DowntimeFigures("fault", 0, 400 * Ms, 400 * Ms),
-                new DowntimeFigures("measured", 0, 800 * Ms, 800 * Ms),
+                new DowntimeMetrics("steady", 0, 400 * Ms, 400 * Ms),
+                new DowntimeMetrics("fault", 0, 400 * Ms, 400 * Ms),
+                new DowntimeMetrics("measured", 0, 800 * Ms, 800 * Ms),
             ],
-            meter.Figures(Phases, 4000 * Ms));
+            meter.Metrics(Phases, 4000 * Ms));
     }
 
     [Fact]
@@ -43,8 +43,8 @@ public sealed class DowntimeTests
         var meter = new DowntimeMeter();
         Fail(OperationType.Scan, 1000, 1500);
         Fail(OperationType.Delete, 1300, 1900);
-        Assert.Equal(new DowntimeFigures("measured", 500 * Ms, 600 * Ms, 900 * Ms),
-            meter.Figures(Phases, 4000 * Ms)[^1]);
+        Assert.Equal(new DowntimeMetrics("measured", 500 * Ms, 600 * Ms, 900 * Ms),
+            meter.Metrics(Phases, 4000 * Ms)[^1]);
 
         void Fail(OperationType type, int from, int to)
         {
@@ -60,8 +60,8 @@ public sealed class DowntimeTests
         meter.Add(OperationType.Read, Outcome.Ok, 600 * Ms, Ms);
         meter.Add(OperationType.Read, Outcome.Ok, 2000 * Ms, Ms);
         meter.Add(OperationType.Read, Outcome.Shed, 2500 * Ms, 0);
-        Assert.Equal(new DowntimeFigures("measured", 500 * Ms, 0, 500 * Ms),
-            meter.Figures(Phases, 4000 * Ms)[^1]);
+        Assert.Equal(new DowntimeMetrics("measured", 500 * Ms, 0, 500 * Ms),
+            meter.Metrics(Phases, 4000 * Ms)[^1]);
     }
 
     [Fact]
@@ -75,10 +75,10 @@ public sealed class DowntimeTests
                     isOk ? Outcome.Ok : Outcome.Failed, at * Ms, latency * Ms);
             }
 
-            var figures = meter.Figures(Phases, 4000 * Ms);
-            var all = figures[^1];
+            var metrics = meter.Metrics(Phases, 4000 * Ms);
+            var all = metrics[^1];
             return all.EitherNs >= Math.Max(all.ReadNs, all.WriteNs)
                 && all.EitherNs <= Math.Min(all.ReadNs + all.WriteNs, 2500 * Ms)
-                && all.EitherNs == figures.SkipLast(1).Sum(phase => phase.EitherNs);
+                && all.EitherNs == metrics.SkipLast(1).Sum(phase => phase.EitherNs);
         }, iter: 1000);
 }

@@ -29,9 +29,9 @@ public sealed class HistogramLogTests
         using var _ = new CommaCulture();
         using var run = new RecordedRun();
         RecordThreeSeconds(run);
-        var bytes = File.ReadAllBytes(run.Folder.HistogramsPath);
+        var bytes = File.ReadAllBytes(run.DirectoryPath.HistogramsPath);
         Assert.Equal((byte)'#', bytes[0]);
-        var text = File.ReadAllLines(run.Folder.HistogramsPath);
+        var text = File.ReadAllLines(run.DirectoryPath.HistogramsPath);
         Assert.Equal("#[Histogram log format version 1.3]", text[0]);
         Assert.Equal(
             "#[StartTime: 1767355200.000 (seconds since epoch), 2026-01-02T12:00:00.0000000Z]", text[1]);
@@ -62,7 +62,7 @@ public sealed class HistogramLogTests
             ],
             histograms.Select(h => $"{(h.StartTimeStamp - 1_767_355_200_000) / 1000} {h.Tag} {h.TotalCount}"));
         Assert.InRange(histograms[3].GetMaxValue(), 8 * Second, 8.01 * Second);
-        Assert.Equal([run.Folder.HistogramsPath], Directory.GetFiles(run.Folder.FullPath, "*.hlog*"));
+        Assert.Equal([run.DirectoryPath.HistogramsPath], Directory.GetFiles(run.DirectoryPath.FullPath, "*.hlog*"));
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ public sealed class HistogramLogTests
     {
         using var run = new RecordedRun();
         RecordWithLateOnes(run);
-        foreach (var line in File.ReadLines(run.Folder.HistogramsPath).Skip(4))
+        foreach (var line in File.ReadLines(run.DirectoryPath.HistogramsPath).Skip(4))
         {
             var bytes = Convert.FromBase64String(line[(line.LastIndexOf(',') + 1)..]);
             Assert.Equal(0x1c849314, BinaryPrimitives.ReadInt32BigEndian(bytes));
@@ -96,22 +96,22 @@ public sealed class HistogramLogTests
 
     [Fact]
     [Slow]
-    public void The_log_is_read_by_HdrHistograms_own_processor()
+    public void The_log_is_read_by_HdrHistograms_own_CPU()
     {
         Installed.Require(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
         Installed.Program("java");
         using var run = new RecordedRun();
         RecordThreeSeconds(run);
-        var all = Processor(run);
+        var all = Cpu(run);
         Assert.Contains(
             "#[Max     =        1.000, Total count    =         3000]", all, StringComparison.Ordinal);
-        Assert.Contains("Total count    =          300]", Processor(run, "-tag", "update.failed"),
+        Assert.Contains("Total count    =          300]", Cpu(run, "-tag", "update.failed"),
             StringComparison.Ordinal);
     }
 
     [Fact]
     [Slow]
-    public void HdrHistograms_own_processor_finds_late_operations_in_a_range_of_time()
+    public void HdrHistograms_own_CPU_finds_late_operations_in_a_range_of_time()
     {
         Installed.Require(File.Exists(Jar), $"{Jar} is not there (Debian: libhdrhistogram-java)");
         Installed.Program("java");
@@ -119,7 +119,7 @@ public sealed class HistogramLogTests
         RecordWithLateOnes(run);
         // The slowest of seconds 1 and 2 took 8 s, and its second was written before it ended.
         Assert.Matches(@"#\[Max     = +80\d\d\.\d+, Total count    = +4\]",
-            Processor(run, "-tag", "read.ok", "-start", "1", "-end", "2"));
+            Cpu(run, "-tag", "read.ok", "-start", "1", "-end", "2"));
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class HistogramLogTests
         Programs.NeedNodePackage("hdr-histogram-js");
         using var run = new RecordedRun();
         RecordWithLateOnes(run);
-        var (exitCode, text) = Programs.Run("node", "-e", JavaScriptReader, run.Folder.HistogramsPath);
+        var (exitCode, text) = Programs.Run("node", "-e", JavaScriptReader, run.DirectoryPath.HistogramsPath);
         Assert.Equal(0, exitCode);
         Assert.Equal(
             Read(run).Select(h => $"{h.Tag ?? "NO TAG"} {h.StartTimeStamp} {h.TotalCount}"),
@@ -175,7 +175,7 @@ public sealed class HistogramLogTests
     // The library keeps a pattern's whole match as the tag, "Tag=" included or not.
     private static List<HistogramBase> Read(RecordedRun run)
     {
-        using var log = File.OpenRead(run.Folder.HistogramsPath);
+        using var log = File.OpenRead(run.DirectoryPath.HistogramsPath);
         using var reader = new HistogramLogReader(log);
         return [.. reader.ReadHistograms()];
     }
@@ -192,11 +192,11 @@ public sealed class HistogramLogTests
         return (b << 16) | a;
     }
 
-    private static string Processor(RecordedRun run, params string[] more)
+    private static string Cpu(RecordedRun run, params string[] more)
     {
         var (exitCode, text) = Programs.Run("java",
             ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", Jar, "org.HdrHistogram.HistogramLogProcessor",
-                "-i", run.Folder.HistogramsPath, .. more]);
+                "-i", run.DirectoryPath.HistogramsPath, .. more]);
         Assert.True(exitCode == 0, $"exit code {exitCode}");
         return text;
     }

@@ -3,20 +3,20 @@ using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Results;
 
-/// <summary>A recorder that writes into a folder of its own; its run began at noon.</summary>
+/// <summary>A recorder that writes into a directory of its own; its run began at noon.</summary>
 internal sealed class RecordedRun : IDisposable
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
-    private readonly TemporaryFolder _temporary = new();
+    private readonly ScratchDirectory _temporary = new();
 
     public RecordedRun()
     {
-        Folder = RunFolder.Create(_temporary.FullPath, Noon, "ecc", "b", "none");
-        Recorder = new RunRecorder(Folder, Noon, () => 0);
+        DirectoryPath = RunDirectory.Create(_temporary.FullPath, Noon, "ecc", "b", "none");
+        Recorder = new RunRecorder(DirectoryPath, Noon, () => 0);
     }
 
-    public RunFolder Folder { get; }
+    public RunDirectory DirectoryPath { get; }
 
     public RunRecorder Recorder { get; }
 

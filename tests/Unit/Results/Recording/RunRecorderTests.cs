@@ -27,20 +27,20 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         worker.Record(
             Operation(OperationType.Read, Outcome.Unknown, Second + 100 * Ms, latency: 900 * Ms,
             reason: "timed out"));
-        var figures = run.Recorder.Finish(3 * Second);
+        var metrics = run.Recorder.Finish(3 * Second);
 
         Assert.Equal(
-            [new PhaseSpan("load", 0, Second), new PhaseSpan("steady", Second, 3 * Second)], figures.Phases);
-        Assert.Equal(2 * Second, figures.MeasuredNs);
+            [new PhaseSpan("load", 0, Second), new PhaseSpan("steady", Second, 3 * Second)], metrics.Phases);
+        Assert.Equal(2 * Second, metrics.MeasuredNs);
         Assert.Equal(["load insert", "steady read", "measured read"],
-            figures.Operations.Select(row => $"{row.Phase} {row.Operation}"));
-        var read = figures.Operations[^1];
+            metrics.Operations.Select(row => $"{row.Phase} {row.Operation}"));
+        var read = metrics.Operations[^1];
         Assert.Equal((2, 1, 0, 1), (read.Ok, read.NotFound, read.Failed, read.Unknown));
         Assert.Equal(1.5, read.GoodputPerSecond);
         // Neither the unknown operation's 900 ms nor the load's insert is part of it.
         Assert.InRange(read.LatencyMaxUs!.Value, 5000, 5010);
         Assert.InRange(read.LatencyP50Us!.Value, 3000, 3005);
-        Assert.Equal([KeyValuePair.Create("timed out", 1L)], figures.Reasons);
+        Assert.Equal([KeyValuePair.Create("timed out", 1L)], metrics.Reasons);
 
         Assert.Equal(
             [
@@ -51,8 +51,8 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
                 new WindowRow(Second + 100 * Ms, "steady", "read", "unknown", 1, 900_000, 900_000, 900_000,
                     900_000, 900_000),
             ],
-            run.Folder.ReadWindows());
-        Assert.Empty(Directory.GetFiles(run.Folder.FullPath, "*.partial"));
+            run.DirectoryPath.ReadWindows());
+        Assert.Empty(Directory.GetFiles(run.DirectoryPath.FullPath, "*.partial"));
     }
 
     [Fact]
@@ -66,14 +66,14 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
             StartNanos = 4 * Ms,
             EndNanos = 10 * Ms,
         });
-        var figures = run.Recorder.Finish(Second);
-        var last = run.Folder.ReadLatency()
+        var metrics = run.Recorder.Finish(Second);
+        var last = run.DirectoryPath.ReadLatency()
             .Where(row => row is { Phase: "measured", Percentile: 100 })
             .ToDictionary(row => row.Kind, row => row.ValueUs);
         Assert.InRange(last["latency"], 10_000, 10_010);
         Assert.InRange(last["service"], 6_000, 6_006);
         Assert.InRange(last["lag"], 4_000, 4_004);
-        Assert.InRange(figures.ScheduleLagP99Ns!.Value, 4 * Ms, 4 * Ms + 4_000);
+        Assert.InRange(metrics.ScheduleLagP99Ns!.Value, 4 * Ms, 4 * Ms + 4_000);
     }
 
     [Fact]
@@ -84,11 +84,11 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         var worker = run.Recorder.CreateWorker();
         worker.Record(Operation(OperationType.Read, Outcome.Shed, 0, 0));
         worker.Record(Operation(OperationType.Read, Outcome.Ok, 0, Ms));
-        var figures = run.Recorder.Finish(Second);
-        Assert.Equal((2, 1), (figures.Offered, figures.Attempted));
-        Assert.Equal(1, figures.Operations[^1].Shed);
-        Assert.DoesNotContain(run.Folder.ReadLatency(), row => row.Outcome == "shed");
-        Assert.Null(Assert.Single(run.Folder.ReadWindows(), row => row.Outcome == "shed").LatencyP50Us);
+        var metrics = run.Recorder.Finish(Second);
+        Assert.Equal((2, 1), (metrics.Offered, metrics.Attempted));
+        Assert.Equal(1, metrics.Operations[^1].Shed);
+        Assert.DoesNotContain(run.DirectoryPath.ReadLatency(), row => row.Outcome == "shed");
+        Assert.Null(Assert.Single(run.DirectoryPath.ReadWindows(), row => row.Outcome == "shed").LatencyP50Us);
     }
 
     [Fact]
@@ -99,21 +99,21 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         var worker = run.Recorder.CreateWorker();
         worker.Record(Operation(OperationType.Read, Outcome.Ok, 0, latency: -5));
         worker.Record(Operation(OperationType.Read, Outcome.Ok, 0, latency: 7200 * Second));
-        var figures = run.Recorder.Finish(Second);
-        Assert.Equal(4, figures.Clamped);
-        Assert.InRange(figures.Operations[^1].LatencyMaxUs!.Value, 3.59e9, 3.61e9);
+        var metrics = run.Recorder.Finish(Second);
+        Assert.Equal(4, metrics.Clamped);
+        Assert.InRange(metrics.Operations[^1].LatencyMaxUs!.Value, 3.59e9, 3.61e9);
     }
 
     [Fact]
-    public void A_run_without_operations_has_empty_figures()
+    public void A_run_without_operations_has_empty_metrics()
     {
         using var run = new RecordedRun();
         run.Recorder.SetPhase("steady", 0);
-        var figures = run.Recorder.Finish(Second);
-        Assert.Empty(figures.Operations);
-        Assert.Null(figures.ScheduleLagP99Ns);
-        Assert.Empty(run.Folder.ReadLatency());
-        Assert.Empty(run.Folder.ReadWindows());
+        var metrics = run.Recorder.Finish(Second);
+        Assert.Empty(metrics.Operations);
+        Assert.Null(metrics.ScheduleLagP99Ns);
+        Assert.Empty(run.DirectoryPath.ReadLatency());
+        Assert.Empty(run.DirectoryPath.ReadWindows());
     }
 
     [Fact]
@@ -124,21 +124,21 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         var worker = run.Recorder.CreateWorker();
         worker.Record(Operation(OperationType.Read, Outcome.Ok, 10 * Ms, Ms));
         run.Recorder.Collect(5 * Second + 99 * Ms);
-        Assert.Empty(run.Folder.ReadWindows());
+        Assert.Empty(run.DirectoryPath.ReadWindows());
         run.Recorder.Collect(5 * Second + 100 * Ms);
-        Assert.Single(run.Folder.ReadWindows());
+        Assert.Single(run.DirectoryPath.ReadWindows());
 
         // A phase set after the fact still gets what is not yet written.
         worker.Record(Operation(OperationType.Read, Outcome.Ok, 2 * Second, Ms));
         run.Recorder.Collect(6 * Second);
         run.Recorder.SetPhase("fault", 2 * Second - Ms);
         worker.Record(Operation(OperationType.Read, Outcome.Unknown, 20 * Ms, 6 * Second));
-        var figures = run.Recorder.Finish(7 * Second);
+        var metrics = run.Recorder.Finish(7 * Second);
         Assert.Equal(
             [(0L, "ok"), (2 * Second, "ok"), (0L, "unknown")],
-            run.Folder.ReadWindows().Select(row => (row.TNs, row.Outcome)));
-        Assert.Equal(["steady", "fault", "measured"], figures.Operations.Select(row => row.Phase));
-        Assert.Equal((1, 1), (figures.Operations[0].Ok, figures.Operations[0].Unknown));
+            run.DirectoryPath.ReadWindows().Select(row => (row.TNs, row.Outcome)));
+        Assert.Equal(["steady", "fault", "measured"], metrics.Operations.Select(row => row.Phase));
+        Assert.Equal((1, 1), (metrics.Operations[0].Ok, metrics.Operations[0].Unknown));
     }
 
     [Fact]
@@ -148,9 +148,9 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         run.Recorder.SetPhase("steady", 0);
         run.Recorder.CreateWorker().Record(Operation(OperationType.Read, Outcome.Ok, 0, Ms));
         run.Recorder.Dispose();
-        Assert.Single(run.Folder.ReadWindows());
-        Assert.True(File.Exists(run.Folder.WindowsPath + PartialFile.Suffix));
-        using var log = File.OpenRead(run.Folder.HistogramsPath + PartialFile.Suffix);
+        Assert.Single(run.DirectoryPath.ReadWindows());
+        Assert.True(File.Exists(run.DirectoryPath.WindowsPath + PartialFile.Suffix));
+        using var log = File.OpenRead(run.DirectoryPath.HistogramsPath + PartialFile.Suffix);
         using var reader = new HistogramLogReader(log);
         Assert.NotEmpty(reader.ReadHistograms().ToList());
     }
@@ -191,11 +191,11 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
                     Operation((OperationType)index, Outcome.Ok, i * 1000L, (i % 977) * 1000L));
             }
         });
-        var figures = run.Recorder.Finish(Second);
-        var measured = figures.Operations.Where(row => row.Phase == "measured").ToList();
+        var metrics = run.Recorder.Finish(Second);
+        var measured = metrics.Operations.Where(row => row.Phase == "measured").ToList();
         Assert.Equal([Each, Each, Each], measured.Select(row => row.Ok));
-        Assert.Equal(3 * Each, run.Folder.ReadWindows().Sum(row => row.Count));
-        Assert.Null(figures.Problem);
+        Assert.Equal(3 * Each, run.DirectoryPath.ReadWindows().Sum(row => row.Count));
+        Assert.Null(metrics.Problem);
     }
 
     [Fact]
@@ -216,16 +216,16 @@ public sealed class RunRecorderTests(ITestOutputHelper output)
         run.Recorder.Collect(0);
         Turn();
         run.Recorder.Collect(0);
-        var least = long.MaxValue;
-        for (var round = 0; round < 8 && least > 0; round++)
+        var min = long.MaxValue;
+        for (var round = 0; round < 8 && min > 0; round++)
         {
             run.Recorder.Collect(0);
             var start = Stopwatch.GetTimestamp();
-            least = Math.Min(least, Allocation.Least(Turn, rounds: 1));
+            min = Math.Min(min, Allocation.Min(Turn, rounds: 1));
             var elapsed = Stopwatch.GetElapsedTime(start);
             output.WriteLine($"{elapsed.TotalNanoseconds / 20_000:F1} ns per record");
         }
 
-        Assert.Equal(0, least);
+        Assert.Equal(0, min);
     }
 }

@@ -78,7 +78,7 @@ public sealed class ViewTests
         StringComparison.Ordinal);
 
     [Fact]
-    public async Task Quiet_prints_one_line_and_the_folder_only()
+    public async Task Quiet_prints_one_line_and_the_directory_only()
     {
         using var output = new StringWriter();
         await using var view = new QuietView(output);
@@ -177,7 +177,7 @@ public sealed class ViewTests
         {
             StartedUtc = "2026-11-23T10:00:00Z", Strategy = "ecc", DataElements = 3, Durability = "os",
             Seed = ulong.MaxValue,
-            LogFolder = "/l", DataFolder = "/d", Members = [new MemberState("127.0.0.1:1", null, 42, "7")],
+            LogDirectory = "/l", DataDirectory = "/d", Members = [new MemberState("127.0.0.1:1", null, 42, "7")],
         };
         state.Save(path);
         try

@@ -9,7 +9,7 @@ namespace Testbed.Tests.Unit.Clusters;
 public sealed class EngineLimitTests
 {
     private static readonly ClusterOptions Unlimited =
-        new() { Strategy = "raft", LogFolder = "", DataFolder = "", Seed = 1 };
+        new() { Strategy = "raft", LogDirectory = "", DataDirectory = "", Seed = 1 };
 
     [Theory]
     [InlineData(true, true, "systemd", false, false)]

@@ -13,8 +13,8 @@ public sealed class KubeOwnersTests
     [Fact]
     public void A_harness_on_another_machine_of_the_same_name_is_not_taken_for_a_dead_one()
     {
-        using var here = new Unit.Results.TemporaryFolder();
-        using var there = new Unit.Results.TemporaryFolder();
+        using var here = new Unit.Results.ScratchDirectory();
+        using var there = new Unit.Results.ScratchDirectory();
         new KubeOwners(there.FullPath).Add(Cluster);
 
         Assert.True(new KubeOwners(there.FullPath).IsLeftOver(PartOf(Dead)));
@@ -24,7 +24,7 @@ public sealed class KubeOwnersTests
     [Fact]
     public void What_a_living_harness_uses_or_one_of_another_machine_that_has_the_same_home_is_not_left_over()
     {
-        using var home = new Unit.Results.TemporaryFolder();
+        using var home = new Unit.Results.ScratchDirectory();
         var owners = new KubeOwners(home.FullPath);
         owners.Add(Cluster);
 
@@ -36,7 +36,7 @@ public sealed class KubeOwnersTests
     [Fact]
     public void Nothing_is_kept_of_a_cluster_that_is_gone_and_a_home_that_cannot_be_written_stops_nobody()
     {
-        using var home = new Unit.Results.TemporaryFolder();
+        using var home = new Unit.Results.ScratchDirectory();
         var owners = new KubeOwners(home.In("testbed"));
         owners.Remove(Cluster);
         owners.Add(Cluster);
@@ -52,7 +52,7 @@ public sealed class KubeOwnersTests
     [Fact]
     public void The_file_of_a_cluster_that_nobody_can_ask_any_more_goes_after_some_months()
     {
-        using var home = new Unit.Results.TemporaryFolder();
+        using var home = new Unit.Results.ScratchDirectory();
         var owners = new KubeOwners(home.FullPath);
         owners.Add("lost");
         File.SetLastWriteTimeUtc(home.In("lost"), DateTime.UtcNow.AddDays(-91));
@@ -68,7 +68,7 @@ public sealed class KubeOwnersTests
     [Fact]
     public void Whatever_prune_leaves_alone_it_names_with_the_reason()
     {
-        using var home = new Unit.Results.TemporaryFolder();
+        using var home = new Unit.Results.ScratchDirectory();
         var owners = new KubeOwners(home.FullPath);
         owners.Add(Cluster);
         var (used, pod, other) = (PartOf(ContainerLabels.Me()), PartOf("runner-7/1/22"), PartOf("bench/1/23"));

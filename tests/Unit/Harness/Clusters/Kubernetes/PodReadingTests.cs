@@ -94,14 +94,14 @@ public sealed class PodReadingTests
         "ended by itself with exit code 3", false)]
     [InlineData(
         """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":70}}},{"name":"node","state":{"running":{}}}]}""",
-        "lost what runs beside it: exit code 70", false)]
+        "lost its sidecar: exit code 70", false)]
     [InlineData(
         """{"phase":"Failed","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":137}}},{"name":"node","state":{"terminated":{"exitCode":137}}}]}""",
         "went down with its machine h2", true)]
     [InlineData(
         """{"phase":"Running","conditions":[{"type":"ContainersReady","status":"True"},{"type":"Ready","status":"False"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""",
         "went away with its machine h2, of which the cluster hears nothing (it was not seen to end: if it "
-            + "ran on beside its successor, wrong answers are not the store's fault)", true)]
+            + "kept running alongside its successor, wrong answers are not the store's fault)", true)]
     [InlineData(
         """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":137,"reason":"OOMKilled"}}}]}""",
         "ended by itself with exit code 137, killed for memory (OOM); --node-memory gives it more", false)]
@@ -161,9 +161,9 @@ public sealed class PodReadingTests
     [Fact]
     public async Task Of_a_node_that_ended_by_itself_the_reason_is_said_that_it_gave()
     {
-        using var folder = new Unit.Results.TemporaryFolder();
-        var log = folder.In("n1.log");
-        File.WriteAllText(log, "testbed-node: not your folder\n2026 fail: Kestrel[13] disposed\n");
+        using var directory = new Unit.Results.ScratchDirectory();
+        var log = directory.In("n1.log");
+        File.WriteAllText(log, "testbed-node: not your directory\n2026 fail: Kestrel[13] disposed\n");
         var pod = new NamedPod(null!, "testbed-x-n1", PodSpecs.Node, log);
 
         pod.See(
@@ -172,7 +172,7 @@ public sealed class PodReadingTests
                 """),
             isGone: false);
 
-        Assert.Equal("testbed-node: not your folder", await pod.LastLogLineAsync());
+        Assert.Equal("testbed-node: not your directory", await pod.LastLogLineAsync());
     }
 
     [Fact]

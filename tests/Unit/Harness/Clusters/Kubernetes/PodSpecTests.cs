@@ -71,7 +71,7 @@ public sealed class PodSpecTests
     public void With_link_faults_a_node_dials_the_others_through_the_proxy_beside_it()
     {
         var pod = PodOf(Options(), linkProxy: true);
-        var (beside, node) = (pod.Spec.Containers[0], NodeOf(pod));
+        var (sidecar, node) = (pod.Spec.Containers[0], NodeOf(pod));
 
         Assert.Equal(
             "127.0.0.1:7100,10.96.0.2:7000,127.0.0.1:7102", node.Args[node.Args.IndexOf("--nodes") + 1]);
@@ -80,7 +80,7 @@ public sealed class PodSpecTests
                 "client>n1=0.0.0.0:7090=127.0.0.1:7000", "n1>n0=127.0.0.1:7100=10.96.0.1:7000",
                 "n1>n2=127.0.0.1:7102=10.96.0.3:7000",
             ],
-            beside.Command.Where(word => word.Contains('>', StringComparison.Ordinal)));
+            sidecar.Command.Where(word => word.Contains('>', StringComparison.Ordinal)));
         Assert.Equal([7000, 7090, 7091], NodePods.PortsOf(Options(), new Launch { LinkProxy = true }));
     }
 
@@ -192,7 +192,7 @@ public sealed class PodSpecTests
 
     private static ClusterOptions Options() => new()
     {
-        Strategy = Testbed.Harness.Systems.KnownSystems.Usual.Name, Nodes = 3, DataElements = 1, Seed = 1,
-        LogFolder = "logs", DataFolder = "data",
+        Strategy = Testbed.Harness.Systems.KnownSystems.Default.Name, Nodes = 3, DataElements = 1, Seed = 1,
+        LogDirectory = "logs", DataDirectory = "data",
     };
 }

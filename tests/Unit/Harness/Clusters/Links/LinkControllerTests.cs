@@ -90,7 +90,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var e = await Assert.ThrowsAsync<NodeControlException>(
             () => impatient.InjectAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
         Assert.Equal(
-            "nobody sent anything over the cut links of n1 for 0.2 s, so the cut had no effect", e.Message);
+            "nothing was sent over the cut links of n1 for 0.2 s, so the cut had no effect", e.Message);
         Assert.True(IsFree());
     }
 
@@ -204,8 +204,8 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
     [Fact]
     public async Task Over_TLS_only_who_shows_the_certificate_may_command()
     {
-        var folder = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
-        var (own, other) = (Path.Combine(folder, "own"), Path.Combine(folder, "other"));
+        var directory = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
+        var (own, other) = (Path.Combine(directory, "own"), Path.Combine(directory, "other"));
         ClusterCertificate.Make(own);
         ClusterCertificate.Make(other);
         await using var control = new ControlServer(
@@ -222,7 +222,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
 
         Assert.Null(await LinkControl.ConnectAsync(control.ListensAt(), TimeSpan.Zero, Cancel, other));
         Assert.Null(await LinkControl.ConnectAsync(control.ListensAt(), TimeSpan.Zero, Cancel));
-        Directory.Delete(folder, recursive: true);
+        Directory.Delete(directory, recursive: true);
     }
 
     [Fact]

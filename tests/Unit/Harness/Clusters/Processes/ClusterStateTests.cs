@@ -14,8 +14,8 @@ public sealed class ClusterStateTests
     [Fact]
     public void A_state_file_of_the_first_release_opens()
     {
-        using var folder = new TemporaryFolder();
-        var path = Path.Combine(folder.FullPath, "cluster.json");
+        using var directory = new ScratchDirectory();
+        var path = Path.Combine(directory.FullPath, "cluster.json");
         using (var released = typeof(ClusterStateTests).Assembly.GetManifestResourceStream("cluster-1.json")!)
         using (var file = File.Create(path))
         {
@@ -32,17 +32,17 @@ public sealed class ClusterStateTests
     [Fact]
     public void A_state_is_read_as_it_was_written_and_lies_beside_the_data_too()
     {
-        using var folder = new TemporaryFolder();
-        var data = Directory.CreateDirectory(Path.Combine(folder.FullPath, "mine", "data")).FullName;
+        using var directory = new ScratchDirectory();
+        var data = Directory.CreateDirectory(Path.Combine(directory.FullPath, "mine", "data")).FullName;
         var state = new ClusterState
         {
             Cluster = "a1b2", StartedUtc = "2026-01-02T03:04:05Z", Strategy = "ecc", DataElements = 2,
-            Durability = "fsync", Seed = 7, DataFolder = data, LogFolder = data,
+            Durability = "fsync", Seed = 7, DataDirectory = data, LogDirectory = data,
             Members = [new MemberState("127.0.0.1:1", null, 5, "6", Removed: true)],
         };
-        var path = Path.Combine(folder.FullPath, "state", "cluster.json");
+        var path = Path.Combine(directory.FullPath, "state", "cluster.json");
         state.Save(path);
-        foreach (var file in new[] { path, ClusterState.CopyIn(state.Folder) })
+        foreach (var file in new[] { path, ClusterState.CopyIn(state.DirectoryPath) })
         {
             var read = ClusterState.Load(file)!;
             Assert.Equal(state.Members, read.Members);
@@ -55,21 +55,21 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
-    public async Task A_folder_on_which_another_state_files_nodes_run_is_left_alone()
+    public async Task A_directory_on_which_another_state_files_nodes_run_is_left_alone()
     {
         using var cli = new CliRun();
-        var data = Directory.CreateDirectory(Path.Combine(cli.Folder, "mine", "data")).FullName;
+        var data = Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName;
         var own = Environment.ProcessId;
         var state = Ended(data);
-        state.Save(Path.Combine(cli.Folder, "old.json"));
+        state.Save(Path.Combine(cli.DirectoryPath, "old.json"));
         (state with { Members = [new MemberState("127.0.0.1:1", null, own, ProcessIdentity.StartToken(own))] })
-            .Save(Path.Combine(cli.Folder, "new.json"));
+            .Save(Path.Combine(cli.DirectoryPath, "new.json"));
         Assert.Equal(64, await cli.Run("cluster", "down", "--state", "old.json"));
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "old.json"));
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "none.json", "--data", "mine/"));
         Assert.Equal(3, cli.ErrorLines.Length);
         Assert.All(cli.ErrorLines, line => Assert.Equal(
-            $"the cluster in {state.Folder} is up already, with another state file; end that one first", line));
+            $"the cluster in {state.DirectoryPath} is up already, with another state file; end that one first", line));
         Assert.True(Directory.Exists(data));
     }
 
@@ -79,8 +79,8 @@ public sealed class ClusterStateTests
         Assert.SkipWhen(OperatingSystem.IsWindows(), "the node is a program of Unix");
         using var cli = new CliRun();
         using var node = Process.Start("sleep", "60");
-        var data = Directory.CreateDirectory(Path.Combine(cli.Folder, "mine", "data")).FullName;
-        var path = Path.Combine(cli.Folder, "state.json");
+        var data = Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName;
+        var path = Path.Combine(cli.DirectoryPath, "state.json");
         (Ended(data) with
         {
             Members = [new MemberState("127.0.0.1:1", null, node.Id, ProcessIdentity.StartToken(node.Id))],
@@ -103,11 +103,11 @@ public sealed class ClusterStateTests
     public async Task Where_no_node_runs_a_read_says_so_at_once()
     {
         using var cli = new CliRun();
-        var state = Ended(Directory.CreateDirectory(Path.Combine(cli.Folder, "mine", "data")).FullName);
-        state.Save(Path.Combine(cli.Folder, "old.json"));
+        var state = Ended(Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName);
+        state.Save(Path.Combine(cli.DirectoryPath, "old.json"));
         Assert.Equal(4, await cli.Run("get", "k", "--state", "old.json"));
         Assert.Equal(
-            [$"no node runs; to go on with the data in {state.Folder}: harness cluster up"], cli.ErrorLines);
+            [$"no node runs; to go on with the data in {state.DirectoryPath}: harness cluster up"], cli.ErrorLines);
     }
 
     [Theory]
@@ -117,8 +117,8 @@ public sealed class ClusterStateTests
     public async Task What_contradicts_kept_data_is_named_as_it_was_typed(string option, string value)
     {
         using var cli = new CliRun();
-        Ended(Directory.CreateDirectory(Path.Combine(cli.Folder, "mine", "data")).FullName)
-            .Save(Path.Combine(cli.Folder, "old.json"));
+        Ended(Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName)
+            .Save(Path.Combine(cli.DirectoryPath, "old.json"));
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "old.json", option, value));
         Assert.StartsWith(
             $"{option} {value} contradicts raft (1 nodes) at level os", Assert.Single(cli.ErrorLines),
@@ -128,7 +128,7 @@ public sealed class ClusterStateTests
     private static ClusterState Ended(string data) => new()
     {
         StartedUtc = "2026-01-02T03:04:05Z", Strategy = "raft", DataElements = 1, Durability = "os", Seed = 7,
-        DataFolder = data, LogFolder = data, Members = [new MemberState("127.0.0.1:1", null, 0, null)],
+        DataDirectory = data, LogDirectory = data, Members = [new MemberState("127.0.0.1:1", null, 0, null)],
     };
 
     [Theory]
@@ -141,8 +141,8 @@ public sealed class ClusterStateTests
     [InlineData("", "is not the state of a cluster")]
     public void What_is_no_state_of_this_version_is_refused_with_one_line(string text, string expected)
     {
-        using var folder = new TemporaryFolder();
-        var path = Path.Combine(folder.FullPath, "cluster.json");
+        using var directory = new ScratchDirectory();
+        var path = Path.Combine(directory.FullPath, "cluster.json");
         File.WriteAllText(path, text);
         var refused = Assert.Throws<ClusterStartException>(() => ClusterState.Load(path));
         Assert.StartsWith($"{path} {expected}", refused.Message, StringComparison.Ordinal);

@@ -123,19 +123,19 @@ public sealed class ProcessHostTests
         var e = await Assert.ThrowsAsync<ClusterStartException>(
             () => nodes.StartAsync(nodes.Options(1), Cancel));
         Assert.Equal("n0 did not start: exit code 3; its log ends with: no such disk", e.Message);
-        Assert.False(Directory.Exists(nodes.Options(1).DataFolder));
+        Assert.False(Directory.Exists(nodes.Options(1).DataDirectory));
     }
 
     [Fact]
-    public async Task A_cluster_that_does_not_come_up_leaves_what_others_keep_in_its_data_folder()
+    public async Task A_cluster_that_does_not_come_up_leaves_what_others_keep_in_its_data_directory()
     {
         NotOnWindows();
         using var nodes = new ScriptedNodes("exit 3");
-        var notes = Path.Combine(Directory.CreateDirectory(nodes.Options(1).DataFolder).FullName, "notes.txt");
+        var notes = Path.Combine(Directory.CreateDirectory(nodes.Options(1).DataDirectory).FullName, "notes.txt");
         await File.WriteAllTextAsync(notes, "mine", Cancel);
         _ = await Assert.ThrowsAsync<ClusterStartException>(
             () => nodes.StartAsync(nodes.Options(1), Cancel));
-        Assert.Equal([notes], Directory.EnumerateFileSystemEntries(nodes.Options(1).DataFolder));
+        Assert.Equal([notes], Directory.EnumerateFileSystemEntries(nodes.Options(1).DataDirectory));
     }
 
     [Fact]
@@ -186,21 +186,21 @@ public sealed class ProcessHostTests
         await cluster[1].PauseAsync(Cancel);
         await cluster.DisposeAsync();
         Assert.All(processes, p => Assert.Null(ProcessIdentity.StartToken(p.Pid)));
-        Assert.False(Directory.Exists(nodes.Options(2).DataFolder));
-        Assert.True(File.Exists(Path.Combine(nodes.Folder, "logs", "n0.log")));
+        Assert.False(Directory.Exists(nodes.Options(2).DataDirectory));
+        Assert.True(File.Exists(Path.Combine(nodes.DirectoryPath, "logs", "n0.log")));
     }
 
     [Fact]
     public async Task The_reaper_ends_even_a_paused_node_when_its_harness_is_gone()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "start times are read from /proc");
-        var folder = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
-        DataFolders.Make(folder);
+        var directory = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
+        DataDirectories.Make(directory);
         using var sleeper = Process.Start("sleep", "60");
         using var stranger = Process.Start("sleep", "60");
         try
         {
-            using (var reaper = Reaper.Start(folder, ownFolder: folder)!)
+            using (var reaper = Reaper.Start(directory, ownDirectory: directory)!)
             {
                 reaper.Watch([
                     (sleeper.Id, ProcessIdentity.StartToken(sleeper.Id)),
@@ -213,7 +213,7 @@ public sealed class ProcessHostTests
             await sleeper.WaitForExitAsync(Cancel).WaitAsync(TimeSpan.FromSeconds(10), Cancel);
             Assert.Equal(137, sleeper.ExitCode);
             Assert.False(stranger.HasExited);
-            Assert.False(Directory.Exists(folder));
+            Assert.False(Directory.Exists(directory));
         }
         finally
         {

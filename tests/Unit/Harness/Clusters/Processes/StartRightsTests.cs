@@ -8,11 +8,11 @@ namespace Testbed.Tests.Unit.Clusters;
 [UnsupportedOSPlatform("windows")]
 public sealed class StartRightsTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("testbed-rights-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("testbed-rights-").FullName;
 
-    private string Program => Path.Combine(_folder, "testbed-node");
+    private string Program => Path.Combine(_directory, "testbed-node");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
     [InlineData("644", "755")]
@@ -35,7 +35,7 @@ public sealed class StartRightsTests : IDisposable
     public void A_copy_is_made_once_for_each_build_and_may_be_started()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows knows no such rights");
-        var copies = Path.Combine(_folder, "copies");
+        var copies = Path.Combine(_directory, "copies");
         Build("first build");
 
         var first = StartRights.Copy(Program, copies);
@@ -55,7 +55,7 @@ public sealed class StartRightsTests : IDisposable
     public void A_copy_that_a_crash_of_the_machine_cut_off_is_made_again()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows knows no such rights");
-        var copies = Path.Combine(_folder, "copies");
+        var copies = Path.Combine(_directory, "copies");
         Build("the program");
         var copy = StartRights.Copy(Program, copies);
         File.Delete(copy);
@@ -70,10 +70,10 @@ public sealed class StartRightsTests : IDisposable
     public void Where_no_copy_can_be_made_the_owner_is_told_what_to_do()
     {
         File.WriteAllText(Program, "");
-        var noFolder = Path.Combine(_folder, "file");
-        File.WriteAllText(noFolder, "");
+        var noDirectory = Path.Combine(_directory, "file");
+        File.WriteAllText(noDirectory, "");
 
-        var refused = Assert.Throws<ClusterStartException>(() => StartRights.Copy(Program, noFolder));
+        var refused = Assert.Throws<ClusterStartException>(() => StartRights.Copy(Program, noDirectory));
 
         Assert.StartsWith($"you may not start {Program}", refused.Message, StringComparison.Ordinal);
         Assert.EndsWith($"chmod a+x {Program}", refused.Message, StringComparison.Ordinal);

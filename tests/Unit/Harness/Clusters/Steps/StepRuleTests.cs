@@ -54,7 +54,7 @@ public sealed class StepRuleTests
         (ruling, why) = StepRule.Judge(Picture(Raft, "os", "wwssw"), Step.End, 0);
         Assert.Equal(Ruling.Allowed, ruling);
         Assert.Equal(
-            "an outage, no loss: 2 other nodes hold their share, 3 are needed (n2 is down, n3 is down)", why);
+            "an outage, no loss: 2 other nodes have caught up, 3 are needed (n2 is down, n3 is down)", why);
     }
 
     [Theory]

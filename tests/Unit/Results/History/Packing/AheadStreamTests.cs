@@ -54,7 +54,7 @@ public sealed class AheadStreamTests
     }
 
     /// <summary>Gives at most so many bytes at once.</summary>
-    private sealed class Source(byte[] bytes, int most, bool isDamaged) : ForwardStream
+    private sealed class Source(byte[] bytes, int max, bool isDamaged) : ForwardStream
     {
         private int _at;
 
@@ -74,7 +74,7 @@ public sealed class AheadStreamTests
                 throw new InvalidDataException();
             }
 
-            var count = Math.Min(Math.Min(most, buffer.Length), bytes.Length - _at);
+            var count = Math.Min(Math.Min(max, buffer.Length), bytes.Length - _at);
             bytes.AsSpan(_at, count).CopyTo(buffer);
             _at += count;
             return count;

@@ -1,0 +1,93 @@
+namespace Testbed.Faults;
+
+/// <summary>
+/// Draws the faults of a run from its seed, of any kinds that describe themselves, so that the cluster can do
+/// without the nodes that are away: a plan that nobody writes by hand.
+/// </summary>
+public static class RandomSchedule
+{
+    // Keeps what is drawn here apart from what the plan leaves open.
+    private const ulong Stream = 0x6368616F73UL;
+    private const long Step = 100_000_000;
+
+    // A node that was away needs a while until the cluster can count on it.
+    private const long ComebackNanos = 2_000_000_000;
+
+    // Something calm comes first, with which the rest can be compared, and time to recover last.
+    private const long MaxCalmNanos = 5_000_000_000;
+    private const long MaxRecoveryNanos = 10_000_000_000;
+
+    /// <summary>
+    /// The faults by time; none where the measured time is too short for any. The same arguments give the
+    /// same faults on any machine.
+    /// </summary>
+    /// <param name="level">How hard they come.</param>
+    /// <param name="kinds">What may come.</param>
+    /// <param name="limits">
+    /// What they have to fit. Where an outage is allowed, one node more may be away.
+    /// </param>
+    /// <param name="seed">Draws them.</param>
+    public static IReadOnlyList<PlannedFault> Draw(
+        ChaosLevel level, IReadOnlyList<FaultKind> kinds, FaultLimits limits, ulong seed)
+    {
+        var random = new FaultRandom(seed ^ Stream);
+        var faults = new List<PlannedFault>();
+        var end = Round(limits.DurationNanos - Math.Min(limits.DurationNanos / 5, MaxRecoveryNanos));
+        var at = Round(Math.Min(limits.DurationNanos / 10, MaxCalmNanos));
+        while (kinds.Count > 0 && at < end && faults.Count < FaultPlan.MaxFaults)
+        {
+            var kind = kinds[random.Below(kinds.Count)];
+            var lasts = kind.EndsAtOnce ? 1 : Math.Min(Between(random, level.Length), end - at);
+            var under = faults.FindAll(fault => BackAt(fault) > at);
+            var pause = Between(random, level.Gap);
+            if (Target(kind, under, limits, random) is { } target)
+            {
+                faults.Add(new PlannedFault
+                {
+                    Id = faults.Count + 1,
+                    Kind = kind,
+                    Target = target,
+                    AtNanos = at,
+                    HealAtNanos = at + lasts,
+                    Amounts = FaultText.Parse($"{kind}:any@0s").Amounts,
+                    IfPossible = true,
+                });
+                pause += level.IsOneAtATime ? Round(lasts) : 0;
+            }
+
+            at += pause;
+        }
+
+        return faults;
+    }
+
+    /// <summary>Whom a fault meets beside those in force; null: there is no room for it.</summary>
+    private static FaultTarget? Target(
+        FaultKind kind, List<PlannedFault> under, FaultLimits limits, FaultRandom random)
+    {
+        var max = limits.Tolerance + (limits.AllowOutage ? 1 : 0);
+        if (under.Count >= limits.Nodes || (kind.TakesAway && under.Count(f => f.Kind.TakesAway) >= max))
+        {
+            return null;
+        }
+
+        if (limits.HasLeader)
+        {
+            // Which follower is open until then: any that is free.
+            return under.Exists(f => f.Target == FaultTarget.Leader) || random.Below(2) == 0
+                ? FaultTarget.Follower : FaultTarget.Leader;
+        }
+
+        var free = Enumerable.Range(0, limits.Nodes).Select(FaultTarget.Node).Where(node =>
+            under.TrueForAll(f => f.Target != node || FaultPairs.GoTogether(f.Kind, kind))).ToList();
+        return free.Count == 0 ? null : free[random.Below(free.Count)];
+    }
+
+    private static long BackAt(PlannedFault fault) =>
+        fault.HealAtNanos!.Value + (fault.Kind.TakesAway ? ComebackNanos : 0);
+
+    private static long Between(FaultRandom random, (long Min, long Max) span) =>
+        span.Min + (random.Below((int)((span.Max - span.Min) / Step) + 1) * Step);
+
+    private static long Round(long nanos) => nanos / Step * Step;
+}

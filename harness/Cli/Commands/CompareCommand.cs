@@ -1,0 +1,71 @@
+using System.CommandLine;
+using Testbed.Harness.Cli.Plans;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs.Comparing;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Results;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>compare</c>: finished runs, or runs made now.</summary>
+internal static class CompareCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var sides = new Argument<string[]>("runs")
+        {
+            HelpName = "BASELINE CANDIDATE",
+            Arity = ArgumentArity.ZeroOrMore,
+            Description = "Two runs, or two lists of runs with commas between; each is " + RunChoice.Forms
+                + ", or a directory that holds runs.",
+        };
+        var command = new CliCommand(
+            "compare",
+            "Compares two runs, or makes the runs first; prints a table and leaves a page with charts.",
+            "harness compare results/runs/20261123T101500Z-raft-workloadb-kill2-1a2b "
+                + "results/runs/20261123T101700Z-ecc-workloadb-kill2-3c4d",
+            "harness compare --strategies raft,ecc --workload b --kill 2 --repeat 4",
+            "harness compare --strategies raft,ecc --value-size 128,1KiB,16KiB,256KiB",
+            "harness compare --systems raft,ecc,etcd --durability fsync --workload a --kill 1 --repeat 4",
+            "harness compare --node-programs old/testbed-node,new/testbed-node --repeat 4 "
+                + "--fail-on \"node-cpu>+10%\"");
+        Flag[] lacked =
+        [
+            Flags.Strategy, Flags.Certificates, Flags.Chaos, .. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary,
+        ];
+        command.With(sides).With(CompareFlags.All.Select(flag => flag with { Section = "Comparison" })).With(
+        [
+            .. Flags.All.Except(lacked).Select(flag => flag == Flags.ValueSize ? CompareFlags.Sizes
+                : flag == Flags.Cluster ? CompareFlags.Cluster : flag),
+            OptionSources.File,
+        ]);
+        return command.Does(context, (spec, parse, cancel) =>
+        {
+            var makesRuns = CompareOptions.MakesRuns(spec);
+            var options = (parse.GetValue(sides) ?? []) switch
+            {
+                [] when makesRuns => CompareOptions.Of(spec, context.ForRuns(parse)),
+                _ when makesRuns => throw new UsageException("give either two runs or --strategies, not both"),
+                [var baseline, var candidate] => CompareOptions.Of(
+                    Runs(baseline, context), Runs(candidate, context), spec, context.ForRuns(parse)),
+                _ => throw new UsageException("compare needs two runs, or --strategies raft,ecc to make them now"),
+            };
+            return context.MakeAsync(
+                options.Run, () => DryRun.ShowAsync(options, context, cancel),
+                view => context.Compare(options, view, cancel), makesRuns ? spec.PlacesLine : null);
+        });
+    }
+
+    private static string[] Runs(string side, CliContext context) =>
+        [.. side.Split(',', StringSplitOptions.RemoveEmptyEntries)
+            .SelectMany(run => RunChoice.Find(run, context) is { } found ? [found] : In(run, context))];
+
+    /// <summary>The runs that a directory holds, oldest first; any other path as it is.</summary>
+    private static IEnumerable<string> In(string path, CliContext context)
+    {
+        var full = Path.GetFullPath(path, context.DirectoryPath);
+        return PartialFile.Existing(Path.Combine(full, "manifest.json")) is null
+            && RunDirectory.List(full) is { Count: > 0 } runs
+            ? runs.Reverse().Select(run => run.FullPath) : [path];
+    }
+}

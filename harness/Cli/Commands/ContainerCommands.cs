@@ -1,0 +1,105 @@
+using System.CommandLine;
+using System.Globalization;
+using Testbed.Harness.Cli.Kube;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Docker;
+using Testbed.Harness.Clusters.Docker.Images;
+using Testbed.Harness.Clusters.Processes;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary>
+/// <c>cluster prune|image</c>: what clusters of containers leave in, and need from, an engine.
+/// </summary>
+internal static class ContainerCommands
+{
+    /// <summary><c>cluster prune</c>.</summary>
+    public static CliCommand Prune(CliContext context)
+    {
+        var all = Values.Flag(
+            "--all", "Also removes clusters whose harness is still alive, or runs on another machine.");
+        var images = Values.Flag("--images", "Also removes the images of nodes that no container uses.");
+        var kube = new KubeOptions();
+        return new CliCommand(
+            "prune",
+            "Removes containers, networks and volumes that a harness left in the Docker "
+                + "engine when it was killed; or Pods, Services and volumes that it left on a Kubernetes.",
+            "harness cluster prune",
+            "harness cluster prune --all --images",
+            "harness cluster prune --cluster kubernetes").With(all, images)
+            .With("Kubernetes", [kube.Cluster, .. kube.OfPlace]).Does(async (parse, cancel) =>
+            {
+                if (kube.IsChosen(parse))
+                {
+                    return await KubeChecks.PruneAsync(context, kube.Read(parse), parse.GetValue(all), cancel)
+                        .ConfigureAwait(false);
+                }
+
+                using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+                var removed = await Removal.LeftoversAsync(engine, parse.GetValue(all)).ConfigureAwait(false);
+                var text = removed is { Clusters: 0 } ? "nothing was left behind" : string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"removed {removed.Clusters} clusters: {removed.Containers} containers, {removed.Networks} networks, {removed.Volumes} volumes");
+                context.Out.WriteLine(text);
+                if (parse.GetValue(images))
+                {
+                    var count = await Removal.ImagesAsync(engine).ConfigureAwait(false);
+                    context.Out.WriteLine(
+                        string.Create(CultureInfo.InvariantCulture, $"removed {count} images"));
+                }
+
+                return removed.Left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{removed.Left} parts were not removed by the engine; try once more"));
+            });
+    }
+
+    /// <summary><c>cluster image</c>.</summary>
+    public static CliCommand Image(CliContext context)
+    {
+        var program = NodeProgramOption();
+        var tag = Values.Text("--tag", "NAME", "A further name for the image, such as testbed-node:local.");
+        return new CliCommand(
+            "image",
+            "Makes the image of the nodes and loads it into the Docker engine, without builder or registry.",
+            "harness cluster image --tag testbed-node:local").With(program, tag).Does((parse, cancel) =>
+                MakeAsync(
+                    context, parse.GetValue(program),
+                    path => ProgramFiles.Of(path ?? NodeProgram.Command(null)[^1]),
+                    parse.GetValue(tag), NodeImage.Repository, cancel));
+    }
+
+    /// <summary>Which node program an image gets.</summary>
+    internal static Option<string?> NodeProgramOption() => Values.Text(
+        "--node-program", "PATH",
+        "Node program to put in, such as a Native AOT build. [default: TESTBED_NODE_PROGRAM, or the "
+            + "one next to the harness]");
+
+    /// <summary>
+    /// Makes an image and says so. One that cannot be made keeps no cluster from starting here, so it is not
+    /// called that.
+    /// </summary>
+    internal static async Task<int> MakeAsync(
+        CliContext context, string? program, Func<string?, ProgramFiles> filesWith, string? tag,
+        string repository, CancellationToken cancel)
+    {
+        var path = (program ?? context.NodeProgram) is { } given
+            ? Path.GetFullPath(given, context.DirectoryPath) : null;
+        using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            var image = await NodeImage.EnsureAsync(engine, filesWith(path), tag, cancel, repository)
+                .ConfigureAwait(false);
+            var how = image.LoadedIn is { } took
+                ? string.Create(CultureInfo.InvariantCulture, $"made and loaded in {took.TotalSeconds:F1} s")
+                : "was there already";
+            context.Out.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"{image.Name} ({image.Bytes / 1e6:F1} MB, {image.Build}) {how}"));
+            return ExitCodes.Ok;
+        }
+        catch (ClusterStartException e)
+        {
+            throw new EngineException(e.Message);
+        }
+    }
+}

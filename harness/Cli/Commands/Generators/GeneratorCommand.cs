@@ -1,0 +1,51 @@
+using System.Net;
+using Testbed.Client;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Generators;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Cli.Commands.Generators;
+
+/// <summary>
+/// <c>generator</c>: carries a part of a run's load. Started by <c>run --generators</c>, wherever that is.
+/// </summary>
+internal static class GeneratorCommand
+{
+    /// <summary>The command; not shown in the help.</summary>
+    public static CliCommand Create(CliContext context)
+    {
+        var listen = Values.Text("--listen", "IP:PORT", "Where the harness finds it.");
+        var certificates = Values.Text("--certificates", "DIR", "Directory with the cluster's certificate.");
+        return new CliCommand(
+            "generator", "Carries a part of a run's load; 'harness run --generators' starts it.",
+            "harness generator --listen 127.0.0.1:7200")
+        {
+            Hidden = true,
+        }.With(listen, certificates).Does(async (parse, cancel) =>
+        {
+            await GeneratorHost.ServeAsync(
+                AddressOf(parse.GetValue(listen)), TlsOptions.DirectoryPath(parse, certificates, context),
+                new GeneratorClock(), job => Connect(job, context),
+                address => context.Out.WriteLine($"generator listens on {address}"), cancel).ConfigureAwait(false);
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static IPEndPoint AddressOf(string? text) => IPEndPoint.TryParse(text ?? "", out var address)
+        ? address : throw new UsageException($"--listen: '{text}' is not IP:PORT");
+
+    private static IKvClient Connect(GeneratorJob job, CliContext context)
+    {
+        job.RequireKey(context.Variables.GetValueOrDefault(IGeneratorPlaces.KeyVariable));
+        var system = job.Description is { } text ? ExternalSystems.Restore(job.SystemName, text)
+            : (SystemDescription)Flags.Strategy.Read(job.SystemName, context.DirectoryPath);
+        return system.Connect(
+            job.Client,
+            KnownSystems.Options.Aggregate(
+                SystemSettings.None,
+                (settings, option) => settings.With(option, job.Settings.GetValueOrDefault(option.Key))),
+            job.Further);
+    }
+}

@@ -1,0 +1,53 @@
+using Testbed.Harness.Clusters.Containers;
+using Testbed.Harness.Clusters.Docker.Images;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>image</c>: the harness itself as a container image.</summary>
+internal static class ImageCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var program = ContainerCommands.NodeProgramOption();
+        var tag = Values.Text(
+            "--tag", "NAME", $"What to call it. [default: {ContainerLayout.HarnessImage}]");
+        var file = Values.Text(
+            "--file", "PATH", "Writes it into an archive instead, as docker load, kind and ctr take it; needs no engine.");
+        return new CliCommand(
+            "image",
+            "Makes a container image of this harness with its nodes, and loads it into the Docker engine, "
+                + "without builder or registry.",
+            "harness image", "harness image --file testbed.tar").With(program, tag, file).Does(async (parse, cancel) =>
+            {
+                var name = parse.GetValue(tag) ?? ContainerLayout.HarnessImage;
+                if (parse.GetValue(file) is { } path)
+                {
+                    return Write(
+                        context, parse.GetValue(program), name, Path.GetFullPath(path, context.DirectoryPath));
+                }
+
+                var exitCode = await ContainerCommands.MakeAsync(
+                    context, parse.GetValue(program), HarnessFiles.Of, name, ContainerLayout.HarnessImage,
+                    cancel).ConfigureAwait(false);
+                context.Out.WriteLine($"docker run --rm -v \"$PWD:/results\" {name} run --kill 2");
+                return exitCode;
+            });
+    }
+
+    private static int Write(CliContext context, string? program, string name, string path)
+    {
+        var node = (program ?? context.NodeProgram) is { } given
+            ? Path.GetFullPath(given, context.DirectoryPath) : null;
+        var (files, architecture) = (HarnessFiles.Of(node), NodeImage.OwnArchitecture);
+        using (var archive = File.Create(path))
+        {
+            ImageArchive.Write(
+                archive, files, architecture, ImageArchive.HashOf(files, architecture),
+                [NodeImage.Whole(name)]);
+        }
+
+        context.Out.WriteLine(FormattableString.Invariant(
+            $"{path} ({new FileInfo(path).Length / 1e6:F1} MB, {architecture}) holds {NodeImage.Whole(name)}"));
+        return ExitCodes.Ok;
+    }
+}

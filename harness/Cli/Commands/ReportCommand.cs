@@ -1,0 +1,54 @@
+using System.CommandLine;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>report</c>: makes the report of a finished run again, or prints its summary.</summary>
+internal static class ReportCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var directory = new Argument<string>("run") { HelpName = "RUN", Description = "It is " + RunChoice.Forms + "." };
+        return new CliCommand(
+            "report",
+            "Makes the page and the charts of a run again, from its directory alone; with an option, only what "
+                + "that says.",
+            "harness report latest", "harness report results/runs/latest",
+            "harness report latest --markdown > summary.md")
+            .With(directory).With(Flags.OfSummary).Does((parse, _) =>
+            {
+                var run = RunDirectory.Open(RunChoice.Resolve(parse.GetRequiredValue(directory), context));
+                var spec = OptionSources.Read(parse, context);
+                if (spec.Values.Count > 0)
+                {
+                    OutputOptions.Check(spec);
+                    Print(RunData.Load(run.FullPath), new RunOptions { Spec = spec }, context);
+                    return ExitCodes.Ok;
+                }
+
+                foreach (var file in RunReport.Write(run.FullPath, new PngRenderer()))
+                {
+                    context.Out.WriteLine(file);
+                }
+
+                return ExitCodes.Ok;
+            });
+    }
+
+    private static void Print(RunData run, RunOptions options, CliContext context)
+    {
+        if (options.Form != SummaryForm.Text)
+        {
+            context.Out.Write(SummaryForms.Render(run, options.Form));
+        }
+
+        if (options.JUnitPath is { } path)
+        {
+            SummaryForms.WriteJUnit(run, path);
+        }
+    }
+}

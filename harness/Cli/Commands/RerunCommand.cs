@@ -1,0 +1,50 @@
+using System.CommandLine;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Results;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>rerun</c>: a run again.</summary>
+internal static class RerunCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "rerun",
+            "Makes a run again as its manifest tells, with its seed, its faults, and its description and "
+                + "thresholds as they were; options given here replace its own.",
+            "harness rerun latest", "harness rerun latest --rate 5000")
+        {
+            OptionsAsOf = "run",
+        };
+        return Does(command.With(Flags.All), context, (_, run, differences, cancel) => RunCommand.MakeAsync(
+            differences is null ? run : run with { Notes = [differences, .. run.Notes] }, context, null,
+            cancel));
+    }
+
+    /// <summary>
+    /// Lets a command act on an earlier run: its directory, the run again, and what has changed.
+    /// </summary>
+    public static CliCommand Does(
+        CliCommand command, CliContext context,
+        Func<RunDirectory, RunOptions, string?, CancellationToken, Task<int>> action)
+    {
+        var name = new Argument<string>("run") { HelpName = "RUN", Description = $"It is {RunChoice.Forms}." };
+        return command.With(name).With([OptionSources.File]).Does((parse, cancel) =>
+        {
+            var given = OptionSources.Read(parse, context, takesVariables: false);
+            var directory = RunDirectory.Open(RunChoice.Resolve(parse.GetRequiredValue(name), context));
+            var earlier = new EarlierRun(
+                directory, given, context.DirectoryPath, manifest => OptionSources.OfArguments(manifest, parse));
+            return CliCommand.LocatingAsync(earlier.Spec, spec =>
+            {
+                var run = RunResolver.Resolve(spec, context.ForRuns(parse) with { NodeProgram = null });
+                earlier.RestoreEnvironment(run, context.SetVariable);
+                return action(directory, run, earlier.Differences, cancel);
+            });
+        });
+    }
+}

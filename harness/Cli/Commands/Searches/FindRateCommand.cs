@@ -1,0 +1,37 @@
+using Testbed.Harness.Cli.Plans;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs.Searching;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Cli.Commands.Searches;
+
+/// <summary><c>find-rate</c>: how much load a cluster can take.</summary>
+internal static class FindRateCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "find-rate",
+            "Finds the maximum throughput that meets every --limit, with nodes down too if --kill is given, and charts "
+                + "latency over rate. Takes some 20 runs, of 10s after 2s unless told otherwise. Exit code 1: no "
+                + "rate meets them; 3: the runs disagree.",
+            "harness find-rate --limit \"read.p99 < 10ms\" --kill 1",
+            "harness find-rate --strategy raft --workload a --rate 5000 --limit \"write.p99 < 20ms\"")
+        {
+            OptionsAsOf = "run",
+        };
+        command.With(
+        [
+            .. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary, Flags.MinGoodput]),
+            Flags.MinGoodput with { IsHidden = true }, // Refused, in words that say why.
+            OptionSources.File,
+        ]);
+        return command.Does(context, (spec, parse, cancel) =>
+        {
+            var run = SearchedRun.Of(spec, context.ForRuns(parse));
+            return context.MakeAsync(
+                run, () => DryRun.ShowSearchAsync(run, context, cancel),
+                view => context.FindRate(run, view, cancel));
+        });
+    }
+}

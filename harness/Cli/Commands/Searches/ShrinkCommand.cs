@@ -1,0 +1,33 @@
+using Testbed.Harness.Cli.Plans;
+using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Cli.Commands.Searches;
+
+/// <summary><c>shrink</c>: the fewest faults that still show what a run showed.</summary>
+internal static class ShrinkCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "shrink",
+            "Makes a run again with fewer and fewer faults, until the fewest are left that still show what "
+                + "it showed: wrong answers, a node that ended, a missed threshold.",
+            "harness shrink latest", "harness shrink latest --tries 10 --budget 30m")
+        {
+            OptionsAsOf = "run",
+        };
+        command.With([
+            ShrinkOptions.TriesFlag with { Section = "Search" },
+            ShrinkOptions.BudgetFlag with { Section = "Search" },
+            .. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary])]);
+        return RerunCommand.Does(command, context, (directory, run, differences, cancel) =>
+        {
+            var options = ShrinkOptions.Of(directory, run);
+            return context.MakeAsync(
+                run, () => DryRun.ShowAsync(run, context, cancel),
+                view => context.Shrink(options, view, cancel),
+                differences);
+        });
+    }
+}

@@ -1,0 +1,70 @@
+using System.CommandLine;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Harness.Systems.External;
+using Testbed.Operations;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>systems</c>: the stores that can be put under test.</summary>
+internal static class SystemsCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "systems",
+            "Shows the stores that can be put under test, what each promises, and how to install those that are "
+                + "missing.",
+            "harness systems");
+        command.With(Show(context));
+        return command.Does(async (_, cancel) =>
+        {
+            var table = new ScreenTable("system", "what it is", "promises", "durability", "installed");
+            foreach (var name in Forms.StoreNames)
+            {
+                var system = KnownSystems.Of(name);
+                table.Add(
+                    name, system.Kind, system.Facts.IsLinearizable ? "linearizable" : "nothing",
+                    string.Join(", ", system.DurabilityLevels.Select(level => level.Word())),
+                    await StandingAsync(system, cancel).ConfigureAwait(false));
+            }
+
+            table.Write(context.Out, context.Width);
+            context.Out.WriteLine();
+            context.Out.WriteLine("run one:        harness run --system etcd --workload a --kill 1");
+            context.Out.WriteLine(
+                "describe yours: harness systems show etcd > mine.json; harness run --system mine.json");
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static CliCommand Show(CliContext context)
+    {
+        string[] files = [.. ExternalSystems.Names, .. ExternalSystems.Examples];
+        var name = new Argument<string>("system")
+        {
+            HelpName = "NAME",
+            Description = $"One of {string.Join(", ", ExternalSystems.Names)}, or an example, such as dictionary.py.",
+        };
+        name.CompletionSources.Add(files);
+        return new CliCommand(
+            "show", "Prints the file that describes a system, to be changed for yours.",
+            "harness systems show etcd > mine.json").With(name).Does((parse, _) =>
+            {
+                var wanted = (parse.GetValue(name) ?? "").ToLowerInvariant();
+                var text = ExternalSystems.TextOf(wanted) ?? ExternalSystems.ExampleOf(wanted);
+                context.Out.Write(text ?? throw new UsageException(
+                    KnownSystems.Names.Contains(wanted)
+                        ? $"{wanted} is part of this program and needs no file; files there are for "
+                            + string.Join(", ", files)
+                        : $"there is no file for '{wanted}', only for {string.Join(", ", files)}"
+                            + Suggestions.Hint(wanted, files)));
+                return Task.FromResult(ExitCodes.Ok);
+            });
+    }
+
+    private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel) =>
+        system.UsesBundledNode ? "with this program"
+        : system.Missing is { } missing ? "no: " + missing
+        : await system.VersionAsync(cancel).ConfigureAwait(false) is { Length: > 0 } version ? version : "yes";
+}

@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>trend</c>: metrics over many commits.</summary>
+internal static class TrendCommand
+{
+    private const string DefaultFile = "trend.csv";
+
+    /// <summary>The commands.</summary>
+    public static CliCommand Create(CliContext context) => new CliCommand(
+        "trend", "Tracks the metrics of runs across commits in a file that Apache Otava reads, too.",
+        "harness trend add", "harness trend check").With(Add(context), Check(context));
+
+    private static CliCommand Add(CliContext context)
+    {
+        var run = new Argument<string>("run")
+        {
+            HelpName = "RUN",
+            Arity = ArgumentArity.ZeroOrOne,
+            DefaultValueFactory = _ => "latest",
+            Description = "It is " + RunChoice.Forms + " [default: latest].",
+        };
+        var file = FileOption();
+        var commit = Values.Text(
+            "--commit", "NAME", "The commit or version of the store. [default: the one that the run recorded]");
+        return new CliCommand(
+            "add", "Adds the deciding metrics of a good run to the file.", "harness trend add",
+            "harness trend add latest --file ecc.csv").With(run).With(file).With(commit).Does((parse, _) =>
+            {
+                context.Out.WriteLine(TrendReport.Add(
+                    PathOf(parse, file, context), RunChoice.Resolve(parse.GetValue(run)!, context),
+                    parse.GetValue(commit)));
+                return ExitCodes.Ok;
+            });
+    }
+
+    private static CliCommand Check(CliContext context)
+    {
+        var file = FileOption();
+        return new CliCommand(
+            "check", "Shows change points: where metrics changed and stayed changed. It never fails a build.", "harness trend check")
+            .With(file).Does((parse, _) =>
+            {
+                context.Out.Write(TrendReport.Check(PathOf(parse, file, context)));
+                return ExitCodes.Ok;
+            });
+    }
+
+    private static Option<string?> FileOption() =>
+        Values.Text("--file", "FILE", $"The file. [default: {DefaultFile}]");
+
+    private static string PathOf(ParseResult parse, Option<string?> file, CliContext context) =>
+        Path.GetFullPath(parse.GetValue(file) ?? DefaultFile, context.DirectoryPath);
+}

@@ -1,0 +1,43 @@
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary><c>workload dump</c>.</summary>
+internal static class WorkloadCommand
+{
+    private const long DefaultCount = 20;
+
+    public static CliCommand Create(CliContext context)
+    {
+        var count = Values.Count("--count", "Operations to print. [default: 20]", 1, 100_000_000);
+        var seed = Values.Seed("Seed of the stream. [default: 1]");
+        var dump = new CliCommand(
+            "dump",
+            "Prints the first operations of a workload and their hash; the same seed gives the "
+                + "same stream on any machine.",
+            "harness workload dump --workload b --count 20 --seed 1");
+        dump.With([Flags.Workload, Flags.Properties]).With(count, seed).Does((parse, cancel) =>
+        {
+            var (spec, warnings) = WorkloadChoice.Resolve(
+                new RunOptions { Spec = OptionSources.Read(parse, context) }, context.DirectoryPath);
+            foreach (var warning in warnings)
+            {
+                context.Error.WriteLine("warning: " + warning);
+            }
+
+            foreach (var line in WorkloadDump.Lines(
+                spec, parse.GetValue(seed) ?? 1, parse.GetValue(count) ?? DefaultCount))
+            {
+                cancel.ThrowIfCancellationRequested();
+                context.Out.WriteLine(line);
+            }
+
+            return ExitCodes.Ok;
+        });
+        return new CliCommand("workload", "Looks at workloads.",
+            "harness workload dump --workload b --count 20 --seed 1").With(dump);
+    }
+}

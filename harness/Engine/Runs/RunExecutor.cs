@@ -1,0 +1,114 @@
+using System.Security.Cryptography;
+using System.Text;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Workloads;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>Carries out <c>harness run</c>.</summary>
+internal static class RunExecutor
+{
+    /// <summary>Makes one run; returns the exit code.</summary>
+    public static async Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel)
+    {
+        var result = await MakeAsync(options, view, cancel).ConfigureAwait(false);
+        var isText = options.Form == SummaryForm.Text;
+        view.Done(result.Text, isText ? result.DirectoryPath : null, isText ? result.Line : result.Text);
+        if (options.JUnitPath is { } path)
+        {
+            SummaryForms.WriteJUnit(result.Run, path);
+        }
+
+        return result.Summary.ExitCode;
+    }
+
+    /// <summary>Makes one run with its report.</summary>
+    internal static Task<FinishedRun> MakeAsync(
+        RunOptions options, IRunView view, CancellationToken cancel) =>
+        MakeAsync(options, view, TimeProvider.System, host: null, cancel);
+
+    /// <summary>The same on any clock and node host; null: the host that the options name.</summary>
+    internal static async Task<FinishedRun> MakeAsync(
+        RunOptions options, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
+        CancellationToken cancel)
+    {
+        var run = await PreparedRun.OfAsync(options, cancel).ConfigureAwait(false);
+        (options, var workload, var plan) = (run.Options, run.Workload, run.Plan);
+        foreach (var note in run.Notes)
+        {
+            view.Note(note);
+        }
+
+        var started = DateTimeOffset.UtcNow;
+        var directory = RunDirectory.Create(
+            options.ResultsRoot, started, options.Strategy, workload.Name, run.FaultWord);
+        if (options.MayHoldOthersKeys)
+        {
+            workload = workload with { KeyPrefix = KeyPrefix(directory.RunId) };
+        }
+
+        var manifest = RunManifest.Build(options, directory.RunId, started, workload, plan.ToJson()) with
+        {
+            CodecKernel = run.CodecKernel,
+        };
+        directory.Write(manifest);
+        options.System.SaveSource(directory.In(RunManifest.DescriptionName));
+        view.Note(FormattableString.Invariant($"run {directory.RunId}, seed {options.Seed}"));
+
+        var session = new RunSession(
+            options, KnownWorkloads.Of(workload), plan, directory, manifest, view, new RunClock(time), host);
+        var summary = await session.RunAsync(cancel).ConfigureAwait(false);
+        options.System.RedactLogs(directory.In("logs"));
+        return Report(options, manifest, summary, directory, view);
+    }
+
+    /// <summary>
+    /// Keeps the summary with pictures and text. Where the disk is full or the directory gone, the text still
+    /// reaches the terminal.
+    /// </summary>
+    private static FinishedRun Report(
+        RunOptions options, Manifest manifest, Summary summary, RunDirectory directory, IRunView view)
+    {
+        var kept = new DiskGuard();
+        kept.Try(() => directory.Write(summary));
+        var problem = kept.Problem;
+        if (problem is not null)
+        {
+            summary = RunVerdict.NotKept(summary, problem);
+        }
+        else if (options.Report)
+        {
+            view.Phase("report");
+            kept.Try(() => RunReport.Write(directory.FullPath, view.Painter));
+        }
+
+        var run = kept.Try(() => RunData.Load(directory.FullPath)) ?? new RunData
+        {
+            Manifest = manifest, Summary = summary,
+        };
+        IReadOnlyList<string> notes = kept.Problem is { } why && problem is null
+            ? ["the report is not whole: " + why, .. summary.Notes] : summary.Notes;
+        run = run with { Summary = summary with { Notes = notes } };
+        kept.Try(() => directory.WriteSummaryText(SummaryForms.Render(run)));
+        return new FinishedRun(
+            directory.FullPath, summary, SummaryForms.Render(run, options.Form, view.Width), SummaryLine.Of(run),
+            run);
+    }
+
+    /// <summary>
+    /// What the keys of a run begin with in a cluster that outlives it: values of other runs, before or at
+    /// the same time, must never be read as this run's. The operations drawn are the same with and without.
+    /// </summary>
+    private static string KeyPrefix(string runId)
+    {
+        const int prefixBytes = 5;
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(runId));
+        return Convert.ToHexStringLower(hash.AsSpan(0, prefixBytes)) + ":";
+    }
+}
+
+/// <summary>How a run ended; the line says in short what the text says.</summary>
+internal sealed record FinishedRun(string DirectoryPath, Summary Summary, string Text, string Line, RunData Run);

@@ -1,0 +1,83 @@
+namespace Testbed.Reports;
+
+/// <summary>A rectangle in CSS pixels.</summary>
+internal readonly record struct Rect(double Left, double Top, double Right, double Bottom)
+{
+    public double Width => Right - Left;
+
+    public double Height => Bottom - Top;
+}
+
+/// <summary>Where the parts of one panel go.</summary>
+/// <param name="Panel">The panel.</param>
+/// <param name="Header">Title and legend.</param>
+/// <param name="Data">The plotting area.</param>
+/// <param name="XLabels">False when a panel below on the same axis carries the labels.</param>
+internal sealed record PlacedPanel(Panel Panel, Rect Header, Rect Data, bool XLabels);
+
+/// <summary>Places title, panels and legends of a PNG; in the page the browser does.</summary>
+internal sealed record ChartLayout(double Height, IReadOnlyList<PlacedPanel> Panels)
+{
+    public const double TitleBaseline = 30;
+
+    public const double SubtitleBaseline = 51;
+
+    /// <summary>Left edge of titles.</summary>
+    public const double Margin = 18;
+
+    /// <summary>Height of a panel's title and legend.</summary>
+    public const double HeaderHeight = 26;
+
+    /// <summary>Baseline of the legend, above the plotting area.</summary>
+    public const double LegendLift = 9;
+
+    /// <summary>Height of the strip with names between that and the plotting area.</summary>
+    private const double NamesHeight = 12;
+
+    private const double SecondLine = 19;
+    private const double BelowTitle = 66;
+    private const double RightPadding = 26;
+    private const double AxisHeight = 46;
+    private const double GapWithoutLabels = 8;
+
+    public static ChartLayout Of(Chart chart)
+    {
+        double top = BelowTitle;
+        double columnWidth = (double)Chart.Width / chart.Columns;
+        List<PlacedPanel> placed = [];
+        for (int first = 0; first < chart.Panels.Count; first += chart.Columns)
+        {
+            Panel[] row = [.. chart.Panels.Skip(first).Take(chart.Columns)];
+            double height = row.Max(p => p.Height);
+            double header = HeaderHeight + (row.Any(p => Crowded(p, columnWidth)) ? SecondLine : 0);
+            double names = row.Any(p => p.NamesAbove.Any()) ? NamesHeight : 0;
+            bool labels = chart.Columns > 1 || !SharesAxisWithNext(chart, first);
+            for (int i = 0; i < row.Length; i++)
+            {
+                double left = i * columnWidth;
+                double right = left + columnWidth;
+                double data = top + header + names;
+                placed.Add(new PlacedPanel(
+                    row[i],
+                    new Rect(left + Margin, top, right - RightPadding, top + header),
+                    new Rect(left + row[i].LeftPadding, data, right - RightPadding, data + height),
+                    labels));
+            }
+
+            top += header + names + height + (labels ? AxisHeight : GapWithoutLabels);
+        }
+
+        return new ChartLayout(top + 6, placed);
+    }
+
+    /// <summary>
+    /// Title and legend do not fit on one line, by widths that are generous for any sans-serif font.
+    /// </summary>
+    private static bool Crowded(Panel panel, double columnWidth) =>
+        (panel.Title.Length * 7.8)
+            + panel.Legend.Sum(e => (e.Label.Length * 6.9) + 36) > columnWidth - Margin - RightPadding;
+
+    private static bool SharesAxisWithNext(Chart chart, int index) =>
+        index + 1 < chart.Panels.Count
+            && ReferenceEquals(chart.Panels[index].X, chart.Panels[index + 1].X);
+}

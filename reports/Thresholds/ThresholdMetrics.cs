@@ -1,0 +1,171 @@
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// Everything that a threshold can be about. Parser, help and manual take it from here. A threshold on latency is
+/// about every operation that was offered: one that brought no success is over any threshold.
+/// </summary>
+public static class ThresholdMetrics
+{
+    private const string OfKind =
+        "latency of all reads, or of all writes: that of the slowest kind of operation among them";
+
+    private const string OfOne = "latency of one kind of operation";
+
+    private const string Silence =
+        "downtime: how long reads or writes got no answer, or one of them; pauses below 100 ms do not count";
+
+    private static readonly Subject[] Subjects =
+    [
+        new("reads", "read", OfKind, OperationNames.IsRead),
+        new("writes", "write", OfKind, OperationNames.IsWrite),
+        .. Enum.GetValues<OperationType>().Select(OperationNames.Of)
+            .Select(name => new Subject(name, name, OfOne, other => other == name)),
+    ];
+
+    /// <summary>All of them, in the order of the manual.</summary>
+    public static IReadOnlyList<ThresholdMetric> All { get; } =
+    [
+        .. Subjects.SelectMany(subject => LatencyPoint.All.Select(point => new ThresholdMetric(
+            $"{subject.Name}.{point.Name}", subject.Means, ThresholdUnit.Latency,
+            (run, phase) => Latency(run, phase, subject, point))
+        {
+            Also = subject.Name == "writes" ? [$"write.{point.Name}"] : [],
+            Thing = subject.Thing, IsAbout = subject.IsAbout,
+        })),
+        new("goodput", "operations per second that were answered", ThresholdUnit.Rate, Goodput),
+        new("downtime", Silence, ThresholdUnit.Time,
+            (run, phase) => Down(run, phase, "operation", _ => true, d => d.EitherNs)),
+        new("reads.downtime", Silence, ThresholdUnit.Time,
+            (run, phase) => Down(run, phase, "read", OperationNames.IsRead, d => d.ReadNs))
+            { Also = ["read.downtime"], Thing = "read", IsAbout = OperationNames.IsRead },
+        new("writes.downtime", Silence, ThresholdUnit.Time,
+            (run, phase) => Down(run, phase, "write", OperationNames.IsWrite, d => d.WriteNs))
+            { Also = ["write.downtime"], Thing = "write", IsAbout = OperationNames.IsWrite },
+        new("failed", "share of the operations that certainly had no effect", ThresholdUnit.Share,
+            (run, phase) => Part(run, phase, "failed operations", o => o.Failed)),
+        new("unknown", "share of the operations that may have had an effect or not", ThresholdUnit.Share,
+            (run, phase) => Part(run, phase, "unknown operations", o => o.Unknown)),
+        new("lost", "share of the acknowledged writes that are gone, or were never seen while an older value "
+            + "was; a lower bound", ThresholdUnit.Share, (run, _) => Lost(run)) { HasPhases = false },
+        Whole("node_cpu_us_per_op", "CPU time of all nodes per operation", ThresholdUnit.Micros,
+            run => run.Bytes.CpuMicrosPerOperation)
+            with { Also = ["cpu_us_per_op"], Source = MetricSource.Host },
+        Whole("sent_bytes_per_op", "bytes that clients and nodes sent per operation", ThresholdUnit.Bytes,
+            run => run.Bytes.SentPerOperation) with { Source = MetricSource.Store },
+        Whole("stored_per_byte", "bytes that all nodes store per byte of the values", ThresholdUnit.Ratio,
+            run => run.Bytes.StoredPerLogical) with { Source = MetricSource.Store },
+        .. NodeMetric.All.Where(metric => metric.IsSummarised).Select(metric => Whole(
+            metric.SummaryName,
+            $"{metric.Header ?? metric.Compared} of {(metric.IsCounter ? "all nodes together" : "the node with most")}",
+            metric.Unit switch
+            {
+                MetricUnit.Bytes => ThresholdUnit.Bytes,
+                MetricUnit.CpuSeconds => ThresholdUnit.Seconds,
+                _ => ThresholdUnit.Count,
+            },
+            run => metric.Over(run.Nodes)) with { Source = metric.Source }),
+    ];
+
+    /// <summary>The names, short where many differ in one part: <c>(reads|writes).(p50|p99)</c>.</summary>
+    public static IReadOnlyList<(string Names, ThresholdMetric First)> Alike { get; } =
+        [.. All.GroupBy(metric => metric.Means).Select(alike => (Short([.. alike]), alike.First()))];
+
+    /// <summary>
+    /// The metric of this name; null: there is none. Letters and digits alone count: <c>Read-p999</c> is
+    /// <c>read.p99.9</c>.
+    /// </summary>
+    public static ThresholdMetric? Find(string name) =>
+        All.FirstOrDefault(metric => Names(metric).Any(known => Plain(known) == Plain(name)));
+
+    /// <summary>What the one who wrote a name that is none should know.</summary>
+    /// <param name="name">The name.</param>
+    /// <param name="hint">Says which of some names was probably meant, or nothing.</param>
+    public static string Unknown(string name, Func<string, IEnumerable<string>, string> hint)
+    {
+        ArgumentNullException.ThrowIfNull(hint);
+        string[] names = [.. All.SelectMany(Names)];
+        var ofSubject = names.Select(known => known.Split('.', 2)).Where(parts => parts.Length == 2)
+            .GroupBy(parts => parts[0], parts => parts[1], StringComparer.Ordinal)
+            .Where(known => Plain(name).StartsWith(Plain(known.Key), StringComparison.Ordinal))
+            .MaxBy(known => known.Key.Length);
+        string meant = hint(name, names);
+        return $"there is no metric '{name}'"
+            + (ofSubject is not null ? $"; {ofSubject.Key} has {string.Join(", ", ofSubject)}"
+                : meant.Length > 0 ? meant : "; harness run --help names them");
+    }
+
+    /// <summary>Letters and digits, in lower case.</summary>
+    internal static string Plain(string name) =>
+        string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
+
+    private static IEnumerable<string> Names(ThresholdMetric metric) => metric.Also.Prepend(metric.Name);
+
+    private static string Short(IReadOnlyList<ThresholdMetric> alike)
+    {
+        string[][] parts = [.. alike.Select(metric => metric.Name.Split('.', 2))];
+        return parts[0].Length == 1 ? string.Join(", ", alike.Select(metric => metric.Name))
+            : $"{Choice(parts.Select(p => p[0]))}.{Choice(parts.Select(p => p[1]))}";
+
+        static string Choice(IEnumerable<string> words) => $"({string.Join('|', words.Distinct())})";
+    }
+
+    private static ThresholdMetric Whole(
+        string name, string means, ThresholdUnit unit, Func<Summary, double?> value) =>
+        new(name, means, unit, (run, _) => value(run) is double known
+            ? new MetricValue(known, name) : MetricValue.Without("metric " + name))
+        {
+            HasPhases = false,
+        };
+
+    private static List<OperationSummary> Offered(Summary run, string phase, Func<string, bool> isAbout) =>
+        [.. run.Operations.Where(o => o.Phase == phase && o.Offered > 0 && isAbout(o.Operation))];
+
+    private static MetricValue Latency(Summary run, string phase, Subject subject, LatencyPoint point)
+    {
+        List<OperationSummary> offered = Offered(run, phase, subject.IsAbout);
+        if (offered.Count == 0)
+        {
+            return MetricValue.Without(subject.Thing);
+        }
+
+        OperationSummary slowest = offered.MaxBy(point.Of)!;
+        double micros = point.Of(slowest);
+        return double.IsFinite(micros) ? new MetricValue(micros, $"{subject.Thing} {point.Name}")
+            : new MetricValue(micros, $"their {point.Name}", SuccessRule.Failures(slowest));
+    }
+
+    private static MetricValue Lost(Summary run) =>
+        run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost
+            ? new MetricValue((double)(lost + run.Check.SuspectWrites) / run.Check.AcknowledgedWrites, "lost")
+            {
+                AtLeast = string.Join("; ", LossText.Doubts(run).Prepend($"{Units.Count(lost)} gone")),
+            }
+            : MetricValue.Without("metric lost");
+
+    private static MetricValue Goodput(Summary run, string phase) =>
+        phase != PhaseNames.Measured && run.Phases.All(span => span.Name != phase)
+            ? MetricValue.Without("operation")
+            : new MetricValue(Offered(run, phase, _ => true).Sum(o => o.GoodputPerSecond), "goodput");
+
+    private static MetricValue Down(
+        Summary run, string phase, string thing, Func<string, bool> isAbout,
+        Func<DowntimeMetrics, long> nanos) =>
+        Offered(run, phase, isAbout).Count == 0 ? MetricValue.Without(thing)
+            : run.Downtime?.FirstOrDefault(d => d.Phase == phase) is { } down
+                ? new MetricValue(nanos(down), thing == "operation" ? "downtime" : $"downtime of {thing}s")
+                : MetricValue.Without("downtime measured (the run is of an earlier release)");
+
+    private static MetricValue Part(
+        Summary run, string phase, string what, Func<OperationSummary, long> count)
+    {
+        List<OperationSummary> offered = Offered(run, phase, _ => true);
+        return offered.Count == 0 ? MetricValue.Without("operation")
+            : new MetricValue((double)offered.Sum(count) / offered.Sum(o => o.Offered), "the share of " + what);
+    }
+
+    /// <summary>Operations whose latencies are limited together.</summary>
+    private sealed record Subject(string Name, string Thing, string Means, Func<string, bool> IsAbout);
+}

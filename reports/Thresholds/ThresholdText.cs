@@ -1,0 +1,67 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.RegularExpressions;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// Thresholds as people write them: <c>read.p99 &lt; 20ms</c>, <c>write.p99 &lt; 50ms in degraded</c>,
+/// <c>write.p99 &lt; 3x in degraded</c>.
+/// </summary>
+public static partial class ThresholdText
+{
+    /// <summary>Reads a threshold; false: <paramref name="why"/> says what is wrong, and what to write.</summary>
+    /// <param name="text">The threshold.</param>
+    /// <param name="hint">Says which of some names was probably meant, or nothing.</param>
+    /// <param name="threshold">What was read.</param>
+    /// <param name="why">In words that stand in a sentence.</param>
+    public static bool TryParse(
+        string text, Func<string, IEnumerable<string>, string> hint, [NotNullWhen(true)] out Threshold? threshold,
+        out string why)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        ArgumentNullException.ThrowIfNull(hint);
+        string plain = Whitespace().Replace(text, " ").Trim()
+            .Replace("≤", "<=", StringComparison.Ordinal).Replace("≥", ">=", StringComparison.Ordinal)
+            .Replace('×', 'x');
+        Match form = Form().Match(plain);
+        string metricName = form.Groups["figure"].Value;
+        string phaseName = form.Groups["phase"].Value;
+        string value = form.Groups["value"].Value;
+        ThresholdMetric? metric = ThresholdMetrics.Find(metricName);
+        string? phase = PhaseNames.OfMeasured.Append(PhaseNames.Measured)
+            .FirstOrDefault(name => ThresholdMetrics.Plain(name) == ThresholdMetrics.Plain(phaseName));
+        bool isRelative = metric is { HasPhases: true } && Times().IsMatch(value);
+        double? bound = isRelative ? ThresholdUnit.Ratio.Read(value) : metric?.Unit.Read(value);
+        why = !form.Success || form.Groups["phase"].Captures.Count > 1 ? Malformed(plain)
+            : metric is null ? ThresholdMetrics.Unknown(metricName, hint)
+            : phaseName.Length > 0 && !metric.HasPhases
+                ? $"{metric.Name} is known for the whole measured time alone; leave out 'in {phaseName}'"
+            : phaseName.Length > 0 && phase is null
+                ? $"'{phaseName}' is not one of the phases {string.Join(", ", PhaseNames.OfMeasured)}"
+                    + hint(phaseName, PhaseNames.OfMeasured)
+            : bound is null ? metric.Unit.WhyNot(value)
+            : isRelative && phase is null or PhaseNames.Measured or PhaseNames.Steady
+                ? $"'{value}' compares a phase with steady; say which, such as 'in {PhaseNames.Degraded}'"
+            : "";
+        threshold = why.Length > 0 ? null
+            : new Threshold(plain, metric!, form.Groups["comparison"].Value, bound!.Value,
+                phase ?? PhaseNames.Measured) { IsRelative = isRelative };
+        return threshold is not null;
+    }
+
+    private static string Malformed(string text) =>
+        $"'{text}' is not a threshold such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
+        + (text.AsSpan().ContainsAny('<', '>') ? "" : "; a shell takes < and > for itself unless they are quoted");
+
+    // The phase may stand behind the metric, too: write.p99 in degraded < 50ms.
+    [GeneratedRegex(@"^(?<figure>[^<>=]+?)( in (?<phase>[^<>=]+?))? ?(?<comparison>[<>]=?) ?"
+        + @"(?<value>[^<>=]+?)( in (?<phase>[^<>=]+))?$", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase)]
+    private static partial Regex Form();
+
+    [GeneratedRegex(@"^[0-9.,]+ ?x$", RegexOptions.IgnoreCase)]
+    private static partial Regex Times();
+
+    [GeneratedRegex(@"\s+")]
+    private static partial Regex Whitespace();
+}

@@ -1,0 +1,153 @@
+using HdrHistogram;
+using Testbed.Operations;
+
+namespace Testbed.Results;
+
+/// <summary>Sums up a phase book into the rows of the summary and of latency.csv.</summary>
+internal sealed class MetricSummary(PhaseBook phases, long endNanos)
+{
+    /// <summary>Points per halving of the rest to 100 %: HdrHistogram's own default.</summary>
+    private const int SpectrumTicks = 5;
+
+    private readonly IReadOnlyList<PhaseSpan> _spans = phases.Spans(endNanos);
+    private readonly PhaseCell?[] _measured = phases.Sum(PhaseNames.IsMeasured);
+
+    public IEnumerable<LatencyRow> LatencyRows()
+    {
+        foreach (var (phase, cells) in AllCells())
+        {
+            for (var i = 0; i < cells.Length; i++)
+            {
+                if (cells[i] is not { } cell)
+                {
+                    continue;
+                }
+
+                foreach (var row in Spectrum(phase, i, "latency", cell.Latency)
+                    .Concat(Spectrum(phase, i, "service", cell.Service))
+                    .Concat(Spectrum(phase, i, "lag", cell.Lag)))
+                {
+                    yield return row;
+                }
+            }
+        }
+    }
+
+    public RunMetrics ToMetrics(Dictionary<string, long> reasons, long clamped, string? problem)
+    {
+        var measuredNs = _spans.Where(span => PhaseNames.IsMeasured(span.Name))
+            .Sum(span => span.EndNs - span.StartNs);
+        var operations = new List<OperationSummary>();
+        foreach (var (phase, cells) in AllCells())
+        {
+            var nanos = phase == PhaseNames.Measured
+                ? measuredNs
+                : _spans.Where(span => span.Name == phase).Sum(span => span.EndNs - span.StartNs);
+            for (var type = 0; type < OperationNames.Count; type++)
+            {
+                if (Metrics(phase, (OperationType)type, cells, nanos) is { } metrics)
+                {
+                    operations.Add(metrics);
+                }
+            }
+        }
+
+        LongHistogram? lag = null;
+        foreach (var cell in _measured)
+        {
+            Histograms.Merge(ref lag, cell?.Lag);
+        }
+
+        var every = phases.Sum(_ => true);
+        var measured = operations.Where(metrics => metrics.Phase == PhaseNames.Measured).ToList();
+        var shed = measured.Sum(metrics => metrics.Shed);
+        var offered = measured.Sum(metrics => metrics.Offered);
+        return new RunMetrics
+        {
+            Phases = _spans,
+            MeasuredNs = measuredNs,
+            Operations = operations,
+            ScheduleLagP99Ns = lag is null ? null : lag.GetValueAtPercentile(99),
+            Attempted = offered - shed,
+            Offered = offered,
+            Corrupt = Enumerable.Range(0, OperationNames.Count).Sum(type =>
+                every[Window.CellOf((OperationType)type, Outcome.Corrupt)]?.Count ?? 0),
+            Reasons =
+            [
+                .. reasons.OrderByDescending(pair => pair.Value)
+                    .ThenBy(pair => pair.Key, StringComparer.Ordinal),
+            ],
+            Clamped = clamped,
+            Problem = problem,
+        };
+    }
+
+    private IEnumerable<(string Phase, PhaseCell?[] Cells)> AllCells()
+    {
+        foreach (var name in phases.Names)
+        {
+            yield return (name, phases.Sum(other => other == name));
+        }
+
+        yield return (PhaseNames.Measured, _measured);
+    }
+
+    private static OperationSummary? Metrics(string phase, OperationType type, PhaseCell?[] cells, long nanos)
+    {
+        long Count(Outcome outcome) => cells[Window.CellOf(type, outcome)]?.Count ?? 0;
+
+        LongHistogram? latency = null;
+        LongHistogram? service = null;
+        long degraded = 0;
+        long all = 0;
+        for (var outcome = 0; outcome < OutcomeNames.Count; outcome++)
+        {
+            var cell = cells[Window.CellOf(type, (Outcome)outcome)];
+            all += cell?.Count ?? 0;
+            degraded += cell?.Degraded ?? 0;
+            if ((Outcome)outcome is Outcome.Ok or Outcome.NotFound)
+            {
+                Histograms.Merge(ref latency, cell?.Latency);
+                Histograms.Merge(ref service, cell?.Service);
+            }
+        }
+
+        if (all == 0)
+        {
+            return null;
+        }
+
+        var good = Count(Outcome.Ok) + Count(Outcome.NotFound);
+        return new OperationSummary(
+            phase, OperationNames.Of(type), Count(Outcome.Ok), Count(Outcome.NotFound),
+            Count(Outcome.Failed), Count(Outcome.Unknown), Count(Outcome.Corrupt),
+            Count(Outcome.Shed), nanos > 0 ? Math.Round(good / (nanos / 1e9), 3) : 0,
+            Histograms.MicrosAt(latency, 50), Histograms.MicrosAt(latency, 90),
+            Histograms.MicrosAt(latency, 99),
+            Histograms.MicrosAt(latency, 99.9), Histograms.MaxMicros(latency),
+            Histograms.MicrosAt(service, 50),
+            Histograms.MicrosAt(service, 99), degraded, Offered(990), Offered(500), Offered(900),
+            Offered(999), Offered(950));
+
+        // Whatever brought no success takes for ever; null: for ever.
+        double? Offered(int perMille) => Histograms.MicrosOfRank(latency, LatencyPoint.Rank(all, perMille));
+    }
+
+    private static IEnumerable<LatencyRow> Spectrum(
+        string phase, int cell, string kind, LongHistogram? histogram)
+    {
+        if (histogram is null || histogram.TotalCount == 0)
+        {
+            yield break;
+        }
+
+        var operation = OperationNames.Of(Window.TypeOf(cell));
+        var outcome = OutcomeNames.Of(Window.OutcomeOf(cell));
+        foreach (var point in histogram.Percentiles(SpectrumTicks))
+        {
+            yield return new LatencyRow(
+                phase, operation, outcome, kind, point.PercentileLevelIteratedTo,
+                Histograms.Micros(point.ValueIteratedTo), point.TotalCountToThisValue);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+using Testbed.Log;
+using Testbed.Node;
+using Testbed.Node.Disk;
+using Testbed.Tests.Unit.Log;
+
+namespace Testbed.Tests.Unit.Node;
+
+/// <summary>Directories know whose they are.</summary>
+public sealed class NodeDirectoryTests : IDisposable
+{
+    private const string Raft = "--id=1 --strategy=raft --nodes=a:1,b:1,c:1";
+    private const string Ecc = "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1 --data-elements=3";
+
+    private readonly string _directory = Path.Combine(
+        Directory.CreateTempSubdirectory("testbed-unit-").FullName, "deep", "n1");
+
+    public void Dispose() => Directory.Delete(Path.GetFullPath(Path.Combine(_directory, "..", "..")), true);
+
+    [Theory]
+    [InlineData(Raft, "--id=1 --strategy=raft --nodes=x:7,y:7,z:7")]
+    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1,c:1,d:1,e:1 --founders=3")]
+    [InlineData(Raft, Raft + " --durability=fsync --reads=lease --seed=5")]
+    [InlineData(Raft + " --durability=fsync", Raft)]
+    [InlineData(Raft, Raft + " --cluster=blue")]
+    [InlineData(Raft + " --cluster=blue", Raft)]
+    [InlineData(Raft + " --durability=memory", Raft + " --durability=memory --join")]
+    [InlineData(Ecc, Ecc + " --width=fixed")]
+    public void A_start_that_changes_nothing_that_was_stored_goes_on(string first, string later)
+    {
+        Start(first);
+        Start(later);
+    }
+
+    [Theory]
+    [InlineData(Raft, "--id=0 --strategy=raft --nodes=a:1,b:1,c:1",
+        "holds n1 of raft with 3 founders at level os; asked for was n0 of raft with 3 founders at level os: "
+        + "is the order of the directories right?")]
+    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1,c:1,d:1,e:1",
+        "holds n1 of raft with 3 founders at level os; asked for was n1 of raft with 5 founders at level os: "
+        + "--founders 3 says that the further nodes join, see `harness cluster add`")]
+    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1",
+        "holds n1 of raft with 3 founders at level os; asked for was n1 of raft with 2 founders at level os: "
+        + "name all 3 founders in --nodes, removed ones too")]
+    [InlineData(Raft, Ecc,
+        "holds n1 of raft with 3 founders at level os; asked for was n1 of ecc (5,3) at level os: "
+        + "name another --data")]
+    [InlineData(Ecc, "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1 --data-elements=2",
+        "holds n1 of ecc (5,3) at level os; asked for was n1 of ecc (5,2) at level os: "
+        + "nodes and code of an ecc cluster are fixed")]
+    [InlineData(Ecc, "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1,f:1 --data-elements=3",
+        "holds n1 of ecc (5,3) at level os; asked for was n1 of ecc (6,3) at level os: "
+        + "nodes and code of an ecc cluster are fixed")]
+    [InlineData(Ecc, Ecc + " --durability=memory",
+        "holds n1 of ecc (5,3) at level os; asked for was n1 of ecc (5,3) at level memory: "
+        + "level memory would leave aside what is stored there")]
+    [InlineData(Ecc + " --durability=memory", Ecc,
+        "holds n1 of ecc (5,3) at level memory; asked for was n1 of ecc (5,3) at level os: "
+        + "what it had ended with its process, an empty --data begins anew")]
+    [InlineData(Raft + " --cluster=blue", Raft + " --cluster=green",
+        "holds n1 of raft with 3 founders at level os in cluster 'blue'; asked for was "
+        + "n1 of raft with 3 founders at level os in cluster 'green': name another --data")]
+    public void A_start_that_does_not_fit_is_refused_with_both_sides_and_writes_nothing(
+        string first, string later, string line)
+    {
+        Start(first);
+        var before = Content();
+        Assert.Equal(line, Assert.Throws<DirectoryRefusedException>(() => Start(later)).Message);
+        Assert.Equal(before, Content());
+        Start(first);
+    }
+
+    [Fact]
+    public void A_log_must_be_there_once_a_start_has_come_to_its_end_and_until_one_is_put_aside()
+    {
+        NodeDirectory.Open(Options(Raft)).Dispose();
+        using var dir = NodeDirectory.Open(Options(Raft));
+        Assert.False(dir.MustHaveLog);
+        dir.Sign();
+        Assert.True(dir.MustHaveLog);
+        dir.Files.PutAside();
+        Assert.False(dir.MustHaveLog);
+    }
+
+    [Fact]
+    public void A_name_once_taken_stays()
+    {
+        Start(Raft);
+        Start(Raft + " --cluster=blue");
+        Start(Raft);
+        Assert.Throws<DirectoryRefusedException>(() => Start(Raft + " --cluster=green"));
+    }
+
+    [Fact]
+    public void A_directory_that_does_not_say_whose_it_is_goes_by_what_lies_there()
+    {
+        Directory.CreateDirectory(_directory);
+        File.WriteAllText(Path.Combine(_directory, "had-a-part"), "");
+        Assert.StartsWith("was that of a node at level memory; ",
+            Assert.Throws<DirectoryRefusedException>(() => Start(Raft)).Message, StringComparison.Ordinal);
+        Start(Raft + " --durability=memory");
+        File.Delete(Path.Combine(_directory, "node.json"));
+        using (var directory = new DiskLogDirectory(_directory))
+        {
+            WriteAheadLog.Open(directory, LogTests.Ignore).Dispose();
+        }
+
+        Assert.StartsWith("holds the log of a node at level os or fsync; ",
+            Assert.Throws<DirectoryRefusedException>(() => Start(Raft + " --durability=memory")).Message,
+            StringComparison.Ordinal);
+        Start(Raft);
+    }
+
+    [Theory]
+    [InlineData("", "holds a damaged node.json")]
+    [InlineData("{\"schema\": \"testbed.node/1\"}", "holds a damaged node.json")]
+    [InlineData("[1]", "holds a damaged node.json")]
+    [InlineData("{\"schema\": \"testbed.node/1\", \"node\": 0, \"strategy\": \"raft\", \"founders\": 3, "
+        + "\"data_elements\": 0, \"durability\": \"os\", \"formats\": null}", "holds a damaged node.json")]
+    [InlineData("{\"schema\": \"testbed.node/2\", \"nodes\": []}",
+        "holds a node.json of the form 'testbed.node/2', this program reads 'testbed.node/1'")]
+    public void Who_cannot_read_whose_it_is_says_so_and_leaves_it(string text, string line)
+    {
+        Directory.CreateDirectory(_directory);
+        File.WriteAllText(Path.Combine(_directory, "node.json"), text);
+        var before = Content();
+        Assert.StartsWith(line, Assert.Throws<DirectoryRefusedException>(() => Start(Raft)).Message,
+            StringComparison.Ordinal);
+        Assert.Equal(before, Content());
+    }
+
+    [Fact]
+    public void Each_stored_format_is_checked_and_named_with_both_versions()
+    {
+        Start(Ecc);
+        var path = Path.Combine(_directory, "node.json");
+        File.WriteAllText(path, File.ReadAllText(path)
+            .Replace("\"records\": 1", "\"records\": 2", StringComparison.Ordinal));
+        Assert.StartsWith("holds records of format 2, this program reads format 1: start the version",
+            Assert.Throws<DirectoryRefusedException>(() => Start(Ecc)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_file_that_an_editor_saved_with_a_mark_and_a_comment_is_read()
+    {
+        Start(Raft + " --cluster=blue");
+        var path = Path.Combine(_directory, "node.json");
+        File.WriteAllText(path, "// ours\n" + File.ReadAllText(path), new System.Text.UTF8Encoding(true));
+        Start(Raft);
+        Assert.Throws<DirectoryRefusedException>(() => Start(Raft + " --cluster=green"));
+    }
+
+    [Fact]
+    public void Two_nodes_at_once_on_one_directory_are_refused_at_every_level()
+    {
+        foreach (var level in new[] { "memory", "os", "fsync" })
+        {
+            var options = Options($"{Raft} --durability={level}") with { DataDirectory = _directory + level };
+            using var first = NodeDirectory.Open(options);
+            Assert.Equal("another node is at work there; each node needs a directory of its own",
+                Assert.Throws<IOException>(() => NodeDirectory.Open(options)).Message);
+        }
+    }
+
+    private void Start(string options)
+    {
+        using var dir = NodeDirectory.Open(Options(options));
+        dir.Sign();
+    }
+
+    private NodeOptions Options(string text)
+    {
+        var options = NodeOptions.Parse([.. text.Split(' '), "--data=" + _directory]);
+        return text.Contains("--cluster", StringComparison.Ordinal)
+            ? options : options with { Cluster = null };
+    }
+
+    private string[] Content() =>
+    [
+        .. Directory.EnumerateFileSystemEntries(_directory).Order(StringComparer.Ordinal)
+            .Select(file => $"{Path.GetFileName(file)} {File.ReadAllText(file)}"),
+    ];
+}

@@ -1,0 +1,206 @@
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Reports;
+
+/// <summary>Limits as expressions: how they are read, and what keeps or misses them.</summary>
+public sealed class ThresholdTests
+{
+    private const long Second = 1_000_000_000;
+
+    private static readonly OperationSummary Reads = new(
+        "measured", "read", 990, 0, 10, 0, 0, 0, 99, 400, 800, 1800, 2500, 2600, 400, 1700, 0,
+        OfferedP99Us: 2600, OfferedP50Us: 405, OfferedP90Us: 810, OfferedP999Us: null);
+
+    private static readonly OperationSummary Updates = new(
+        "measured", "update", 200, 0, 0, 0, 0, 0, 20, 500, 900, 5000, 6000, 7000, 500, 900, 0,
+        OfferedP99Us: 5000, OfferedP50Us: 500, OfferedP90Us: 900, OfferedP999Us: 6000, OfferedP95Us: 950);
+
+    private static readonly Summary Run = Sample.Summary("r", complete: true) with
+    {
+        Limits = [],
+        Phases =
+        [
+            new PhaseSpan("steady", 0, 5 * Second), new PhaseSpan("degraded", 5 * Second, 10 * Second),
+        ],
+        Operations =
+        [
+            Updates with { Phase = "steady", OfferedP99Us = 4000, GoodputPerSecond = 21 },
+            Updates with { Phase = "degraded", OfferedP99Us = 9000, GoodputPerSecond = 19 },
+            Reads, Updates,
+        ],
+        Downtime = [new DowntimeMetrics("measured", 0, 350_000_000, 350_000_000)],
+        Nodes = [new NodeTotals("n0", 1.5, 100, 1, 2, null, 0, true, "up"),
+            new NodeTotals("n1", 2.5, 300, 1, 2, null, 0, true, "up")],
+    };
+
+    [Theory]
+    [InlineData("read.p99 < 20ms", "read.p99", "<", 20_000, "measured")]
+    [InlineData("read.p(95) < 20ms", "read.p95", "<", 20_000, "measured")]
+    [InlineData("write.p99<50ms in degraded", "writes.p99", "<", 50_000, "degraded")]
+    [InlineData("  Writes.P999 \t≥ 1.5 s  IN  Recovery ", "writes.p99.9", ">=", 1_500_000, "recovery")]
+    [InlineData("write.p99 in degraded <= 50ms", "writes.p99", "<=", 50_000, "degraded")]
+    [InlineData("read-modify-write.max < 1m", "read-modify-write.max", "<", 60_000_000, "measured")]
+    [InlineData("downtime < 2s", "downtime", "<", 2e9, "measured")]
+    [InlineData("goodput > 1,900", "goodput", ">", 1900, "measured")]
+    [InlineData("goodput >= 1.9k ops/s in steady", "goodput", ">=", 1900, "steady")]
+    [InlineData("node_cpu_us_per_op < 700", "node_cpu_us_per_op", "<", 700, "measured")]
+    [InlineData("node_cpu_us_per_op < 0.7ms", "node_cpu_us_per_op", "<", 700, "measured")]
+    [InlineData("failed <= 0.1 %", "failed", "<=", 0.001, "measured")]
+    [InlineData("stored_per_byte < 1.8x", "stored_per_byte", "<", 1.8, "measured")]
+    [InlineData("max_rss_bytes < 200MB", "max_rss_bytes", "<", 200e6, "measured")]
+    public void A_limit_is_read_as_people_write_it(
+        string text, string metric, string comparison, double bound, string phase)
+    {
+        var threshold = Parse(text);
+        Assert.Equal((metric, comparison, phase, false),
+            (threshold.Metric.Name, threshold.Comparison, threshold.Phase, threshold.IsRelative));
+        Assert.Equal(bound, threshold.Bound, 9);
+    }
+
+    [Theory]
+    [InlineData("read.p99 < 20", "'20' has no unit; write 20ms or 20s")]
+    [InlineData("downtime < 2", "'2' has no unit; write 2ms or 2s")]
+    [InlineData("failed < 1", "'1' has no unit; write 1%")]
+    [InlineData("failed < 0.001", "'0.001' has no unit; write 0.001% or 0.1%")]
+    [InlineData("read.p99 < fast", "'fast' is not a value such as 20ms")]
+    [InlineData("goodput > 1,5", "'1,5' is not a value such as 1900, and its comma or point can mean two things: "
+        + "write 2000 or 2,000 for thousands, 1.5 for a fraction")]
+    [InlineData("goodptu > 5", "there is no metric 'goodptu'; did you mean goodput?")]
+    [InlineData("raed.p99 < 1ms", "there is no metric 'raed.p99'; did you mean read.p99?")]
+    [InlineData("scan.p97 < 1ms", "there is no metric 'scan.p97'; scan has p50, p90, p95, p99, p99.9, max")]
+    [InlineData("xyzzy < 1ms", "there is no metric 'xyzzy'; harness run --help names them")]
+    [InlineData("read.p99 < 1ms in degarded",
+        "'degarded' is not one of the phases steady, fault, degraded, recovery, upgrade, recovered; did you mean degraded?")]
+    [InlineData("read.p99 < 1ms in load",
+        "'load' is not one of the phases steady, fault, degraded, recovery, upgrade, recovered")]
+    [InlineData("stored_per_byte < 2 in steady",
+        "stored_per_byte is known for the whole measured time alone; leave out 'in steady'")]
+    [InlineData("write.p99 in steady < 1ms in degraded", "'write.p99 in steady < 1ms in degraded' is not a threshold such "
+        + "as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\"")]
+    [InlineData("write.p99 < 3×", "'3x' compares a phase with steady; say which, such as 'in degraded'")]
+    [InlineData("write.p99 < 3x", "'3x' compares a phase with steady; say which, such as 'in degraded'")]
+    [InlineData("read.p99 = 20ms",
+        "'read.p99 = 20ms' is not a threshold such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
+            + "; a shell takes < and > for itself unless they are quoted")]
+    public void What_is_no_limit_is_refused_with_what_to_write(string text, string why)
+    {
+        Assert.False(ThresholdText.TryParse(text, Testbed.Harness.Suggestions.Hint, out _, out var said));
+        Assert.Equal(why, said);
+    }
+
+    [Theory]
+    [InlineData("read.p50 < 0.4ms", false, "0.405 ms", 405.0, "read p50 0.405 ms is above 0.40 ms")]
+    [InlineData("update.p95 < 1ms", true, "0.95 ms", 950.0, null)]
+    [InlineData("read.p95 < 1ms", false, "1.80 ms", 1800.0, "read p95 1.80 ms is above 1.00 ms")]
+    [InlineData("reads.p99 <= 2600us", true, "2.60 ms", 2600.0, null)]
+    [InlineData("reads.p99 < 2600us", false, "2.60 ms", 2600.0, "read p99 2.60 ms is not below 2.60 ms")]
+    [InlineData("read.p99.9 < 1h", false, "10 of 1,000 reads failed", null,
+        "10 of 1,000 reads failed: their p99.9 is above 3600000.00 ms")]
+    [InlineData("read.max < 1h", false, "10 of 1,000 reads failed", null,
+        "10 of 1,000 reads failed: their max is above 3600000.00 ms")]
+    [InlineData("update.max < 7.1ms", true, "7.00 ms", 7000.0, null)]
+    [InlineData("write.p99 < 8ms in degraded", false, "9.00 ms", 9000.0,
+        "write p99 in degraded 9.00 ms is above 8.00 ms")]
+    [InlineData("write.p99 < 3x in degraded", true, "9.00 ms (threshold: 3x the 4.00 ms in steady)", 9000.0, null)]
+    [InlineData("write.p99 < 2x in degraded", false, "9.00 ms (threshold: 2x the 4.00 ms in steady)", 9000.0,
+        "write p99 in degraded 9.00 ms is above 2x the 4.00 ms in steady")]
+    [InlineData("write.p99 < 1s in recovery", false, "there was no write in recovery", null,
+        "there was no write in recovery to be within 1000.00 ms")]
+    [InlineData("scan.p99 > 1ms", false, "there was no scan", null, "there was no scan to reach 1.00 ms")]
+    [InlineData("goodput > 118.9", true, "119/s", 119.0, null)]
+    [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the 21/s in steady)", 19.0,
+        "goodput in degraded 19/s is below 0.95x the 21/s in steady")]
+    [InlineData("goodput < 5 in recovered", false, "there was no operation in recovered", null,
+        "there was no operation in recovered to be within 5/s")]
+    [InlineData("downtime < 300ms", false, "0.35 s", 350e6, "downtime 0.35 s is above 0.3 s")]
+    [InlineData("read.downtime <= 0ms", true, "0 s", 0.0, null)]
+    [InlineData("failed < 0.5%", false, "0.8333 %", 10 / 1200.0,
+        "the share of failed operations 0.8333 % is above 0.5 %")]
+    [InlineData("unknown <= 0%", true, "0 %", 0.0, null)]
+    [InlineData("max_rss_bytes < 300", false, "300 B", 300.0, "max_rss_bytes 300 B is not below 300 B")]
+    [InlineData("cpu_seconds <= 4", true, "4 s", 4.0, null)]
+    [InlineData("disk_write_bytes < 1GB", false, "there was no metric disk_write_bytes", null,
+        "there was no metric disk_write_bytes to be within 1,000,000,000 B")]
+    [InlineData("node_cpu_us_per_op < 700", false, "there was no metric node_cpu_us_per_op", null,
+        "there was no metric node_cpu_us_per_op to be within 700 us")]
+    public void A_limit_is_held_against_every_operation_offered_and_missed_where_there_is_no_metric(
+        string text, bool isMet, string found, double? value, string? missed)
+    {
+        using var comma = new CommaCulture();
+        var held = Parse(text).Hold(Run);
+        Assert.Equal((text, isMet, found), (held.Finding.Limit, held.Finding.IsMet, held.Finding.Found));
+        Assert.Equal(value, held.Finding.Value);
+        Assert.Equal(missed, held.Missed);
+    }
+
+    [Fact]
+    public void Every_metric_can_be_written_as_the_manual_says_and_is_missed_by_a_run_that_has_none()
+    {
+        var nothing = FakeRun.Nothing().Summary;
+        nothing = nothing with { Check = nothing.Check with { AcknowledgedWrites = 0 } };
+        foreach (var metric in ThresholdMetrics.All)
+        {
+            foreach (var name in metric.Also.Prepend(metric.Name))
+            {
+                var threshold = Parse($"{name} > {metric.Unit.Example}");
+                Assert.Same(metric, threshold.Metric);
+                Assert.NotNull(threshold.Hold(nothing).Missed);
+            }
+        }
+    }
+
+    [Fact]
+    public void Limits_of_a_run_that_is_not_valid_are_not_judged()
+    {
+        Threshold[] thresholds = [Parse("read.p99 < 1ms"), Parse("update.p99 < 1s")];
+        var valid = ThresholdCheck.Judge(Run, thresholds);
+        Assert.Equal([false, true], valid.Limits.Select(threshold => threshold.IsMet!.Value));
+        Assert.Equal((1, "Every read is explained., but read p99 2.60 ms is above 1.00 ms"),
+            (valid.ExitCode, valid.VerdictReason));
+
+        var isVoid = ThresholdCheck.Judge(Run with { Verdict = VerdictKind.Void, ExitCode = 4 }, thresholds);
+        Assert.Equal([null, null], isVoid.Limits.Select(threshold => threshold.IsMet));
+        Assert.Equal((4, "Every read is explained."), (isVoid.ExitCode, isVoid.VerdictReason));
+    }
+
+    [Fact]
+    public void Limits_stand_in_text_page_and_test_report_and_stay_text()
+    {
+        var run = new FakeRun().Build();
+        const string odd = "read.p99 < 20ms<script>";
+        run = run with
+        {
+            Summary = run.Summary with
+            {
+                Limits = [new ThresholdFinding(odd, false, "21.00 ms", 21_000, "us"),
+                    new ThresholdFinding("goodput > 5", true, "9/s", 9, "per_s"),
+                    new ThresholdFinding("goodput > 6", null, "9/s", 9, "per_s")],
+            },
+        };
+
+        var text = SummaryForms.Render(run);
+        Assert.Matches(@"\nread\.p99 < 20ms<script> +MISSED +21\.00 ms\n", text);
+        Assert.Matches(@"\ngoodput > 5 +met +9/s\n", text);
+        var page = HtmlWriter.Write(RunDocument.Of(run));
+        Assert.Contains("read.p99 &lt; 20ms&lt;script&gt;</td><td><span class=\"mark bad\">MISSED</span></td>"
+            + "<td>21.00 ms", page, StringComparison.Ordinal);
+        Assert.Contains(@"| read.p99 \< 20ms\<script\> | MISSED | 21.00 ms |",
+            SummaryForms.Render(run, SummaryForm.Markdown), StringComparison.Ordinal);
+        Assert.Equal(
+            [
+                ("ecc b", "history is linearizable", null, null),
+                ("ecc b", odd, "missed: 21.00 ms", null),
+                ("ecc b", "goodput > 5", null, null),
+                ("ecc b", "goodput > 6", null, "not judged, for the run is valid: 9/s"),
+            ],
+            SummaryForms.Cases(run).Select(c => (c.Suite, c.Name, c.Failure, c.Skipped)));
+    }
+
+    private static Threshold Parse(string text)
+    {
+        Assert.True(ThresholdText.TryParse(text, (_, _) => "", out var threshold, out var why), why);
+        return threshold;
+    }
+}
