@@ -109,7 +109,7 @@ internal sealed record ClusterShape
 
     public required int ValueBytes { get; init; }
 
-    /// <summary>Usual delay of a link.</summary>
+    /// <summary>Typical delay of a link.</summary>
     public required long LinkMicros { get; init; }
 
     /// <summary>One of so many frames is lost and sent again after a while; 0: none.</summary>
@@ -118,10 +118,10 @@ internal sealed record ClusterShape
     /// <summary>Longest delay before a process handles what came; 0: at once.</summary>
     public required long WakeMicros { get; init; }
 
-    /// <summary>Usual time of a write to the disk's cache.</summary>
+    /// <summary>Typical time of a write to the disk's cache.</summary>
     public required long WriteMicros { get; init; }
 
-    /// <summary>Usual time of a sync.</summary>
+    /// <summary>Typical time of a sync.</summary>
     public required long SyncMicros { get; init; }
 
     public required int SegmentBytes { get; init; }

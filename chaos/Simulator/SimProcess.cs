@@ -45,7 +45,7 @@ internal struct SimInput
 /// </summary>
 internal abstract class SimProcess(SimCluster cluster, int index)
 {
-    /// <summary>Usual time between two ticks, as the hosts keep it.</summary>
+    /// <summary>Typical time between two ticks, as the hosts keep it.</summary>
     protected const long TickMicros = 4_000;
 
     private const long TickJitterMicros = 1_000;

@@ -80,8 +80,8 @@ internal static class CompareText
         string text = "no change shown" + (others ? " in the deciding metrics" : "");
         return model.Outcomes.FirstOrDefault(o => o.Metric.IsPrimary) is { Detectable: double min } first
             ? text + (min < 1
-                ? $"; {Units.WholePercent(min)} more or less {first.Metric.Label} would have been seen"
-                : $"; {first.Metric.Label} would have shown one from {Units.Times(1 + min)} on")
+                ? $"; these runs can detect a change of {Units.WholePercent(min)} in {first.Metric.Label}"
+                : $"; these runs can detect a change of {Units.Times(1 + min)} in {first.Metric.Label}")
             : text;
     }
 

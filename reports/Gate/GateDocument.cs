@@ -70,7 +70,7 @@ internal static class GateDocument
 
     private static string Reach(GateFindings gate) =>
         gate.Deciding.FirstOrDefault() is { Detectable: double min } steady
-            ? $"; {Units.WholePercent(min)} more {steady.Metric.Label} would have been seen"
+            ? $"; these runs can detect {Units.WholePercent(min)} more {steady.Metric.Label}"
             : "";
 
     private static string Doubts(GateFindings gate)

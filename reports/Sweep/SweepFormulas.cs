@@ -30,8 +30,8 @@ internal static class SweepFormulas
             + "nodes' answers to the sampler (some 10 kB per node and second), which weigh most where rates "
             + "are low and values small.";
         yield return "No prediction for goodput and latency. Of CPU time the design only expects that "
-            + "Raft needs less up to values of 6 to 40 KiB (grey in the chart): that is experience with a "
-            + "prototype, not a formula.";
+            + "Raft needs less up to values of 6 to 40 KiB (grey in the chart): that is an estimate, "
+            + "not a formula.";
     }
 
     private static IEnumerable<string> Ecc(BytePrediction p)

@@ -5,7 +5,7 @@ namespace Testbed.Simulator;
 /// <summary>
 /// An operator who restarts or replaces all members, one after the other. A patient one goes on only while
 /// every member says of itself that it has caught up, as <c>harness node restart</c> does, and asks nobody
-/// else: so what nodes say must suffice. One without patience goes on after a while, where the seed allows
+/// else: so what nodes say must suffice. One with a timeout goes on after a while, where the seed allows
 /// it.
 /// </summary>
 internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRandom random)

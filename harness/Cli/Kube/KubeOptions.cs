@@ -4,7 +4,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Kube;
 
-/// <summary>Which Kubernetes is meant, for verbs that make no run.</summary>
+/// <summary>Which Kubernetes is meant, for commands that make no run.</summary>
 internal sealed class KubeOptions
 {
     private readonly Option<string?> _context = Values.Text("--context", "NAME", Flags.Context.Describe());

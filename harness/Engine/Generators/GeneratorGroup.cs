@@ -21,7 +21,7 @@ internal sealed class GeneratorGroup(
     : IAsyncDisposable
 {
     private const int Probes = 16;
-    private const int QuestionsOnTheWay = 4;
+    private const int ProbesInFlight = 4;
 
     /// <summary>Time for the order to reach all of them.</summary>
     private const long HeadStartNanos = 300_000_000;
@@ -303,7 +303,7 @@ internal sealed class GeneratorGroup(
         while (!over.IsCancellationRequested)
         {
             await Task.Delay(s_watch, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var answers = await AskAsync(QuestionsOnTheWay, CancellationToken.None).ConfigureAwait(false);
+            var answers = await AskAsync(ProbesInFlight, CancellationToken.None).ConfigureAwait(false);
             _during = Math.Max(_during, ErrorOf(answers));
         }
     }

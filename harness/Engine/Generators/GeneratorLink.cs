@@ -23,7 +23,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _reading;
     private TaskCompletionSource<(long Answered, long Theirs)>? _clock;
-    private long _question;
+    private long _probe;
     private long _sentBytes;
     private int _inFlight;
 
@@ -116,7 +116,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
             var answer = new TaskCompletionSource<(long Answered, long Theirs)>(
                 TaskCreationOptions.RunContinuationsAsynchronously);
             Volatile.Write(ref _clock, answer);
-            BinaryPrimitives.WriteInt64LittleEndian(probe, Interlocked.Increment(ref _question));
+            BinaryPrimitives.WriteInt64LittleEndian(probe, Interlocked.Increment(ref _probe));
             var asked = _now();
             await TellAsync(() => _stream.SendAsync(MessageKind.Clock, probe, cancel))
                 .ConfigureAwait(false);
@@ -214,7 +214,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
                     Interlocked.Exchange(
                         ref _sentBytes, BinaryPrimitives.ReadInt64LittleEndian(content.AsSpan(12)));
                     if (BinaryPrimitives.ReadInt64LittleEndian(content.AsSpan(20))
-                        == Interlocked.Read(ref _question))
+                        == Interlocked.Read(ref _probe))
                     {
                         Volatile.Read(ref _clock)?.TrySetResult(
                             (answered, BinaryPrimitives.ReadInt64LittleEndian(content)));

@@ -19,7 +19,7 @@ internal sealed class GeneratorSession(
 {
     /// <summary>
     /// An answer to <see cref="MessageKind.Clock"/>: the clock, operations in flight, bytes sent, and the number
-    /// that the question had.
+    /// that the probe had.
     /// </summary>
     public const int ClockBytes = 28;
 

@@ -15,7 +15,7 @@ internal readonly record struct ClockAnswer(long AskedNanos, long AnsweredNanos,
 
 /// <summary>
 /// What is known of how far another clock is ahead of ours. The moment of an answer is certain only to the
-/// time the question took, so each answer bounds the offset. Bounds hold on, a little wider with time: an
+/// time the probe took, so each answer bounds the offset. Bounds hold on, a little wider with time: an
 /// answer that was long under way, as on a busy machine, takes nothing from what was known.
 /// </summary>
 internal sealed class OtherClock

@@ -27,7 +27,7 @@ internal static class Attachment
     {
         if (!options.System.HasStatusApi)
         {
-            return await ResolveForeignAsync(options, cancel).ConfigureAwait(false);
+            return await ResolveExternalAsync(options, cancel).ConfigureAwait(false);
         }
 
         using var probe = new GrpcNodeProbe(options.Certificates);
@@ -77,7 +77,7 @@ internal static class Attachment
     /// <summary>
     /// Nodes of others do not say what they are: what was typed holds, once all of them are ready.
     /// </summary>
-    private static async Task<RunOptions> ResolveForeignAsync(RunOptions options, CancellationToken cancel)
+    private static async Task<RunOptions> ResolveExternalAsync(RunOptions options, CancellationToken cancel)
     {
         var probe = options.System.CreateProbe(NodePlace.Of(options.AttachTo));
         using var connections = probe as IDisposable;

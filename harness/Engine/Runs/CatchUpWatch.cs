@@ -77,7 +77,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
 
     /// <summary>
     /// True when the node says that it lacks nothing; asked again for a while, for on a busy machine one
-    /// question may go without an answer in time.
+    /// probe may go without an answer in time.
     /// </summary>
     public async Task<bool> IsCaughtUpSoonAsync(int node, CancellationToken cancel)
     {

@@ -53,8 +53,8 @@ internal static class NodeBuild
     private static async Task<NodeStatus?> StatusAsync(
         ICluster cluster, int node, CancellationToken cancel)
     {
-        const int maxQuestions = 5;
-        for (var i = 1; i < maxQuestions; i++)
+        const int maxProbes = 5;
+        for (var i = 1; i < maxProbes; i++)
         {
             if (await cluster.StatusAsync(node, cancel).ConfigureAwait(false) is { } status)
             {

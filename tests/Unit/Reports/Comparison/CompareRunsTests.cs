@@ -97,8 +97,8 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Equal(model.FirstSight, model.Outcomes.Take(model.FirstSight.Count));
         Assert.Equal("candidate against baseline, 4 pairs: worse in CPU per operation (1.35x)",
             CompareText.Headline(model));
-        Assert.Matches("^candidate against baseline, 4 pairs: no change shown; [0-9.]+ % more or less CPU per "
-            + "operation would have been seen$", CompareText.Headline(Model(before, before)));
+        Assert.Matches("^candidate against baseline, 4 pairs: no change shown; these runs can detect a change of "
+            + "[0-9.]+ % in CPU per operation$", CompareText.Headline(Model(before, before)));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class GateReportTests : IDisposable
         Assert.Equal(SeriesVerdict.NotWorse, gate.Series.Judge(isLast: false));
         string text = GateReport.Write(gate, _temporary.In("gate"), 100);
 
-        Assert.Matches("^no regression; [0-9]+ % more CPU per operation would have been seen\n", text);
+        Assert.Matches("^no regression; these runs can detect [0-9]+ % more CPU per operation\n", text);
         Assert.Contains("runs: 12 in turns", text, StringComparison.Ordinal);
         Assert.True(File.Exists(_temporary.In("gate/index.html")));
         Assert.Equal(6, JsonNode.Parse(Read("gate/gate.json"))!["figures"]!.AsArray().Count);
