@@ -220,7 +220,7 @@ internal sealed record ClusterShape
     public override string ToString()
     {
         var level = Volatile ? "memory" : Fsync ? "fsync" : "os";
-        return $"{Cores.Describe(this)}, level {level}, {Clients} x {Slots} clients on {Keys} keys, "
+        return $"{Cores.Describe(this)}, level {level}, {Clients} x {Slots} clients on {Keys} key{(Keys == 1 ? "" : "s")}, "
             + $"faults for {FaultyMicros / 1_000_000} s{(WithinTolerance ? " within the tolerance" : "")}"
             + $"{(MayLose ? ", may be LOST" : "")}, links "
             + $"of {LinkMicros} us{(LeaseReads ? ", reads by lease" : "")}";

@@ -100,8 +100,8 @@ internal static class RunDocument
 
         yield return ("lost writes", LossText.Count(findings),
             $"of {Units.Count(summary.Check.AcknowledgedWrites)} acknowledged"
-            + (summary.Check.UnreadWrites == 0 ? ""
-                : $", {Units.Count(summary.Check.UnreadWrites)} never read"));
+            + (summary.Check.UnreadWrites is not > 0 ? ""
+                : $", {Units.Count(summary.Check.UnreadWrites.Value)} never read"));
         if (findings.Deepest is DownSpan down)
         {
             yield return ($"longest {(findings.Writes.IsEmpty ? "read" : "write")} stall",

@@ -37,12 +37,12 @@ internal static class LossText
         CheckMetrics check = summary.Check;
         if (check.SuspectWrites > 0)
         {
-            yield return $"{Units.Count(check.SuspectWrites)} never seen while an older value was";
+            yield return $"{Units.Count(check.SuspectWrites.Value)} never seen while an older value was";
         }
 
         if (check.UnreadWrites > 0)
         {
-            yield return Units.Count(check.UnreadWrites)
+            yield return Units.Count(check.UnreadWrites.Value)
                 + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before anybody read them"
                     : " never read");
         }

@@ -139,7 +139,7 @@ public static class ThresholdMetrics
 
     private static MetricValue Lost(Summary run) =>
         run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost
-            ? new MetricValue((double)(lost + run.Check.SuspectWrites) / run.Check.AcknowledgedWrites, "lost")
+            ? new MetricValue((double)(lost + (run.Check.SuspectWrites ?? 0)) / run.Check.AcknowledgedWrites, "lost")
             {
                 AtLeast = string.Join("; ", LossText.Doubts(run).Prepend($"{Units.Count(lost)} gone")),
             }

@@ -29,12 +29,13 @@ public sealed record Standing(string Word, Look Look)
     public static Standing Of(Summary summary)
     {
         var (word, look) = (summary.Verdict.Headline(), LookOf(summary.Verdict));
+        var noSuccess = SuccessRule.WhyNoProof(summary.Operations) is null ? null : "NO SUCCESS";
         var spoiled = summary.ExitCode == MissedExitCode ? "LIMIT MISSED"
+            : summary.Verdict == VerdictKind.Found ? noSuccess
             : look != Look.Good ? null
             : summary.DeclaredLost is not null ? "DATA LOST"
             : !summary.Complete ? "NOT COMPLETE"
-            : SuccessRule.WhyNoProof(summary.Operations) is not null ? "NO SUCCESS"
-            : null;
+            : noSuccess;
         return spoiled is null ? new Standing(word, look)
             : new Standing($"{word}, {spoiled}", look == Look.Bad ? look : Look.Open);
     }

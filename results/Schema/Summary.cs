@@ -158,10 +158,10 @@ public sealed record CheckMetrics(
     string? Counterexample)
 {
     /// <summary>Not among the lost: nobody ever saw them, while an older value was read after them.</summary>
-    public long SuspectWrites { get; init; }
+    public long? SuspectWrites { get; init; }
 
-    /// <summary>Other acknowledged writes that no read returned: their loss would not show.</summary>
-    public long UnreadWrites { get; init; }
+    /// <summary>Other acknowledged writes that no read returned: their loss would not show. Both are null in 0.1.0.</summary>
+    public long? UnreadWrites { get; init; }
 }
 
 /// <summary>

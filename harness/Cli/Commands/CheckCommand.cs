@@ -89,8 +89,14 @@ internal static class CheckCommand
             : HistoryReader.Read(run?.HistoryPath ?? path, reading);
 
         // Corrupt reads are not part of a history: their value has no identity. The run counted them.
-        var check = HistoryCheck.Run(history, run?.ReadSummary()?.Check.CorruptReads ?? 0, reading: reading);
-        return check.Verdict == VerdictKind.Valid ? check with { Missing = history.WhyNoProof() } : check;
+        var summary = run?.ReadSummary();
+        var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading: reading);
+
+        // In a history the writes that loaded the records look like updates that succeeded. The summary knows better.
+        var noProof = history.WhyNoProof()
+            ?? (summary is { Complete: true } && SuccessRule.WhyNoProof(summary.Operations) is { } why
+                ? $"in the measured time {why}" : null);
+        return check.Verdict == VerdictKind.Valid ? check with { Missing = noProof } : check;
     }
 
     private static void Draw(HistoryCheck check, string title, string page)

@@ -44,6 +44,14 @@ internal static class RunVerdict
         }
 
         var failures = SuccessRule.Failures(metrics.Operations) is { } failed ? "; " + failed : "";
+        var noProof = options.AllowOutage ? null : SuccessRule.WhyNoProof(metrics.Operations);
+        var noSuccess = $"in the measured time {noProof}"
+            + (metrics.Offered == 0 ? "; raise --rate or --duration" : ", and no outage was allowed");
+        if (isFound && noProof is not null)
+        {
+            return (VerdictKind.Void, $"{noSuccess}; {Anomalies.Of(check.Result.Counts)}", ExitCodes.Void);
+        }
+
         if (isFound)
         {
             var promise = beyond is null ? $"{facts.Title} does not promise linearizability"
@@ -69,11 +77,9 @@ internal static class RunVerdict
                 check.Missing ?? "the checker reached its limit before it could decide", ExitCodes.Undecided);
         }
 
-        if (!options.AllowOutage && SuccessRule.WhyNoProof(metrics.Operations) is { } noProof)
+        if (noProof is not null)
         {
-            var advice = metrics.Offered == 0 ? "; raise --rate or --duration"
-                : ", and no outage was allowed";
-            return (VerdictKind.Void, $"in the measured time {noProof}{advice}", ExitCodes.Void);
+            return (VerdictKind.Void, noSuccess, ExitCodes.Void);
         }
 
         var operations = check.Result.Counts.Operations;

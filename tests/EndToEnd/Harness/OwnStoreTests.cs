@@ -1,5 +1,4 @@
 using Testbed.Results;
-using Testbed.Tests.EndToEnd.Clients;
 
 namespace Testbed.Tests.EndToEnd.Harness;
 

@@ -45,7 +45,7 @@ public sealed partial class ManualTests
             where !Path.Exists(file) || (anchor.Length > 0 && !Anchors(file).Contains(anchor))
             select $"{Path.GetRelativePath(Root, page)}: {link.Value}";
 
-        Assert.Equal("", string.Join('\n', broken));
+        Assert.True(!broken.Any(), string.Join('\n', broken));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed partial class ManualTests
             select $"{string.Join(' ', words)}: {error.Message}";
 
         Assert.InRange(commands.Count, 50, 500);
-        Assert.Equal("", string.Join('\n', refused));
+        Assert.True(!refused.Any(), string.Join('\n', refused));
     }
 
     /// <summary>Dry runs of other clusters ask the cluster, and comparisons of finished runs need those.</summary>
@@ -74,14 +74,16 @@ public sealed partial class ManualTests
         {
             using var cli = new CliRun();
             WriteWhatTheGuidesName(cli.DirectoryPath);
-            if (await cli.Run([.. words, "--dry-run"]) != 0)
+            var arguments = words.Select(word =>
+                Build().Replace(word, found => Path.Combine(cli.DirectoryPath, found.Value)));
+            if (await cli.Run([.. arguments, "--dry-run"]) != 0)
             {
                 refused.Add($"{string.Join(' ', words)}: {cli.Error}");
             }
         }
 
         Assert.InRange(runs.Count, 25, 500);
-        Assert.Equal("", string.Join('\n', refused));
+        Assert.True(!refused.Any(), string.Join('\n', refused));
     }
 
     private static void WriteWhatTheGuidesName(string directory)
@@ -97,7 +99,8 @@ public sealed partial class ManualTests
             Directory.CreateDirectory(Path.Combine(directory, build));
             foreach (var program in (string[])["mystore", "testbed-node"])
             {
-                File.Copy(Installed.Program("true"), Path.Combine(directory, build, program));
+                File.CreateSymbolicLink(
+                    Path.Combine(directory, build, program), Path.Combine(AppContext.BaseDirectory, "testbed-node"));
             }
         }
     }
@@ -114,6 +117,9 @@ public sealed partial class ManualTests
     private static IEnumerable<string> Anchors(string page) =>
         File.ReadLines(page).Where(line => line.StartsWith('#'))
             .Select(line => Punctuation().Replace(line.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-'));
+
+    [GeneratedRegex(@"\b(old|new)/")]
+    private static partial Regex Build();
 
     [GeneratedRegex(@"\S+")]
     private static partial Regex Word();

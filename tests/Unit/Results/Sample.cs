@@ -135,8 +135,8 @@ internal static class Sample
             "indefinite_seen": 1,
             "check_seconds": 0.125,
             "counterexample": null,
-            "suspect_writes": 0,
-            "unread_writes": 0
+            "suspect_writes": null,
+            "unread_writes": null
           },
           "read_back": {
             "answered_keys": 5,

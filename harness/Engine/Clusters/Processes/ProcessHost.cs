@@ -146,7 +146,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     }
 
     /// <summary>
-    /// The kernel accepts connections for a paused server, too. Only one that runs closes a connection whose
+    /// The kernel accepts connections for a paused server, too. Only one that runs ends a connection whose
     /// client has nothing to say, whatever its protocol.
     /// </summary>
     public async Task<bool> StillAnswersAsync(int node, CancellationToken cancel)
@@ -168,9 +168,9 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 },
                 cancel).ConfigureAwait(false);
         }
-        catch (SocketException)
+        catch (SocketException e)
         {
-            return false;
+            return e.SocketErrorCode == SocketError.ConnectionReset;
         }
     }
 

@@ -15,6 +15,9 @@ internal sealed partial class Secrets
     private const string Name =
         "(?:(?<!by)pass|password|passwd|passphrase|[-_]pwd|secret|token|masterauth|(?:api|access|secret)[-_]?key)";
 
+    // A shorter value is a count or a switch, and hiding each "3" would garble messages and logs.
+    private const int MinSecretLength = 4;
+
     /// <summary>
     /// Keys whose values are not expanded, or must stay what they are for the file to be read.
     /// </summary>
@@ -31,12 +34,11 @@ internal sealed partial class Secrets
     public Secrets(JsonPart description, IReadOnlyDictionary<string, string> variables)
     {
         string[] literals =
-        [
-            .. In("", description).Where(text => text is [not ('$' or '-'), ..] && !Placeholders.Names(text).Any())
-                .Distinct(),
-        ];
+            [.. In("", description).Where(text => text.Length > 0 && !Placeholders.Names(text).Any()).Distinct()];
         var named = literals.Select((value, i) => (FormattableString.Invariant($"{Placeholders.Secret}{i + 1}"), value))
-            .Concat(variables.Select(variable => (variable.Key, variable.Value)));
+            .Concat(variables
+                .Where(variable => variable.Value.Length >= MinSecretLength || EndsWithName().IsMatch(variable.Key))
+                .Select(variable => (variable.Key, variable.Value)));
         foreach (var (name, value) in named.Where(secret => secret.Item2.Length > 0))
         {
             // Also as it stands in a command line that was quoted for a shell.
@@ -96,9 +98,12 @@ internal sealed partial class Secrets
         JsonValueKind.Array => part.Items.SelectMany((item, i) =>
             In(i > 0 && part.Items[i - 1].Text is ['-', ..] option ? option : "", item)),
         not (JsonValueKind.String or JsonValueKind.Number) => [],
-        _ when EndsWithName().IsMatch(key) => [part.Text],
+
+        // Behind a switch comes the next option, and a shell's variable names a secret without being one.
+        _ when EndsWithName().IsMatch(key) => key[0] == '-' && part.Text is ['-', '-', ..] ? [] : [part.Text],
         _ when Verbatim.Contains(JsonPart.Plain(key)) => [],
-        _ => Within().Matches(part.Text).Select(found => found.Groups["value"].Value),
+        _ => Within().Matches(part.Text).Select(found => found.Groups["value"].Value)
+            .Where(value => value is not (['-', '-', ..] or ['$', ..])),
     };
 
     /// <summary>
@@ -114,10 +119,11 @@ internal sealed partial class Secrets
     [GeneratedRegex(Name + "$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex EndsWithName();
 
-    // A whole argument --password=...; password=... or requirepass ... within a text; user:password@ of a
-    // URL.
+    // A whole argument --password=...; Redis's AUTH and auth-pass, whose last word is the secret; password=... or
+    // requirepass ... within a text; user:password@ of a URL.
     [GeneratedRegex(
-        @"^-\S*" + Name + @"=(?<value>(?:(?! -).)+)$|" + Name
+        @"^-\S*" + Name + @"=(?<value>(?:(?! -).)+)$"
+        + @"|(?:(?-i:\bAUTH)|\bauth-pass) +(?:\S+ +)?(?<value>[^\s""']+)(?=\r|\n|$)|" + Name
         + @"(?: *[=:] *| +)(?:""(?<value>[^""]+)""|'(?<value>[^']+)'|(?<value>[^\s;&]+))"
         + @"|://[^/\s:@]*:(?<value>[^\s/]+)@",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

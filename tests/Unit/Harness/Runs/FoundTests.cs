@@ -37,6 +37,13 @@ public sealed class FoundTests
             Judge("nothing", LostWrite[..2]));
     }
 
+    [Fact]
+    public void A_finding_does_not_hide_that_a_kind_of_operation_never_succeeded()
+    {
+        var (verdict, _, exitCode) = Judge("nothing", StaleRead, failedUpdates: 9);
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void), (verdict, exitCode));
+    }
+
     [Theory]
     [InlineData(
         "os", false, VerdictKind.Found,
@@ -82,24 +89,26 @@ public sealed class FoundTests
     }
 
     private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(
-        string promises, HistoryOperation[] history, RunFindings? found = null, long corrupt = 0)
+        string promises, HistoryOperation[] history, RunFindings? found = null, long corrupt = 0,
+        long failedUpdates = 0)
     {
         var file = SystemFile.Read("mystore", $$"""
             { "title": "Redis-like", "promises": "{{promises}}", "start": { "program": "x" }, "client": "etcd" }
             """, _ => null);
         return Judge(
             new RunOptions { Strategy = "mystore", Described = new ExternalSystem(file) }, history,
-            found ?? Findings(), corrupt);
+            found ?? Findings(), corrupt, failedUpdates);
     }
 
     private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(
-        RunOptions options, HistoryOperation[] history, RunFindings found, long corrupt = 0)
+        RunOptions options, HistoryOperation[] history, RunFindings found, long corrupt = 0, long failedUpdates = 0)
     {
+        OperationSummary reads = new("measured", "read", 4, 0, 0, 0, 0, 0, 4, 1, 1, 1, 1, 1, 1, 1, 0, 1);
         var metrics = new RunMetrics
         {
             Phases = [], MeasuredNs = 1, ScheduleLagP99Ns = null, Attempted = 4, Offered = 4,
             Corrupt = corrupt, Reasons = [], Clamped = 0, Problem = null,
-            Operations = [new("measured", "read", 4, 0, 0, 0, 0, 0, 4, 1, 1, 1, 1, 1, 1, 1, 0, 1)],
+            Operations = [reads, reads with { Operation = "update", Ok = 0, Failed = failedUpdates }],
         };
         return RunVerdict.Of(options, found, metrics, HistoryCheck.Run(history, corrupt), null);
     }

@@ -118,13 +118,17 @@ public sealed class WholeRunTests : IDisposable
     }
 
     [Fact]
-    public void A_run_whose_updates_never_succeed_is_void()
+    public async Task A_run_whose_updates_never_succeed_is_void_and_a_later_check_of_it_is_undecided()
     {
         var puts = 0;
         _store.Data.Script = operation =>
             operation.Kind == RequestKind.Put && ++puts > Records ? Outcome.Unknown : null;
 
-        Assert.Equal((VerdictKind.Void, ExitCodes.Void, true), Ending(Run(Options).Summary));
+        var (summary, directory) = Run(Options);
+
+        Assert.Equal((VerdictKind.Void, ExitCodes.Void, true), Ending(summary));
+        using var cli = new Cli.CliRun();
+        Assert.Equal(ExitCodes.Undecided, await cli.Run("check", directory.FullPath));
     }
 
     [Fact]
@@ -168,8 +172,8 @@ public sealed class WholeRunTests : IDisposable
         };
         var check = Run(Options).Summary.Check;
 
-        Assert.InRange(check.SuspectWrites, 1, dropped - check.LostWrites);
-        Assert.InRange(dropped, 1, check.LostWrites + check.SuspectWrites + check.UnreadWrites);
+        Assert.InRange(check.SuspectWrites!.Value, 1, dropped - check.LostWrites);
+        Assert.InRange(dropped, 1, check.LostWrites + check.SuspectWrites.Value + check.UnreadWrites!.Value);
     }
 
     [Fact]

@@ -14,6 +14,10 @@ public sealed class SecretsTests
     [InlineData(""" "environment": { "API_KEY": "@@" } """, "two words, $1 (and) 'more'")]
     [InlineData(""" "arguments": ["--password=@@", "--password-file", "/x"] """, "two words")]
     [InlineData(""" "arguments": ["--requirepass", "@@", "--dir", "{data}/x"] """, "data")]
+    [InlineData(""" "environment": { "PASSWORD": "@@" } """, "$3cret!")]
+    [InlineData(""" "arguments": ["--no-token", "--requirepass", "@@"] """, "-3cret")]
+    [InlineData(""" "files": { "s.conf": ["sentinel auth-pass main @@"] } """, "hunter2")]
+    [InlineData(""" "shell": "PASSWORD=$PW exec \"$@\"", "ready": { "send": "AUTH me @@\r\n" } """, "hunter2")]
     [InlineData(""" "arguments": "--masterauth @@ --port {port}" """, "hunter2")]
     [InlineData(""" "arguments": ["postgres://me:@@@{host}/db"] """, "hunter2")]
     [InlineData(""" "files": { "a.conf": ["requirepass @@", "token: '@@'"] } """, "hunter2")]
@@ -64,6 +68,16 @@ public sealed class SecretsTests
         Assert.Equal(
             ["started", "x -a '{env:SECRETS_TEST}'", "{env:SECRETS_TEST} is wrong"],
             File.ReadAllLines(directory.In("n0.log")));
+    }
+
+    [Fact]
+    public void A_variable_that_holds_a_count_garbles_no_message()
+    {
+        Environment.SetEnvironmentVariable("SECRETS_TEST_COUNT", "3");
+        var system = Read("""
+            { "promises": "nothing", "client": "resp", "start": { "program": "x", "arguments": "{env:SECRETS_TEST_COUNT}" } }
+            """);
+        Assert.Equal("all 3,967 operations", system.Redact("all 3,967 operations"));
     }
 
     [Fact]
