@@ -160,7 +160,7 @@ public sealed record CheckMetrics(
     /// <summary>Not among the lost: nobody ever saw them, while an older value was read after them.</summary>
     public long? SuspectWrites { get; init; }
 
-    /// <summary>Other acknowledged writes that no read returned: their loss would not show. Both are null in 0.1.0.</summary>
+    /// <summary>Others that no read returned: their loss would not show. Runs of 0.1.0 have neither count.</summary>
     public long? UnreadWrites { get; init; }
 }
 
