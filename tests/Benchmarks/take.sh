@@ -25,8 +25,8 @@ declare -A without=(
   [log]=' (66,088|65,536) '
   [cluster]=' (get|put) +16 '
   [load]='^[ace] |open 20,000'
-  [leader]='^(goodput|bytes|stor|heap|RSS|largest|operations|[a-z]+ p99[.]9|[a-z]+ p99, )'
-  [paused]='^(etcd|CPU|reads|updates|goodput|bytes|stor|heap|RSS|largest|operations)'
+  [leader]='^(workload|goodput|bytes|stor|heap|RSS|largest|[a-z]+ p99[.]9|[a-z]+ p99, )'
+  [paused]='^(etcd |workload|CPU|goodput|reads|updates|bytes|stor|heap|RSS|largest)'
 )
 
 fail() {

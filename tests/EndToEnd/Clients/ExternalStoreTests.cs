@@ -108,7 +108,7 @@ public sealed class ExternalStoreTests
             Assert.True(clock.Elapsed < WaitTimeout, "the Sentinel found no replica");
         }
 
-        while (await AskAsync(nodes[1], "SET k new") != "+OK\r\n")
+        while (!await TakesWriteAsync(nodes[1]))
         {
             Assert.True(clock.Elapsed < WaitTimeout, "the replica was not promoted");
         }
@@ -201,6 +201,19 @@ public sealed class ExternalStoreTests
     /// <summary>A command as one types it, which the server answers with one line.</summary>
     private static async Task SendAsync(string address, string command) =>
         Assert.Equal("+OK\r\n", await AskAsync(address, command));
+
+    /// <summary>A Sentinel that promotes a replica also closes the connections of its clients.</summary>
+    private static async Task<bool> TakesWriteAsync(string address)
+    {
+        try
+        {
+            return await AskAsync(address, "SET k new") == "+OK\r\n";
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 
     private static async Task<string> AskAsync(string address, string command)
     {
