@@ -21,7 +21,7 @@ internal static class SweepFormulas
         }
 
         yield return $"Every message has {WireBytes.LengthPrefix} bytes of length before it, and so has "
-            + "every frame. With TLS, and with nodes of the first release, a frame has "
+            + "every frame. Over gRPC streams a frame has "
             + $"{WireBytes.Alone(1000) - 1000 - WireBytes.LengthPrefix} bytes of gRPC and HTTP/2 instead. "
             + "The least is that of full frames, the most that of one such frame for each message.";
         yield return "The indexes of the store take about 16 bytes per key. Rounding to blocks and "
