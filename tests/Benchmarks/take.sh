@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Takes the measurements and charts of docs/design/benchmarks.md anew, on a Linux machine that does nothing else:
+# Takes the measurements and charts of the two pages of benchmarks anew, on a Linux machine that does nothing else:
 #   tests/Benchmarks/take.sh                     all sections, in about half an hour
 #   tests/Benchmarks/take.sh codec isal          these alone
 #   tests/Benchmarks/take.sh --anyway codec      on a busy machine, too, to see that it works; the page says so
@@ -9,7 +9,7 @@
 # Where a command fails, such as for want of Docker, etcd or libisal2, the section keeps its numbers.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
-page=docs/design/benchmarks.md
+pages=(docs/design/benchmarks.md tests/Benchmarks/README.md)
 kept=artifacts/bench # all that was printed, and the runs
 most_busy=10         # percent of CPU time that others may take
 export TESTBED_NODE_PROGRAM=$PWD/artifacts/node/testbed-node TESTBED_RESULTS=$PWD/$kept/runs
@@ -71,6 +71,7 @@ take() {
   local section=$1 begun=$SECONDS shown text
   shift
   [[ -z $chosen || " $chosen " == *" $section "* ]] || return 1
+  page=$(grep -lxF -- "<!-- take $section -->" "${pages[@]}")
   rest_before "$section"
   printf '%s  %-11s' "$(date +%T)" "$section"
   if ! "$@" >"$kept/$section.txt" 2>"$kept/$section.log" ||
@@ -108,8 +109,8 @@ if [ "${1-}" = --anyway ]; then
   shift
 fi
 for section; do
-  grep -qxF -- "<!-- take $section -->" "$page" ||
-    fail "there is no section '$section'; choose from $(sed -n 's/^<!-- take \(.*\) -->$/\1/p' "$page" | paste -sd' ' -)"
+  grep -qxF -- "<!-- take $section -->" "${pages[@]}" ||
+    fail "there is no section '$section'; choose from $(sed -n 's/^<!-- take \(.*\) -->$/\1/p' "${pages[@]}" | paste -sd' ' -)"
 done
 chosen="$*"
 
@@ -125,18 +126,12 @@ echo "building ..."
 dotnet build-server shutdown >>"$kept/build.log" 2>&1 # they go on working after the build
 
 commit=$(git rev-parse --short HEAD)
-git diff --quiet HEAD -- . ':!docs' || commit="$commit with changes"
+git diff --quiet HEAD -- . ':!docs' ':!*.md' || commit="$commit with changes"
 machine=$(benchmark machine) || fail "the benchmarks do not start"
 taken="Taken on $(date +%F) at commit $commit${anyway:+, beside other work}: $machine."
 
 take compare harness compare --strategies raft,ecc --kill 2 --repeat 4 && picture '*-ecc-*/report/timeline.png'
 take sizes harness compare --strategies raft,ecc --value-size 128,1KiB,16KiB,256KiB && picture 'compare-*/sweep-bytes.png'
-take codec benchmark codec
-take isal benchmark isal
-take store benchmark store
-take log benchmark log
-take recovery benchmark recovery
-take idle benchmark idle
 take stream benchmark stream
 take cluster benchmark cluster
 take gateway benchmark gateway
@@ -151,11 +146,19 @@ take leader harness compare --systems raft,etcd --nodes 3 --durability fsync --w
   --kill 1 --kill-role leader --duration 15s --repeat 3
 take paused harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
   --fault 'pause:leader@5s for 5s' --duration 15s --repeat 3
+take codec benchmark codec
+take isal benchmark isal
+take store benchmark store
+take log benchmark log
+take recovery benchmark recovery
+take idle benchmark idle
 
-# What all sections say of their taking is said once.
-if [ "$(grep -cxF -- "$taken" "$page")" -ge "$(grep -c '^<!-- take ' "$page")" ]; then
-  grep -vxF -- "$taken" "$page" >"$kept/page" && cat "$kept/page" >"$page"
-  put taken "$taken"
-fi
-echo "done in $((SECONDS / 60)) minutes; the page has $(wc -w <"$page") words; see: git diff docs"
+# What all sections of a page say of their taking is said once.
+for page in "${pages[@]}"; do
+  if [ "$(grep -cxF -- "$taken" "$page")" -ge "$(grep -c '^<!-- take ' "$page")" ]; then
+    grep -vxF -- "$taken" "$page" >"$kept/page" && cat "$kept/page" >"$page"
+    put taken "$taken"
+  fi
+done
+echo "done in $((SECONDS / 60)) minutes; see: git diff ${pages[*]}"
 [ -z "$failed" ] || fail "failed:$failed"

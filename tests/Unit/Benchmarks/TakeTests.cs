@@ -51,6 +51,7 @@ public sealed class TakeTests : IDisposable
     {
         Write("tests/Benchmarks/take.sh", File.ReadAllText(Script));
         Write("docs/design/benchmarks.md", Page(Before, OldFigures, OldFigures));
+        Write("tests/Benchmarks/README.md", "<!-- take isal -->\n\n<!-- end -->\n");
         Write("docs/images/timeline.png", "old picture");
         WriteProgram("harness.sh", Harness);
         WriteProgram("bin/dotnet", Dotnet);
@@ -92,17 +93,18 @@ public sealed class TakeTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
         var (code, said) = await TakeAsync("codex");
         Assert.Equal(1, code);
-        Assert.Equal("take: there is no section 'codex'; choose from compare codec\n", said);
+        Assert.Equal("take: there is no section 'codex'; choose from compare codec isal\n", said);
     }
 
     [Fact]
-    public void Each_section_of_the_page_is_taken_in_its_order()
+    public void Each_section_of_the_pages_is_taken_in_its_order()
     {
-        var page = File.ReadLines(Path.Combine(ProjectReferenceTests.Root, "docs/design/benchmarks.md"));
-        Assert.Equal(Second(page, "<!-- take ", 2), Second(File.ReadLines(Script), "take ", 1));
+        string[] pages = ["docs/design/benchmarks.md", "tests/Benchmarks/README.md"];
+        var lines = pages.SelectMany(page => File.ReadLines(Path.Combine(ProjectReferenceTests.Root, page)));
+        Assert.Equal(Second(lines, "<!-- take ", 2), Second(File.ReadLines(Script), "take ", 1));
 
-        static IEnumerable<string> Second(IEnumerable<string> lines, string begin, int word) =>
-            lines.Where(line => line.StartsWith(begin, StringComparison.Ordinal))
+        static IEnumerable<string> Second(IEnumerable<string> all, string begin, int word) =>
+            all.Where(line => line.StartsWith(begin, StringComparison.Ordinal))
                 .Select(line => line.Split(' ')[word]);
     }
 
