@@ -1,0 +1,3 @@
+symptom='.lost_writes_at_least > 0'
+shows conda:etcd=3.4.3
+passes etcd

@@ -1,0 +1,3 @@
+symptom='.check.stale_reads > 0'
+shows etcd
+passes etcd --system etcd

@@ -1,0 +1,2 @@
+symptom='.lost_writes_at_least > 0'
+shows nats-server

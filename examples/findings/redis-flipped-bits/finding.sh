@@ -1,0 +1,2 @@
+symptom='any(.reactions[]?; .kind == "spread_wrong_data")'
+shows redis-server

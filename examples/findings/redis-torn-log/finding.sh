@@ -1,0 +1,2 @@
+symptom='any(.reactions[]?; .kind == "refused_to_start")'
+shows redis-server
