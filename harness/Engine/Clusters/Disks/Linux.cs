@@ -36,6 +36,7 @@ internal static class Linux
     public const int IOError = 5;
     public const int NoAccess = 13;
 
+    public const int AnyWrite = 0x3;
     public const int ReadWrite = 0x2;
     public const int Create = 0x40;
 

@@ -62,6 +62,11 @@ internal sealed class ProcessTree
     public bool IsAlive =>
         _living.Any(known => ProcessIdentity.IsAlive(known.Pid, known.StartToken)) || Look().Count > 0;
 
+    public static IEnumerable<int> AllPids() => !OperatingSystem.IsLinux() ? []
+        : Directory.EnumerateDirectories("/proc")
+            .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
+            .Where(pid => pid > 1);
+
     /// <summary>Kills the processes that were started with an environment variable, given as NAME=value.</summary>
     public static void KillWithVariable(string variable)
     {
@@ -183,11 +188,6 @@ internal sealed class ProcessTree
             }
         }
     }
-
-    private static IEnumerable<int> AllPids() => !OperatingSystem.IsLinux() ? []
-        : Directory.EnumerateDirectories("/proc")
-            .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
-            .Where(pid => pid > 1);
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 

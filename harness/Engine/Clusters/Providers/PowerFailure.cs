@@ -32,7 +32,9 @@ internal sealed class PowerFailure(Cluster cluster)
         {
             using var image = new DiskImage(life.Directory);
 
-            await (_ahead[node.Index] = OnOwnThread(() => CopyAhead(tree, life, image))).ConfigureAwait(false);
+            var ahead = OnOwnThread(() => CopyAhead(tree, life, image));
+            _ahead[node.Index] = ahead;
+            var others = await ahead.ConfigureAwait(false);
 
             // Nodes that lose their power together begin together, however much each has to copy.
             await Task.WhenAll(_ahead.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -41,6 +43,7 @@ internal sealed class PowerFailure(Cluster cluster)
                 () => OnOwnThread(() => CopyStopped(tree, watch, image)), cancel).ConfigureAwait(false);
             await Task.Delay(DiskFaults.TimeOf(fault[FaultKinds.Losing]), cancel).ConfigureAwait(false);
             Refuse(node, life, image);
+            RefuseShared(node, tree, life, others);
             var killed = await node.KillAsync(cancel).ConfigureAwait(false);
             isKilled = true;
             var random = new FaultRandom(cluster.Options.Seed + (ulong)fault.Id);
@@ -83,12 +86,28 @@ internal sealed class PowerFailure(Cluster cluster)
         }
     }
 
+    /// <summary>
+    /// A sidecar runs on, and its syncs are not held. A file that it writes only for a moment, as Sentinel does its
+    /// configuration, is no store's data.
+    /// </summary>
+    private static void RefuseShared(ClusterNode node, ProcessTree tree, WatchedLife life, List<OpenFile> earlier)
+    {
+        var still = OpenFile.WrittenByOthers(earlier.Select(file => file.Pid), tree, life);
+        if (still.Find(file => earlier.Exists(then => then.Stat.Identity == file.Stat.Identity)).Path is { } path)
+        {
+            throw new NodeControlException($"another process than {node.Name}, such as a sidecar, writes its file "
+                + $"{path} and would keep its power; start that program from the node's own command");
+        }
+    }
+
     /// <summary>Leaves little to the stop: the second pass catches up with what was written during the first.</summary>
-    private static bool CopyAhead(ProcessTree tree, WatchedLife life, DiskImage image)
+    /// <returns>The files that other processes write.</returns>
+    private static List<OpenFile> CopyAhead(ProcessTree tree, WatchedLife life, DiskImage image)
     {
         _ = image.Update(life.TakeSynced());
-        _ = tree.Look();
-        return image.Update(life.TakeSynced());
+        var others = OpenFile.WrittenByOthers(ProcessTree.AllPids(), tree, life);
+        _ = image.Update(life.TakeSynced());
+        return others;
     }
 
     /// <summary>
@@ -103,7 +122,7 @@ internal sealed class PowerFailure(Cluster cluster)
         {
             // A thread that waits within the kernel stops as soon as it comes back.
             var refusal = tree.Signal(UnixSignal.Stop);
-            while (!tree.Known.SelectMany(process => Numbered(process.Pid, "task"))
+            while (!tree.Known.SelectMany(process => OpenFile.Numbered(process.Pid, "task"))
                 .All(thread => ProcessStat.Read(thread)?.State is null or 'T' or 't' or 'D' or 'Z' or 'X'))
             {
                 if (refusal != 0 || Stopwatch.GetElapsedTime(begun) > StopTimeout)
@@ -135,22 +154,10 @@ internal sealed class PowerFailure(Cluster cluster)
     /// <summary>The files that it has open with O_SYNC or O_DSYNC. While syncs are held, it opens no more.</summary>
     private static List<FileStat> WrittenThrough(ProcessTree tree, WatchedLife life) =>
     [
-        .. (from process in tree.Known
-            from descriptor in Numbered(process.Pid, "fd")
-            let link = FormattableString.Invariant($"/proc/{process.Pid}/fd/{descriptor}")
-            let flags = ProcessStat.Text(process.Pid, FormattableString.Invariant($"fdinfo/{descriptor}")).Split('\n')
-                .FirstOrDefault(line => line.StartsWith("flags:", StringComparison.Ordinal))?.Split('\t')[^1]
-                ?? (Linux.Stat(link) is null ? "0"
-                    : throw new IOException("its open files cannot be inspected; the harness needs CAP_SYS_PTRACE"))
-            where (Convert.ToInt32(flags, 8) & Linux.DataSync) != 0
-                && life.Relative(new FileInfo(link).LinkTarget ?? "") is not null
-            select Linux.Stat(link, followsLink: true)).OfType<FileStat>().DistinctBy(stat => stat.Identity),
+        .. tree.Known.SelectMany(process => OpenFile.Of(process.Pid, life))
+            .Where(file => (file.Flags & Linux.DataSync) != 0)
+            .Select(file => file.Stat).DistinctBy(stat => stat.Identity),
     ];
-
-    /// <summary>The threads or descriptors of a process; none once it is gone.</summary>
-    private static IEnumerable<int> Numbered(int pid, string directory) =>
-        Linux.Entries(FormattableString.Invariant($"/proc/{pid}/{directory}"))
-            .Select(path => int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture));
 }
 
 /// <param name="Undone">What its disk lost.</param>

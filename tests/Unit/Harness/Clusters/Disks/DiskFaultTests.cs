@@ -70,6 +70,23 @@ public sealed class DiskFaultTests
         Assert.Equal(NodeState.Up, cluster[0].State);
     }
 
+    [Theory]
+    [InlineData(FileAccess.Write, true)]
+    [InlineData(FileAccess.Read, false)]
+    [Slow]
+    public async Task A_power_off_is_refused_where_another_process_writes_the_data(FileAccess access, bool isRefused)
+    {
+        using var nodes = Writing(Append + "; sync log; sleep 0.01");
+        await using var cluster = await StartAsync(nodes, FaultKinds.PowerOff);
+        using var held = File.OpenHandle(Path.Combine(nodes.DataOf(0), "log"), access: access);
+
+        var refusal = await Record.ExceptionAsync(
+            () => cluster.InjectAsync(Fault(FaultKinds.PowerOff, 100e6), 0, Cancel));
+
+        Assert.Equal(isRefused ? typeof(NodeControlException) : null, refusal?.GetType());
+        Assert.Equal(isRefused ? NodeState.Up : NodeState.Down, cluster[0].State);
+    }
+
     [Fact]
     [Slow]
     public async Task Syncs_are_slowed_and_then_failed_and_both_are_measured()

@@ -1,0 +1,56 @@
+using System.Globalization;
+using Testbed.Harness.Clusters.Processes;
+using static System.FormattableString;
+
+namespace Testbed.Harness.Clusters.Disks;
+
+/// <summary>A descriptor by which a process holds a file of a node's data directory.</summary>
+/// <param name="Path">Within the data directory.</param>
+internal readonly record struct OpenFile(int Pid, int Descriptor, string Path, FileStat Stat)
+{
+    /// <summary>Those of <c>open</c>; 0 once it is closed. Throws <see cref="IOException"/>.</summary>
+    public int Flags => Convert.ToInt32(
+        ProcessStat.Text(Pid, Invariant($"fdinfo/{Descriptor}")).Split('\n')
+            .FirstOrDefault(line => line.StartsWith("flags:", StringComparison.Ordinal))?.Split('\t')[^1] ?? "0",
+        8);
+
+    /// <summary>The threads or descriptors of a process; none once it is gone.</summary>
+    public static IEnumerable<int> Numbered(int pid, string directory) =>
+        Linux.Entries(Invariant($"/proc/{pid}/{directory}"))
+            .Select(path => int.Parse(System.IO.Path.GetFileName(path), CultureInfo.InvariantCulture));
+
+    /// <summary>Throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.</summary>
+    public static List<OpenFile> Of(int pid, WatchedLife life) =>
+    [
+        .. from descriptor in Numbered(pid, "fd")
+        let link = Invariant($"/proc/{pid}/fd/{descriptor}")
+        let path = life.Relative(new FileInfo(link).LinkTarget ?? Unreadable(link))
+        let stat = path is null ? null : Linux.Stat(link, followsLink: true)
+        where stat is { Kind: FileKind.Regular }
+        select new OpenFile(pid, descriptor, path, stat.Value),
+    ];
+
+    /// <summary>What processes outside a node's tree have open for writing, as far as this user may see.</summary>
+    public static List<OpenFile> WrittenByOthers(IEnumerable<int> pids, ProcessTree tree, WatchedLife life)
+    {
+        List<OpenFile> found = [];
+        foreach (var pid in pids.Except(tree.Look().Select(process => process.Pid)))
+        {
+            try
+            {
+                // Other nodes' containers have the same paths.
+                found.AddRange(Of(pid, life).Where(file => (file.Flags & Linux.AnyWrite) != 0
+                    && Linux.Stat(System.IO.Path.Combine(life.Directory, file.Path))?.Identity == file.Stat.Identity));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // Another user's, and so no sidecar.
+            }
+        }
+
+        return found;
+    }
+
+    private static string Unreadable(string link) => Linux.Stat(link) is null ? ""
+        : throw new IOException("its open files cannot be inspected; the harness needs CAP_SYS_PTRACE");
+}
