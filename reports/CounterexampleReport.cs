@@ -8,12 +8,27 @@ public static class CounterexampleReport
 {
     /// <summary>Writes the page; creates its directory when that is missing.</summary>
     /// <param name="counterexamples">What to draw; empty makes a page that says so.</param>
+    /// <param name="isolation">Of transactions: their anomalies are drawn instead.</param>
     public static void Write(
-        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path)
+        string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path,
+        IsolationFinding? isolation = null)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        File.WriteAllText(path, Render(title, verdict, counterexamples));
+        File.WriteAllText(path, isolation is null
+            ? Render(title, verdict, counterexamples) : Render(title, verdict, isolation));
     }
+
+    internal static string Render(string title, VerdictKind verdict, IsolationFinding isolation) => HtmlWriter.Write(
+        new Document("Anomalies", ChartNames.Sentence(IsolationText.Strongest(isolation)))
+        {
+            Subtitle = title, Word = verdict.Headline(), Look = Standing.LookOf(verdict),
+            Blocks =
+            [
+                .. isolation.Anomalies.Select(anomaly => new Section(
+                    $"{IsolationText.Counts([anomaly])} breaks {IsolationText.Of(anomaly.Breaks)}",
+                    [.. AnomalyBlocks.Of(anomaly)])),
+            ],
+        });
 
     internal static string Render(string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples)
     {

@@ -9,4 +9,7 @@ public enum HistoryModel : byte
 
     /// <summary>Texts: get, put, append, delete; absent is the empty text.</summary>
     Kv = 2,
+
+    /// <summary>Transactions of reads and appends on lists.</summary>
+    ListAppend = 3,
 }

@@ -1,6 +1,6 @@
 namespace Testbed.Checker;
 
-/// <summary>What a store may promise, in the order of reports. Each is about single keys.</summary>
+/// <summary>What a store may promise, in the order of reports: of single keys, then of transactions.</summary>
 public enum Promise
 {
     Linearizable,
@@ -19,6 +19,12 @@ public enum Promise
 
     /// <summary>The replicas agree in the end. Linearizability does not imply it: quorums hide differences.</summary>
     Converges,
+
+    // The levels of isolation, in their order.
+    ReadCommitted,
+    SnapshotIsolation,
+    Serializable,
+    StrictSerializable,
 }
 
 /// <summary>A set of promises.</summary>
@@ -33,7 +39,16 @@ public sealed record Promises
 
     public IEnumerable<Promise> All => Enum.GetValues<Promise>().Where(Has);
 
+    /// <summary>The strongest level among them; null: none is about transactions.</summary>
+    public Isolation? Isolation => All.Max(LevelOf);
+
     private int Made { get; init; }
+
+    public static Promise Of(Isolation level) => Promise.ReadCommitted + (int)level;
+
+    /// <summary>Null for a promise about single keys.</summary>
+    public static Isolation? LevelOf(Promise promise) =>
+        promise >= Promise.ReadCommitted ? (Isolation)(promise - Promise.ReadCommitted) : null;
 
     public bool Has(Promise promise) => (Made & (1 << (int)promise)) != 0;
 

@@ -110,6 +110,9 @@ internal sealed record ChartBlock(Chart Chart, string Note = "") : Block
     public bool HasTitle { get; init; } = true;
 }
 
+/// <summary>A picture of the cycle, with the sentences of its edges; only for pages.</summary>
+internal sealed record CycleBlock(AnomalyEntry Anomaly) : Block;
+
 /// <summary>Numbers to be seen at a glance; only pages have them.</summary>
 internal sealed record Tiles(IReadOnlyList<(string Name, string Value, string Context)> Items) : Block;
 

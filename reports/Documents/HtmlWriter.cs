@@ -63,6 +63,7 @@ internal static class HtmlWriter
         Listing listing => Element("pre", listing.Text),
         Table table => Write(table.Columns(Media.Page), table.RowCount),
         ChartBlock chart => Write(chart),
+        CycleBlock cycle => Write(cycle.Anomaly),
         Tiles tiles => "<div class=\"cards\">" + Each(tiles.Items, tile => "<div class=\"card\">"
             + Element("span", tile.Name) + Element("b", tile.Value) + Element("i", tile.Context) + "</div>")
                 + "</div>",
@@ -79,6 +80,12 @@ internal static class HtmlWriter
         + Element("b", chart.HasTitle ? chart.Chart.Title : "") + Element("p", chart.Note, "muted")
         + $"</figcaption>{SvgRenderer.Render(chart.Chart)}"
         + (ChartData.Json(chart.Chart) is { } data ? $"{DataTag}{data}</script>" : "") + "</figure>";
+
+    private static string Write(AnomalyEntry anomaly) => "<figure><figcaption>"
+        + Element("b", IsolationText.Title(anomaly))
+        + Element("p", "An arrow points to a transaction that must come later. No order satisfies them all.", "muted")
+        + $"</figcaption><div class=\"scroll\">{CycleSvg.Render(anomaly)}</div>"
+        + Write(new Paragraphs([.. IsolationText.Sentences(anomaly)], ParagraphStyle.Bullets)) + "</figure>";
 
     private static string Write(List<Column> all, int rows)
     {

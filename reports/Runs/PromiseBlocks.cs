@@ -9,6 +9,11 @@ public static class PromiseBlocks
     public static string Text(IReadOnlyList<PromiseFinding> promises, IReadOnlyList<StalenessRow> stale, int width) =>
         PlainWriter.Write(new Document("", "") { Blocks = [Promises(promises), Staleness(stale)] }, width)[1..];
 
+    /// <summary>The same for transactions, with the gravest anomaly.</summary>
+    public static string Text(IReadOnlyList<PromiseFinding> promises, IsolationFinding isolation, int width) =>
+        PlainWriter.Write(
+            new Document("", "") { Blocks = [Promises(promises), AnomalyBlocks.Of(isolation)] }, width)[1..];
+
     /// <summary>A table; in brief forms a few words where nothing is broken.</summary>
     internal static Section Promises(IReadOnlyList<PromiseFinding> findings)
     {
@@ -24,7 +29,7 @@ public static class PromiseBlocks
                     f => f.Held switch { true => Tone.Green, null => Tone.Muted, _ => Tone.Vermilion })
                 .Text("found", f => f.Found) with { In = isBrief ? Media.Page : Media.All },
             Section.Appendix("The smallest example of each", new LabelledList(
-                [.. findings.Where(f => f.Example is not null)
+                [.. findings.Where(f => f.Example is not null && Checker.Promises.LevelOf(f.Promise) is null)
                     .Select(f => new Labelled(PromiseText.Of(f), f.Example!))])));
     }
 

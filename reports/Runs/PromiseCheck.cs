@@ -14,8 +14,15 @@ public sealed class PromiseCheck
     public PromiseCheck(HistoryCheck check, Promises promises, ReplicaComparison? replicas, string? whyNotReadBack)
     {
         (this.check, this.promises) = (check, promises);
-        Findings = [.. Enum.GetValues<Promise>().Select(promise =>
+        IEnumerable<Promise> fitting =
+            Enum.GetValues<Promise>().Where(promise => Promises.LevelOf(promise).HasValue == (Isolation is not null));
+        Findings = [.. fitting.Select(promise =>
         {
+            if (Promises.LevelOf(promise) is { } level)
+            {
+                return Level(level, Isolation!);
+            }
+
             (bool? held, string found) = promise switch
             {
                 Promise.Linearizable => Linearizable(),
@@ -33,6 +40,9 @@ public sealed class PromiseCheck
     }
 
     public IReadOnlyList<PromiseFinding> Findings { get; }
+
+    /// <summary>Null where there are no transactions. With them only the isolation levels are judged.</summary>
+    public IsolationFinding? Isolation => check.Isolation;
 
     /// <summary>The promises that were made and broken.</summary>
     public IReadOnlyList<PromiseFinding> Broken { get; }
@@ -57,7 +67,8 @@ public sealed class PromiseCheck
     ];
 
     /// <summary>The one example that a summary shows.</summary>
-    public string? Example => (check.CorruptReads > 0 ? ExampleOf(Promise.Linearizable)?.Explanation : null)
+    public string? Example => Isolation is not null ? Findings[^1].Example
+        : (check.CorruptReads > 0 ? ExampleOf(Promise.Linearizable)?.Explanation : null)
         ?? (Broken is [var first, ..] ? first.Example : Counterexamples.FirstOrDefault()?.Violation.Explanation);
 
     public static string? WhyNotReadBack(ReadBackMetrics? read) => read switch
@@ -69,23 +80,54 @@ public sealed class PromiseCheck
 
     /// <summary>The gravest kind of anomaly that there is, with its number.</summary>
     public string Anomalies() =>
-        check.Result.Counts.LostWrites > 0 ? Lost()
+        Isolation is not null ? $"{Findings[^1].Found}; {IsolationText.Strongest(Isolation)}"
+        : check.Result.Counts.LostWrites > 0 ? Lost()
         : check.Result.Counts.StaleReads > 0 ? Stale()
         : Findings.First(finding => finding.Held == false).Found;
 
     /// <param name="store">What the sentence calls it.</param>
     public string WhyBroken(string store) => Broken[0].Promise == Promise.Linearizable
         ? "the history is not linearizable"
+        : Isolation is not null
+        ? $"{store} broke its promise of {PromiseText.Of(Broken[^1])}: {Broken[^1].Found}; "
+            + IsolationText.Strongest(Isolation)
         : $"{store} broke its promise of "
             + string.Join(" and of ", Broken.Select(one => $"{PromiseText.Of(one)} ({one.Found})"));
 
     /// <summary>Why the anomalies break no promise.</summary>
     public string WhyNotBroken(string store)
     {
+        if (Isolation is not null)
+        {
+            return $"{store} promises " + (promises.Isolation is { } level ? IsolationText.Of(level) : "none");
+        }
+
         string kept = string.Join(", ", Findings.Where(one => one is { IsPromised: true, Held: true }).Select(PromiseText.Of));
         return $"{store} does not promise "
             + (check.Verdict == VerdictKind.Invalid ? "linearizability" : "that replicas converge")
             + (kept.Length == 0 ? "" : $", and kept what it promises: {kept}");
+    }
+
+    /// <summary>What holds of a history without anomalies.</summary>
+    public string WhyValid(string store)
+    {
+        PromiseFinding strongest = Isolation is null ? Findings[0] : Findings[^1];
+        string things = Isolation is null ? "operations" : "transactions";
+        return $"all {Units.Count(check.Result.Counts.Operations)} {things} are {PromiseText.Of(strongest)}"
+            + (strongest.IsPromised ? "" : $", which {store} does not promise");
+    }
+
+    /// <summary>A level is promised with any stronger one, and its example is the gravest anomaly.</summary>
+    private PromiseFinding Level(Isolation level, IsolationFinding found)
+    {
+        AnomalyEntry[] breaking = [.. found.Anomalies.Where(anomaly => anomaly.Breaks <= level)];
+        (bool? held, string why) = breaking.Length > 0 ? (false, IsolationText.Counts(breaking))
+            : found.Strongest >= level ? (true, "")
+            : ((bool?)null, check.Missing ?? "the history has no invocations, so nothing is known of real time");
+        return new PromiseFinding(Promises.Of(level), promises.Isolation >= level, held, why)
+        {
+            Example = breaking is [var gravest, ..] ? IsolationText.Example(gravest) : null,
+        };
     }
 
     private (bool?, string) Linearizable() => check.Verdict switch

@@ -20,7 +20,7 @@ internal static class RunDocument
             Remarks = findings.Shortened is { } shortened ? [shortened] : [],
             Blocks =
             [
-                new Section(
+                summary.Isolation is { } isolation ? AnomalyBlocks.Of(isolation) : new Section(
                     "Counterexample", new Listing("counterexample", summary.Check.Counterexample ?? ""),
                     new LinkList(Has(run, "checks/timeline.html")
                         ? [("Counterexamples as timelines", "../checks/timeline.html")] : [])),
@@ -225,9 +225,10 @@ internal static class RunDocument
         ];
         return new LabelledList(
             new Labelled("checked",
-                $"{Units.Count(check.Operations, "operation")} on {Units.Count(check.Keys, "key")} "
-                + $"in {Units.Seconds(check.CheckSeconds)}: "
-                + (summary.Promises is [{ Held: false, IsPromised: false }, ..]
+                Units.Count(check.Operations, summary.Isolation is null ? "operation" : "transaction")
+                + $" on {Units.Count(check.Keys, "key")} in {Units.Seconds(check.CheckSeconds)}: "
+                + (summary.Isolation is { } found ? IsolationText.Strongest(found)
+                    : summary.Promises is [{ Held: false, IsPromised: false }, ..]
                     || summary is { Promises: [], Verdict: VerdictKind.Found } ? "not linearizable" : check.Result)),
             new Labelled("writes", [.. writes.OfType<string>()]),
             new Labelled("syncs", summary.Syncs is { } syncs ? [Sentence(syncs)] : []),

@@ -47,13 +47,16 @@ public static class SummaryForms
         return
         [
             new JUnitCase(
-                suite, "history is linearizable", summary.MeasuredNs / 1e9,
+                suite, summary.Isolation is null ? "history is linearizable" : "transactions are isolated",
+                summary.MeasuredNs / 1e9,
                 summary.Verdict.Counts() ? null : standing,
 
                 // What a store never promised fails nobody, but it did not hold either.
                 isValid ? null : standing)
             {
-                Output = isValid ? standing : summary.Check.Counterexample,
+                Output = isValid ? standing
+                    : summary.Isolation is not { } isolation ? summary.Check.Counterexample
+                    : $"{IsolationText.Strongest(isolation)}\n{summary.Check.Counterexample}".TrimEnd(),
             },
             .. summary.Limits.Select(threshold => new JUnitCase(
                 suite, threshold.Limit, 0, threshold.IsMet == false ? $"missed: {threshold.Found}" : null,

@@ -24,6 +24,14 @@ public static class PromiseText
     public static string Of(Promises promises) =>
         string.Join(", ", promises.All.Select(one => Of(one, promises.MaxStalenessNanos)).DefaultIfEmpty(Nothing));
 
+    /// <summary>Why one of the promises cannot be held against what is checked; null: all can.</summary>
+    /// <param name="remedy">The option that brings transactions.</param>
+    public static string? WhyUnfit(Promises promises, bool hasTransactions, string remedy) =>
+        promises.All.Where(one => Promises.LevelOf(one).HasValue != hasTransactions).Select(one => hasTransactions
+            ? $"{Of(one)} is a promise about single keys; transactions are held to one of "
+                + string.Join(", ", Enum.GetValues<Isolation>().Select(IsolationText.Of))
+            : $"{Of(one)} is a promise about transactions, and there are none; it needs {remedy}").FirstOrDefault();
+
     /// <summary>Reads promises with commas or line breaks between; throws <see cref="FormatException"/>.</summary>
     /// <param name="hint">Says which of some names was probably meant, or nothing.</param>
     public static Promises Parse(string text, Func<string, IEnumerable<string>, string> hint)

@@ -28,6 +28,13 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// <summary>The first read of each node whose value was corrupt, or never written to its key.</summary>
     public IReadOnlyList<Violation> WrongData { get; init; } = [];
 
+    /// <summary>Null unless the history is one of transactions. No level holds where a part is missing.</summary>
+    public IsolationFinding? Isolation
+    {
+        get => field is not null && Missing is not null ? field with { Strongest = null } : field;
+        init;
+    }
+
     public string? Form { get; init; }
 
     /// <summary>Events of a nemesis, which are no operations.</summary>
@@ -57,15 +64,18 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         };
         try
         {
-            return Run(history.Operations, corruptReads, options, history.Phases) with
+            var check = history.Transactions is { } transactions
+                ? IsolationCheck.Run(transactions, history.Texts, corruptReads, cancel)
+                : Run(history.Operations, corruptReads, options, history.Phases);
+            return check with
             {
                 Truncated = history.Truncated,
                 Form = history.Form,
                 PassedOver = history.PassedOver,
-                Missing = history.Operations.Count == 0
+                Missing = check.Result.Counts.Operations == 0
                     ? "the history has no operations" + (history.Truncated ? " before it is cut off" : "")
                     : history.Truncated ? "the history is cut off; only what comes before was checked"
-                    : null,
+                    : check.Missing,
             };
         }
         catch (Exception e) when (e is OutOfMemoryException or AggregateException
@@ -74,7 +84,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
             })
         {
             throw new ResultsException(
-                OperationList.DoesNotFit("The history", history.Operations.Count, share: 1), e);
+                OperationList.DoesNotFit("The history", history.Operations.Count, share: 1, history.Transactions), e);
         }
     }
 
@@ -155,7 +165,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
             .Where(o => keys.Contains(o.Key) && o.InvokeNanos < nanos
                 && (o.CompleteNanos < nanos || o.Kind != HistoryKind.Read))
             .Select(o => o.CompleteNanos < nanos ? o : o with { Outcome = Outcome.Unknown })];
-        return history with { Operations = before };
+        return history with { Operations = before, Transactions = history.Transactions?.Before(nanos) };
     }
 
     public CheckMetrics ToMetrics() => new(
@@ -178,6 +188,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         ViolationCount = Result.Counts.Violations,
         Missing = Missing,
         Staleness = Staleness,
+        Isolation = Isolation,
         Violations = [.. Result.Violations.Select(v => ViolationEntry.From(v, Texts))],
     };
 }

@@ -24,11 +24,13 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     private ReadOnlySpan<byte> _schema;
     private ReadOnlySpan<byte> _initial;
     private ReadOnlySpan<byte> _unit;
+    private ReadOnlySpan<byte> _model;
     private string? _result;
 
     /// <summary>True when the line describes the history and is no event.</summary>
     public readonly bool IsHeader =>
-        !_schema.IsEmpty || (_process.IsEmpty && _type.IsEmpty && !(_initial.IsEmpty && _unit.IsEmpty));
+        !_schema.IsEmpty
+        || (_process.IsEmpty && _type.IsEmpty && !(_initial.IsEmpty && _unit.IsEmpty && _model.IsEmpty));
 
     /// <summary>True for an event of what disturbs the system under test: no operation.</summary>
     public readonly bool IsNemesis =>
@@ -86,6 +88,10 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         {
             _unit = JsonFields.Next(ref reader, _line);
         }
+        else if (reader.ValueTextEquals("model"u8))
+        {
+            _model = JsonFields.Next(ref reader, _line);
+        }
         else
         {
             foreach (var name in ResultNames)
@@ -105,6 +111,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             throw new FormatException($"schema is '{schema}', this version reads '{HistoryLine.Schema}'");
         }
 
+        values.TakeModel(_model);
         if (!_unit.IsEmpty)
         {
             values.TakeUnit(Word(_unit, "time_unit"));
@@ -122,6 +129,11 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     /// </summary>
     public readonly HistoryEvent ToEvent(IReadOnlyDictionary<int, HistoryEvent>? open)
     {
+        if (values.Transactions is { } transactions)
+        {
+            return ToTransaction(transactions, open);
+        }
+
         var process = Process();
         var type = Type();
         var invocation = default(HistoryEvent);
@@ -138,9 +150,24 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         var (identity, expected) = Values(type, kind, value);
         return new HistoryEvent(process, type, kind, key, identity, Time())
         {
-            Expected = expected, Session = Session(), Node = Node(),
+            Expected = expected, Session = Session(), Node = Node(_node),
             IsCorrupt = type == HistoryEventType.Fail && _error.SequenceEqual("\"corrupt\""u8),
         };
+    }
+
+    /// <summary>Its steps say what it is, so 'f' is not asked. Examples for Elle leave out the process, too.</summary>
+    private readonly HistoryEvent ToTransaction(
+        TransactionLines transactions, IReadOnlyDictionary<int, HistoryEvent>? open)
+    {
+        var (process, type) = (IsMissing(_process) ? 0 : Process(), Type());
+
+        // What did not end well may give a reason in place of the steps.
+        if (type is HistoryEventType.Invoke or HistoryEventType.Ok || open?.ContainsKey(process) != true)
+        {
+            transactions.Read(_value, type);
+        }
+
+        return new HistoryEvent(process, type, default, 0, 0, Time()) { Node = Node(_node) };
     }
 
     // Other tools have fields of these names, too, which were always ignored: no form of them is an error.
@@ -148,8 +175,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         : int.TryParse(_session, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : values.Texts.Process(Encoding.UTF8.GetString(_session).Trim('"'));
 
-    private readonly byte? Node() =>
-        byte.TryParse(_node.Trim("\"n"u8), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+    public static byte? Node(ReadOnlySpan<byte> name) =>
+        byte.TryParse(name.Trim("\"n"u8), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && number < byte.MaxValue ? number : null;
 
     private static bool IsMissing(ReadOnlySpan<byte> json) => json is [] or [(byte)'n', ..];

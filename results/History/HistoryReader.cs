@@ -13,6 +13,9 @@ namespace Testbed.Results;
 /// <param name="Open">Operations that had no completion.</param>
 public sealed record History(IReadOnlyList<HistoryOperation> Operations, bool Truncated, int Open)
 {
+    /// <summary>Of the model list-append, which has no <see cref="Operations"/>; else null.</summary>
+    public TransactionHistory? Transactions { get; init; }
+
     /// <summary>Values that are neither identities nor plain numbers.</summary>
     public HistoryTexts Texts { get; init; } = new();
 
@@ -33,6 +36,12 @@ public sealed record History(IReadOnlyList<HistoryOperation> Operations, bool Tr
     /// <summary>Why it proves nothing even if it is linearizable; null: it does.</summary>
     public string? WhyNoProof()
     {
+        if (Transactions is { } all)
+        {
+            return SuccessRule.WhyNoProof([("transaction", all.Count, all.CountOf(Outcome.Ok))])
+                ?? (all.HasReads ? null : "no committed transaction read a list");
+        }
+
         var kinds = Enum.GetValues<HistoryKind>()
             .Select(kind => (Name: HistoryNames.Of(kind), Tried: 0L, Succeeded: 0L)).ToArray();
         foreach (var operation in Operations)
@@ -70,6 +79,7 @@ public sealed class HistoryReader
     private readonly HistoryRecords _records;
     private readonly HistoryModel _model;
     private readonly HistoryValues _values;
+    private bool? _hasInvocations;
     private long _passedOver;
     private long _events;
     private long _latest = long.MinValue;
@@ -127,7 +137,8 @@ public sealed class HistoryReader
         catch (OutOfMemoryException e) when ((share = ShareRead(stream)) >= 0)
         {
             var count = reader?._operations.Count ?? 0;
-            throw new ResultsException(OperationList.DoesNotFit(name, count, share), e);
+            throw new ResultsException(
+                OperationList.DoesNotFit(name, count, share, reader?._values.Transactions?.History), e);
         }
         catch (IOException e)
         {
@@ -141,8 +152,21 @@ public sealed class HistoryReader
 
     private History ToHistory(bool truncated, string? initial)
     {
+        var transactions = _values.Transactions;
+        if (transactions is not null && (initial is not null || _values is not { Initial.Count: 0, InitialForAll: 0 }))
+        {
+            throw new ResultsException("In the model list-append every list begins empty; give no initial value.");
+        }
+
         foreach (var invocation in _open.Values.OrderBy(e => e.TimeNanos))
         {
+            if (transactions is not null)
+            {
+                transactions.End(new Transaction(
+                    invocation.Process, invocation.TimeNanos, _latest, Outcome.Unknown, invocation.Node));
+                continue;
+            }
+
             _operations.Add(new HistoryOperation(
                 invocation.Process, invocation.Kind, invocation.Key, invocation.Value, invocation.TimeNanos,
                 Math.Max(_latest, invocation.TimeNanos), Outcome.Unknown)
@@ -154,6 +178,7 @@ public sealed class HistoryReader
         _values.Texts.CountsEvents = _values.HaveTimes == false;
         return new History(_operations, truncated, _open.Count)
         {
+            Transactions = transactions?.History,
             Texts = _values.Texts,
             InitialValues = _values.Initial,
             InitialForAll = initial is not null ? _values.Parse(initial) : _values.InitialForAll,
@@ -164,7 +189,17 @@ public sealed class HistoryReader
 
     private void Take(ReadOnlySpan<byte> record)
     {
-        if (_values is { NanosPerUnit: 1, HaveKeys: not false, HaveTimes: not false }
+        if (_values.Transactions is { } transactions)
+        {
+            if (_values is { NanosPerUnit: 1, HaveTimes: { } hasTimes }
+                && TransactionScan.TryRead(record, transactions.Steps, hasTimes, out var usual))
+            {
+                _events++;
+                Pair(usual with { TimeNanos = Time(usual.TimeNanos) });
+                return;
+            }
+        }
+        else if (_values is { NanosPerUnit: 1, HaveKeys: not false, HaveTimes: not false }
             && HistoryLineScan.TryRead(record, _model, out var ours))
         {
             _values.HaveKeys = true;
@@ -211,6 +246,16 @@ public sealed class HistoryReader
     private void Pair(in HistoryEvent e)
     {
         _latest = Math.Max(_latest, e.TimeNanos);
+        var transactions = _values.Transactions;
+        if (transactions is not null && !(_hasInvocations ??= e.Type == HistoryEventType.Invoke))
+        {
+            // Completions alone are enough for all levels but the strict one.
+            transactions.End(e.Type != HistoryEventType.Invoke
+                ? new Transaction(e.Process, long.MinValue, e.TimeNanos, e.Outcome, e.Node)
+                : throw new FormatException("here is an invocation, and the transactions before it had none"));
+            return;
+        }
+
         if (e.Type == HistoryEventType.Invoke)
         {
             if (!_open.TryAdd(e.Process, e))
@@ -219,6 +264,7 @@ public sealed class HistoryReader
                     $"process {Process(e)} begins an operation before its last one ended");
             }
 
+            transactions?.Begin(e.Process);
             return;
         }
 
@@ -236,6 +282,17 @@ public sealed class HistoryReader
         if (e.TimeNanos < invocation.TimeNanos)
         {
             throw new FormatException($"process {Process(e)} ends an operation before its invocation's time");
+        }
+
+        if (transactions is not null)
+        {
+            var node = e.Node ?? invocation.Node;
+            if (!transactions.End(new Transaction(e.Process, invocation.TimeNanos, e.TimeNanos, e.Outcome, node)))
+            {
+                throw new FormatException($"process {Process(e)} ends a transaction with other steps than it began");
+            }
+
+            return;
         }
 
         if (e is { Type: HistoryEventType.Ok, Kind: HistoryKind.Write or HistoryKind.Cas } && e.Value != 0

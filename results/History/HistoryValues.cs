@@ -27,6 +27,9 @@ internal sealed class HistoryValues(HistoryModel model)
     /// <summary>True when the empty text means absent.</summary>
     public bool EmptyIsAbsent => model == HistoryModel.Kv;
 
+    /// <summary>Null unless the model is list-append.</summary>
+    public TransactionLines? Transactions => model == HistoryModel.ListAppend ? field ??= new(this) : null;
+
     public long NanosPerUnit { get; private set; } = 1;
 
     /// <summary>
@@ -60,6 +63,7 @@ internal sealed class HistoryValues(HistoryModel model)
             "delete" => HistoryKind.Delete,
             "cas" => HistoryKind.Cas,
             "append" => HistoryKind.Append,
+            "txn" => throw new FormatException("'f' is 'txn': transactions need --model list-append"),
             _ => throw new FormatException($"'f' is '{name}', it must be read, write, delete, cas or append"),
         };
         var fits = kind switch
@@ -152,6 +156,15 @@ internal sealed class HistoryValues(HistoryModel model)
         {
             var key = Key(reader.GetString()!);
             _initial[key] = Value(JsonFields.Next(ref reader, json));
+        }
+    }
+
+    /// <summary>The first line's <c>model</c>, which stands in for the default one.</summary>
+    public void TakeModel(ReadOnlySpan<byte> json)
+    {
+        if (model == HistoryModel.CasRegister && HaveTimes is null && json.SequenceEqual("\"list-append\""u8))
+        {
+            model = HistoryModel.ListAppend;
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class OperationList : IReadOnlyList<HistoryOperation>
     /// </summary>
     private const int BytesEach = 68;
 
+    private const int BytesPerTransaction = 400;
     private const int BlockLength = 1 << 12;
     private const int BlocksBetweenLooks = 256;
     private readonly List<HistoryOperation[]> _blocks = [];
@@ -30,14 +31,16 @@ internal sealed class OperationList : IReadOnlyList<HistoryOperation>
     /// What to tell whose history does not fit; <paramref name="share"/> is how much of it was read, 0 when
     /// that is not known.
     /// </summary>
-    public static string DoesNotFit(string name, long count, double share)
+    public static string DoesNotFit(string name, long count, double share, TransactionHistory? transactions = null)
     {
+        (count, var each, var things) = transactions is null
+            ? (count, BytesEach, "operations") : (transactions.Count, BytesPerTransaction, "transactions");
         var millions = count / 1e6 / (share > 0 ? share : 1);
         var here = AvailableBytes / 1e9;
-        var needed = Math.Max(here, millions * BytesEach / 1e3);
+        var needed = Math.Max(here, millions * each / 1e3);
         return string.Create(CultureInfo.InvariantCulture,
             $"{name} does not fit into the {here:F1} GB of memory here: its "
-            + $"{(share > 0 ? "about" : "more than")} {millions:F1} million operations need "
+            + $"{(share > 0 ? "about" : "more than")} {millions:F1} million {things} need "
             + $"{needed:F1} GB or more.");
     }
 

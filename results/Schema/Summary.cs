@@ -50,6 +50,10 @@ public sealed record Summary
 
     public IReadOnlyList<StalenessRow> Staleness { get => field ?? []; init; }
 
+    /// <summary>Only of a run with transactions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IsolationFinding? Isolation { get; init; }
+
     /// <summary>
     /// How much of what was written could be read in the end; null when the run did not get so far.
     /// </summary>

@@ -34,6 +34,10 @@ public sealed record VerdictFile
     public IReadOnlyList<PromiseFinding> Promises { get => field ?? []; init; }
 
     public IReadOnlyList<StalenessRow> Staleness { get => field ?? []; init; }
+
+    /// <summary>Only of transactions; the result is then of strict serializability.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IsolationFinding? Isolation { get; init; }
 }
 
 public sealed record ViolationEntry(

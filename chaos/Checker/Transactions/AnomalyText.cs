@@ -3,10 +3,7 @@ using System.Globalization;
 namespace Testbed.Checker;
 
 /// <summary>Puts an anomaly into words. Its transactions are called T1, T2 and so on, in the anomaly's order.</summary>
-/// <param name="keyName">What the store or the file calls a key.</param>
-/// <param name="valueName">The same for a value.</param>
-public sealed class AnomalyText(
-    TransactionHistory history, Anomaly anomaly, Func<long, string> keyName, Func<long, string> valueName)
+public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly anomaly, HistoryTexts texts)
 {
     private const int MaxShownValues = 12;
 
@@ -18,7 +15,7 @@ public sealed class AnomalyText(
         AnomalyKind.IncompatibleOrder => "two reads contradict each other",
         AnomalyKind.SkippedAppend => "a transaction's appends are not in its order",
         AnomalyKind.Internal => "a read contradicts its own transaction",
-        AnomalyKind.G0 => "transactions overwrote each other",
+        AnomalyKind.G0 => "transactions wrote in different orders",
         AnomalyKind.G1a => "a read saw an aborted transaction",
         AnomalyKind.G1b => "a read saw half of a transaction",
         AnomalyKind.G1c => "transactions saw each other's writes",
@@ -26,45 +23,60 @@ public sealed class AnomalyText(
         AnomalyKind.GSingle => "a transaction missed a write of one that it depends on",
         AnomalyKind.GNonadjacent => "transactions saw writes in different orders",
         AnomalyKind.G2Item => "transactions missed each other's writes",
-        _ => "every order that explains the reads puts a transaction before one that had ended when it began",
+        _ => "the order of the transactions contradicts real time",
     };
 
     /// <summary>One sentence for each edge of a cycle; or else the one that says what is wrong.</summary>
     public IReadOnlyList<string> Sentences =>
         anomaly.Cycle.Count > 0 ? [.. anomaly.Cycle.Select(Sentence)] : [Contradiction()];
 
-    public string Name(int transaction) =>
-        string.Create(CultureInfo.InvariantCulture, $"T{anomaly.Transactions.TakeWhile(t => t != transaction).Count() + 1}");
+    public static string Name(int place) => string.Create(CultureInfo.InvariantCulture, $"T{place + 1}");
 
-    /// <summary>Such as <c>read x [1 2]</c> and <c>append x 3</c>.</summary>
+    /// <summary>A key or a value, as the history calls it.</summary>
+    public string Word(long number) =>
+        HistoryTexts.Printable(texts.Keys.NameOf(number) ?? number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Such as <c>read key x: [1 2]</c> and <c>append 3 to key x</c>.</summary>
     public IReadOnlyList<string> Steps(int transaction) =>
     [
         .. history.Describe(transaction).Select(step => step.IsRead
-            ? $"read {keyName(step.Key)} {List(step.Values)}"
-            : $"append {keyName(step.Key)} {valueName(step.Values[0])}"),
+            ? $"read {Key(step.Key)}: {List(step.Values)}" : $"append {Word(step.Values[0])} to {Key(step.Key)}"),
     ];
+
+    /// <summary>Which steps of its two transactions make an edge; -1 for real time.</summary>
+    public (int From, int To) StepsOf(Dependency edge)
+    {
+        return (Find(edge.From, DependencyKind.ReadWrite, edge.Before),
+            Find(edge.To, DependencyKind.WriteRead, edge.After));
+
+        int Find(int transaction, DependencyKind reads, long? last) => edge.Kind == DependencyKind.Realtime ? -1
+            : history.Describe(transaction).ToList().FindIndex(step => step.Key == edge.Key
+                && step.IsRead == (edge.Kind == reads) && (step.Values is [.., var end] ? end == last : last is null));
+    }
+
+    private string Key(long key) => "key " + Word(key);
 
     private string List(IReadOnlyList<long> values) =>
         $"[{(values.Count > MaxShownValues ? "... " : "")}"
-        + $"{string.Join(' ', values.TakeLast(MaxShownValues).Select(valueName))}]";
+        + $"{string.Join(' ', values.TakeLast(MaxShownValues).Select(Word))}]";
 
-    private string Sentence(Dependency edge)
+    private string Sentence(Dependency edge, int place)
     {
-        var (first, second) = (Name(edge.From), Name(edge.To));
+        var (first, second) = (Name(place), Name((place + 1) % anomaly.Cycle.Count));
+        var (key, value) = (Key(edge.Key), Word(edge.After));
         return $"{first} comes before {second}: " + edge.Kind switch
         {
             DependencyKind.Realtime => $"it had committed when {second} began.",
-            DependencyKind.WriteWrite => $"it appended {valueName(edge.Before!.Value)} to {keyName(edge.Key)}, "
-                + $"and {second} appended {valueName(edge.After)} after that.",
-            DependencyKind.WriteRead =>
-                $"it appended {valueName(edge.After)} to {keyName(edge.Key)}, and {second} read that.",
-            _ => $"it read {keyName(edge.Key)} without the {valueName(edge.After)} that {second} appended.",
+            DependencyKind.WriteWrite =>
+                $"it appended {Word(edge.Before!.Value)} to {key}, and {second} appended {value} after that.",
+            DependencyKind.WriteRead => $"it appended {value} to {key}, and {second} read that.",
+            _ => $"it read {key} without the {value} that {second} appended.",
         };
     }
 
     private string Contradiction()
     {
-        var (key, value, other) = (keyName(anomaly.Key), valueName(anomaly.Value), Name(anomaly.Transactions[^1]));
+        var (key, value, other) = (Key(anomaly.Key), Word(anomaly.Value), Name(anomaly.Transactions.Count - 1));
         return anomaly.Kind switch
         {
             AnomalyKind.GarbageRead => $"T1 read {value} in {key}, which no transaction appended.",

@@ -52,7 +52,9 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
     {
         (_rule, _stepsLeft) = (rule, MaxShorteningSteps);
         Array.Clear(_marks);
-        for (var node = 0; node < graph.Count; node++)
+
+        // From the last, since most edges lead to later nodes: then the path stays short.
+        for (var node = graph.Count - 1; node >= 0; node--)
         {
             cancel.ThrowIfCancellationRequested();
             if (_marks[node * States] == 0 && ComponentsFrom(node * States) is { } components)

@@ -10,6 +10,7 @@ namespace Testbed.Checker;
 internal sealed class DependencyGraph
 {
     private const int KindBits = 2;
+    private const int KindMask = (1 << KindBits) - 1;
 
     private readonly int[] _transactions;
     private readonly int[] _firstAfter;
@@ -17,7 +18,7 @@ internal sealed class DependencyGraph
     private readonly int[] _edges;
 
     /// <param name="dependencies">All but those of real time; transactions by their numbers in the history.</param>
-    public DependencyGraph(TransactionHistory history, List<(int From, int To, DependencyKind Kind)> dependencies)
+    public DependencyGraph(TransactionHistory history, List<(int From, int Edge)> dependencies)
     {
         _transactions = [.. Enumerable.Range(0, history.Count)];
         long[] begins = [.. _transactions.Select(number => history[number].InvokeNanos)];
@@ -33,7 +34,7 @@ internal sealed class DependencyGraph
         }
 
         _firstEdges = new int[Count + 1];
-        foreach (var (from, _, _) in CollectionsMarshal.AsSpan(dependencies))
+        foreach (var (from, _) in CollectionsMarshal.AsSpan(dependencies))
         {
             _firstEdges[nodes[from]]++;
         }
@@ -44,13 +45,15 @@ internal sealed class DependencyGraph
         }
 
         _edges = new int[dependencies.Count];
-        foreach (var (from, to, kind) in CollectionsMarshal.AsSpan(dependencies))
+        foreach (var (from, edge) in CollectionsMarshal.AsSpan(dependencies))
         {
-            _edges[--_firstEdges[nodes[from]]] = (nodes[to] << KindBits) | (int)kind;
+            _edges[--_firstEdges[nodes[from]]] = Pack(nodes[edge >> KindBits], (DependencyKind)(edge & KindMask));
         }
     }
 
     public int Count => _transactions.Length;
+
+    public static int Pack(int to, DependencyKind kind) => (to << KindBits) | (int)kind;
 
     public int TransactionAt(int node) => _transactions[node];
 
@@ -62,7 +65,7 @@ internal sealed class DependencyGraph
     public (int To, DependencyKind Kind) Edge(int node, int index)
     {
         var edge = _edges[_firstEdges[node] + index];
-        return (edge >> KindBits, (DependencyKind)(edge & ((1 << KindBits) - 1)));
+        return (edge >> KindBits, (DependencyKind)(edge & KindMask));
     }
 
     // Gallops, since the answer is near: a search of the whole would miss the cache at every step.

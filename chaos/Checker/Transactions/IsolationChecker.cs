@@ -1,6 +1,6 @@
 namespace Testbed.Checker;
 
-/// <summary>Which isolation levels a history of list-append transactions keeps, and the anomalies that it has.</summary>
+/// <summary>Which isolation levels a history of list-append transactions keeps, and its anomalies.</summary>
 /// <remarks>
 /// It never accuses a correct store. It finds every violation too, but for one case: under snapshot isolation, two
 /// concurrent appends to a list that no read has seen. A last read of every list leaves none.
@@ -12,7 +12,8 @@ public static class IsolationChecker
         ArgumentNullException.ThrowIfNull(history);
         SortedDictionary<AnomalyKind, AnomalyTally> found = [];
         var order = new ListOrder(history);
-        var graph = Infer(history, order, Report, cancel);
+        var counts = new CheckCounts { Operations = history.Count, Keys = history.KeyCount };
+        var graph = Infer(history, order, Report, ref counts, cancel);
         var search = new CycleSearch(graph, cancel);
 
         // Where the widest rule finds nothing, as for any correct store, the others need not be asked.
@@ -33,7 +34,7 @@ public static class IsolationChecker
                     // One that a narrower rule allows too is counted there.
                     if (Classify(cycle) is var (kind, narrowest) && narrowest == rule)
                     {
-                        Report(new Anomaly(kind, [.. cycle.Select(edge => edge.From)]) { Cycle = cycle });
+                        Report(new IsolationAnomaly(kind, [.. cycle.Select(edge => edge.From)]) { Cycle = cycle });
                     }
                 }
             }
@@ -41,22 +42,26 @@ public static class IsolationChecker
 
         return new IsolationResult(
             [.. found.Values.Select(tally => tally with { Example = WithReasons(tally.Example, history, order) })],
-            order.Undecided);
+            order.Undecided, counts);
 
-        void Report(Anomaly anomaly) => found[anomaly.Kind] = found.TryGetValue(anomaly.Kind, out var tally)
-            ? new(tally.Count + 1, anomaly.Cycle.Count < tally.Example.Cycle.Count ? anomaly : tally.Example)
+        void Report(IsolationAnomaly anomaly) => found[anomaly.Kind] = found.TryGetValue(anomaly.Kind, out var tally)
+            ? new(tally.Count + 1, Rank(anomaly).CompareTo(Rank(tally.Example)) < 0 ? anomaly : tally.Example)
             : new(1, anomaly);
+
+        static (int, int) Rank(IsolationAnomaly anomaly) => (anomaly.Transactions.Count, anomaly.Transactions[0]);
     }
 
     private static DependencyGraph Infer(
-        TransactionHistory history, ListOrder order, Action<Anomaly> report, CancellationToken cancel)
+        TransactionHistory history, ListOrder order, Action<IsolationAnomaly> report, ref CheckCounts counts,
+        CancellationToken cancel)
     {
-        List<(int, int, DependencyKind)> edges = new(history.Steps.Length * 2);
-        Action<Dependency> depend = edge => edges.Add((edge.From, edge.To, edge.Kind));
+        List<(int, int)> edges = new(history.Steps.Length * 2);
+        Action<Dependency> depend = edge => edges.Add((edge.From, DependencyGraph.Pack(edge.To, edge.Kind)));
         for (var key = 0; key < history.KeyCount; key++)
         {
             cancel.ThrowIfCancellationRequested();
             order.Infer(key, depend, report);
+            order.Count(ref counts);
         }
 
         return new DependencyGraph(history, edges);
@@ -88,8 +93,8 @@ public static class IsolationChecker
         return (hasRealtime ? realtime : plain, new CycleRule(shape, hasRealtime));
     }
 
-    /// <summary>The graph keeps no keys and values. For the few edges that are shown, they are inferred again.</summary>
-    private static Anomaly WithReasons(Anomaly anomaly, TransactionHistory history, ListOrder order)
+    /// <summary>The graph keeps no keys and values. They are inferred again for the edges that are shown.</summary>
+    private static IsolationAnomaly WithReasons(IsolationAnomaly anomaly, TransactionHistory history, ListOrder order)
     {
         var reasons = anomaly.Cycle.ToDictionary(edge => edge);
         var keys = anomaly.Cycle.SelectMany(edge => history.StepsOf(edge.From).ToArray()).Select(step => step.Key);

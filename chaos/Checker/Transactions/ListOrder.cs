@@ -10,7 +10,7 @@ namespace Testbed.Checker;
 /// </summary>
 internal sealed class ListOrder
 {
-    // Each reader of a whole list precedes each append that nobody saw: their product must stay linear.
+    // Each reader of a whole list precedes each append that nobody saw. One of the two must be few.
     private const int MaxUnseenAppends = 256;
 
     private readonly TransactionHistory _history;
@@ -25,6 +25,8 @@ internal sealed class ListOrder
     private readonly List<Append> _unseen = [];
     private readonly Dictionary<long, int> _appendOf = [];
     private readonly Dictionary<long, int> _updaterAt = [];
+    private readonly List<long> _firstMissed = [];
+    private bool _isOrdered;
     private int _walk;
 
     public ListOrder(TransactionHistory history)
@@ -36,11 +38,6 @@ internal sealed class ListOrder
         foreach (var step in steps)
         {
             _firstOfKey[step.Key]++;
-
-            // A transaction of unknown outcome committed if somebody saw it. If nobody did, it need not have.
-            var outcome = history[step.Transaction].Outcome;
-            _isCommitted[step.Transaction] |= outcome == Outcome.Ok
-                || (outcome == Outcome.Unknown && history.Longest(step.Key).Contains(step.Value));
         }
 
         for (var key = 0; key < history.KeyCount; key++)
@@ -53,18 +50,96 @@ internal sealed class ListOrder
         {
             _stepsByKey[--_firstOfKey[steps[step].Key]] = step;
         }
+
+        // A transaction of unknown outcome committed if somebody saw it. If nobody did, it need not have.
+        var (sortedKey, sorted) = (-1, Array.Empty<long>());
+        foreach (var place in _stepsByKey)
+        {
+            var step = steps[place];
+            var outcome = history[step.Transaction].Outcome;
+            if (outcome == Outcome.Unknown && step.Key != sortedKey)
+            {
+                (sortedKey, sorted) = (step.Key, history.Longest(step.Key).ToArray());
+                Array.Sort(sorted);
+            }
+
+            _isCommitted[step.Transaction] |= outcome == Outcome.Ok
+                || (outcome == Outcome.Unknown && Array.BinarySearch(sorted, step.Value) >= 0);
+        }
     }
 
     /// <summary>Why dependencies were left out; null when none were.</summary>
     public string? Undecided { get; private set; }
 
-    public void Infer(int key, Action<Dependency> depend, Action<Anomaly> report)
+    public void Infer(int key, Action<Dependency> depend, Action<IsolationAnomaly> report)
     {
-        if (Collect(key) && AreReadsSound(key, report))
+        _isOrdered = Collect(key) && AreReadsSound(key, report);
+        if (_isOrdered)
         {
             Order(key, depend, report);
         }
+    }
 
+    /// <summary>Adds what became of the appends to the key that was inferred last.</summary>
+    public void Count(ref CheckCounts counts)
+    {
+        counts.StaleReads += _isOrdered ? StaleReads() : 0;
+        var (lastBegin, last) = (long.MinValue, default(Step?));
+        foreach (var (step, _, _) in _reads)
+        {
+            if (_history[step.Transaction].InvokeNanos is var begin && begin >= lastBegin)
+            {
+                (lastBegin, last) = (begin, step);
+            }
+        }
+
+        _walk++;
+        var appends = CollectionsMarshal.AsSpan(_appends);
+        foreach (var value in last is { } read ? _history.ListOf(read) : [])
+        {
+            if (_appendOf.TryGetValue(value, out var index))
+            {
+                appends[index].SeenIn = _walk;
+            }
+        }
+
+        foreach (var append in appends)
+        {
+            var outcome = _history[append.Transaction].Outcome;
+            var isLost = append.SeenIn != _walk && Acknowledged(append.Transaction) < lastBegin;
+            counts.AcknowledgedWrites += outcome == Outcome.Ok ? 1 : 0;
+            counts.LostWrites += isLost ? 1 : 0;
+            counts.UnreadWrites += outcome == Outcome.Ok && !isLost && append.SeenIn == 0 ? 1 : 0;
+            counts.IndefiniteWrites += outcome == Outcome.Unknown ? 1 : 0;
+            counts.IndefiniteSeen += outcome == Outcome.Unknown && append.SeenIn != 0 ? 1 : 0;
+        }
+    }
+
+    /// <summary>Reads that lack an append which was acknowledged before their transaction began.</summary>
+    private int StaleReads()
+    {
+        // By the length of a read: when the first append that it lacks was acknowledged.
+        CollectionsMarshal.SetCount(_firstMissed, _writers.Count + 1);
+        _firstMissed[^1] = _unseen.Count == 0 ? long.MaxValue : _unseen.Min(append => Acknowledged(append.Transaction));
+        for (var length = _writers.Count - 1; length >= 0; length--)
+        {
+            _firstMissed[length] = Math.Min(_firstMissed[length + 1], Acknowledged(_writers[length]));
+        }
+
+        var stale = 0;
+        foreach (var (step, _, _) in _reads)
+        {
+            stale += _firstMissed[(int)step.Value] < _history[step.Transaction].InvokeNanos ? 1 : 0;
+        }
+
+        return stale;
+    }
+
+    private long Acknowledged(int transaction) =>
+        _history[transaction] is { Outcome: Outcome.Ok } committed ? committed.CompleteNanos : long.MaxValue;
+
+    private bool Collect(int key)
+    {
         // Clearing takes as long as the largest key has made them.
         _appendOf.Clear();
         _updaterAt.Clear();
@@ -73,10 +148,7 @@ internal sealed class ListOrder
             _appendOf.TrimExcess();
             _updaterAt.TrimExcess();
         }
-    }
 
-    private bool Collect(int key)
-    {
         _appends.Clear();
         _reads.Clear();
         var (transaction, firstOwn) = (-1, 0);
@@ -107,7 +179,7 @@ internal sealed class ListOrder
     }
 
     /// <summary>False when the reads tell no order of committed appends.</summary>
-    private bool AreReadsSound(int key, Action<Anomaly> report)
+    private bool AreReadsSound(int key, Action<IsolationAnomaly> report)
     {
         var longest = _history.Longest(key);
         var flawOfLongest = FirstFlaw(longest);
@@ -165,10 +237,11 @@ internal sealed class ListOrder
     }
 
     // The last walk was that of the longest read, for no read diverges.
-    private void Order(int key, Action<Dependency> depend, Action<Anomaly> report)
+    private void Order(int key, Action<Dependency> depend, Action<IsolationAnomaly> report)
     {
         var longest = _history.Longest(key);
         var name = _history.NameOf(key);
+        var maxPerRead = _reads.Count > MaxUnseenAppends ? MaxUnseenAppends : int.MaxValue;
         _unseen.Clear();
         foreach (var append in _appends)
         {
@@ -199,7 +272,7 @@ internal sealed class ListOrder
                     depend(new Dependency(_writers[length - 1], reader, DependencyKind.WriteRead, name, last, last));
                 }
 
-                Precedes(reader, DependencyKind.ReadWrite, longest, length, MaxUnseenAppends);
+                Precedes(reader, DependencyKind.ReadWrite, longest, length, maxPerRead);
                 if (IsBy(read.NextOwn, reader) && !_updaterAt.TryAdd(length, reader) && _updaterAt[length] != reader)
                 {
                     report(Found(AnomalyKind.LostUpdate, read.Step, _updaterAt[length], _appends[read.NextOwn].Value));
@@ -214,7 +287,8 @@ internal sealed class ListOrder
             long? before = length > 0 ? order[length - 1] : null;
             if (length == order.Length && _unseen.Count > maxUnseen)
             {
-                Undecided ??= $"a list has more than {maxUnseen} appends that no read saw; read it at the end";
+                Undecided ??= $"a list has over {maxUnseen} reads, and as many appends that none of them saw; "
+                    + "keep lists shorter, and read them at the end";
             }
 
             ReadOnlySpan<Append> next = length < order.Length
@@ -231,7 +305,7 @@ internal sealed class ListOrder
     }
 
     /// <summary>Between a read and the appends of its own transaction, or of the last one that it saw.</summary>
-    private Anomaly? Contradiction(in Read read)
+    private IsolationAnomaly? Contradiction(in Read read)
     {
         var list = _history.ListOf(read.Step);
         for (var own = read.FirstOwn; IsBy(own, read.Step.Transaction); own++)
@@ -252,7 +326,7 @@ internal sealed class ListOrder
     private bool IsBy(int append, int transaction) =>
         (uint)append < _appends.Count && _appends[append].Transaction == transaction;
 
-    private Anomaly Found(AnomalyKind kind, in Step read, int other, long value) =>
+    private IsolationAnomaly Found(AnomalyKind kind, in Step read, int other, long value) =>
         new(kind, other < 0 || other == read.Transaction ? [read.Transaction] : [read.Transaction, other])
         {
             Key = _history.NameOf(read.Key), Value = value,

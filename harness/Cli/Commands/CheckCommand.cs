@@ -10,7 +10,7 @@ using static Testbed.Reports.Units;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>check</c>: is a history linearizable, and which weaker promises does it keep?</summary>
+/// <summary><c>check</c>: which promises does a history keep, of single keys or of transactions?</summary>
 internal static class CheckCommand
 {
     private static readonly JsonSerializerOptions Json = new()
@@ -30,20 +30,24 @@ internal static class CheckCommand
         };
         var model = Values.Word(
             "--model", "cas-register",
-            "What the operations mean: reads and writes; with compare-and-set; or get, put and"
-            + " append of texts.", "register", "cas-register", "kv");
+            "What the operations mean: reads and writes; with compare-and-set; get, put and append of texts; or"
+            + " transactions on lists.", "register", "cas-register", "kv", "list-append");
         var initial = Values.Text(
             "--initial", "VALUE",
             "What every key began with. [default: what the file's first line says, else absent]");
-        var promised = Values.Text("--promises", "LIST", Flags.Promises.Help + " [default: linearizable]");
+        var promised = Values.Text(
+            "--promises", "LIST",
+            Flags.Promises.Help
+            + " [default: linearizable; for transactions the level of their run, else strict-serializable]");
         var json = Values.Flag("--json", "Prints the verdict as JSON.");
         var timeline = Values.Text(
-            "--timeline", "FILE.html", "Writes the counterexamples as a timeline, to open in a browser.");
+            "--timeline", "FILE.html", "Writes the counterexamples as timelines or cycles, to open in a browser.");
         return new CliCommand(
             "check",
-            "Checks a history for linearizability and weaker promises; exit code 0 valid or found, 2 invalid, 3 undecided.",
+            "Checks a history for linearizability, weaker promises or isolation; exit code 0 valid or found, 2 invalid, 3 undecided.",
             "harness check latest", "harness check history.jsonl --model kv --json",
             "harness check history.edn", "harness check latest --promises \"staleness <= 500ms, no-lost-writes\"",
+            "harness check history.edn --model list-append --promises snapshot-isolation",
             "harness check history.jsonl --timeline counterexamples.html")
             .With(path).With(model, initial, promised, timeline, json).Does((parse, cancel) =>
             {
@@ -53,23 +57,29 @@ internal static class CheckCommand
                     {
                         "register" => HistoryModel.Register,
                         "kv" => HistoryModel.Kv,
+                        "list-append" => HistoryModel.ListAppend,
                         _ => HistoryModel.CasRegister,
                     },
                     Initial = parse.GetValue(initial),
                     Cancel = cancel,
                 };
-                var promises = (Promises)Flags.Promises.Read(parse.GetValue(promised) ?? "linearizable", "");
-                var (check, summary) = Run(context, parse.GetRequiredValue(path), reading);
+                var named = parse.GetValue(promised) is { } list ? (Promises)Flags.Promises.Read(list, "") : null;
+                var (check, summary) = Run(context, parse.GetRequiredValue(path), reading, named);
+                var promises = named ?? DefaultPromises(check, summary);
                 var judged = new PromiseCheck(check, promises, summary?.Replicas,
                     summary is null ? null : PromiseCheck.WhyNotReadBack(summary.ReadBack));
                 var verdict = judged.Broken.Count > 0 || check.CorruptReads > 0 ? VerdictKind.Invalid
-                    : check.Verdict != VerdictKind.Valid && (judged.Undecided is not null || !judged.HasAnomalies)
-                        ? VerdictKind.Unknown
+                    : (check.Verdict != VerdictKind.Valid && (judged.Undecided is not null || !judged.HasAnomalies))
+                        || (check.Isolation is not null && judged.Undecided is not null) ? VerdictKind.Unknown
                     : judged.HasAnomalies ? VerdictKind.Found : VerdictKind.Valid;
                 if (parse.GetValue(json))
                 {
                     context.Out.WriteLine(JsonSerializer.Serialize(
                         check.ToFile() with { Verdict = verdict, Promises = judged.Findings }, Json));
+                }
+                else if (check.Isolation is { } isolation)
+                {
+                    Write(context, check, verdict, judged, isolation);
                 }
                 else
                 {
@@ -91,13 +101,23 @@ internal static class CheckCommand
             });
     }
 
-    private static (HistoryCheck, Summary?) Run(CliContext context, string typed, HistoryReading reading)
+    private static Promises DefaultPromises(HistoryCheck check, Summary? run) => Promises.Nothing.With(
+        check.Isolation is null ? Promise.Linearizable
+        : run?.Promises.LastOrDefault(finding => finding.IsPromised)?.Promise ?? Promise.StrictSerializable);
+
+    private static (HistoryCheck, Summary?) Run(
+        CliContext context, string typed, HistoryReading reading, Promises? named)
     {
         var path = typed == "-" ? null : RunChoice.Resolve(typed, context);
         var run = Directory.Exists(path) || Path.GetFileName(path) == RunDirectory.LatestName
             ? RunDirectory.Open(path!) : null;
         var history = path is null ? HistoryReader.Read(context.In(), "standard input", reading)
             : HistoryReader.Read(run?.HistoryPath ?? path, reading);
+        if (PromiseText.WhyUnfit(named ?? Promises.Nothing, history.Transactions is not null, "--model list-append")
+            is { } unfit)
+        {
+            throw new UsageException("--promises: " + unfit);
+        }
 
         // Corrupt reads are not part of a history: their value has no identity. The run counted them.
         var summary = run?.ReadSummary();
@@ -115,12 +135,36 @@ internal static class CheckCommand
     {
         try
         {
-            CounterexampleReport.Write(title, verdict, judged.Counterexamples, page);
+            CounterexampleReport.Write(title, verdict, judged.Counterexamples, page, judged.Isolation);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UsageException($"--timeline: cannot write {page}: {e.Message}");
         }
+    }
+
+    private static void WriteSource(CliContext context, HistoryCheck check)
+    {
+        if (check.Missing is { } missing)
+        {
+            context.Out.WriteLine($"not proven: {missing}");
+        }
+
+        context.Out.WriteLine($"read as {check.Form}"
+            + (check.PassedOver == 0 ? "" : $"; {Count(check.PassedOver, "event")} of the nemesis passed over"));
+    }
+
+    private static void Write(
+        CliContext context, HistoryCheck check, VerdictKind verdict, PromiseCheck judged, IsolationFinding isolation)
+    {
+        var counts = check.Result.Counts;
+        context.Out.WriteLine($"{verdict.Word()}: {IsolationText.Strongest(isolation)}");
+        context.Out.WriteLine(
+            $"{Count(counts.Operations, "transaction")} on {Count(counts.Keys, "key")} "
+            + $"({IsolationText.Outcomes(isolation)}), "
+            + string.Create(CultureInfo.InvariantCulture, $"checked in {check.Seconds:F2} s"));
+        WriteSource(context, check);
+        context.Out.Write(PromiseBlocks.Text(judged.Findings, isolation, context.Width));
     }
 
     private static void Write(CliContext context, HistoryCheck check, VerdictKind verdict, PromiseCheck judged)
@@ -132,13 +176,7 @@ internal static class CheckCommand
             + $"{Count(counts.AcknowledgedWrites, "acknowledged write")}, "
             + $"{Count(counts.IndefiniteWrites)} indefinite{seen}, "
             + string.Create(CultureInfo.InvariantCulture, $"checked in {check.Seconds:F2} s"));
-        if (check.Missing is { } missing)
-        {
-            context.Out.WriteLine($"not proven: {missing}");
-        }
-
-        context.Out.WriteLine($"read as {check.Form}"
-            + (check.PassedOver == 0 ? "" : $"; {Count(check.PassedOver, "event")} of the nemesis passed over"));
+        WriteSource(context, check);
         if (check.Verdict == VerdictKind.Invalid)
         {
             context.Out.WriteLine(

@@ -21,7 +21,7 @@ internal static class ReplicaCheck
     /// </summary>
     public static bool MayChangeData(RunOptions options) =>
         options is { System: ExternalSystem { File.Client.Kind.NeedsProgram: true }, PinsClients: false }
-        && options.Promises.All.All(promise => promise == Promise.Linearizable);
+        && options.Promises.All.All(promise => promise is Promise.Linearizable or >= Promise.ReadCommitted);
 
     public static async Task<ReplicaComparison> RunAsync(
         RunOptions options, ICluster cluster, LoadSource load, RunClock clock, CancellationToken cancel)

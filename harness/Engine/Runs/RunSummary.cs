@@ -25,10 +25,10 @@ internal static class RunSummary
         var (verdict, reason, exitCode) =
             RunVerdict.Of(options, found with { DiskProblem = disk.Problem }, metrics, check, loss);
         var promises = found.Judge(options, check);
-        if (promises.Counterexamples.Count > 0)
+        if (promises.Counterexamples.Count > 0 || check.Isolation is { Anomalies.Count: > 0 })
         {
             disk.Try(() => CounterexampleReport.Write(
-                directory.RunId, verdict, promises.Counterexamples, directory.TimelinePath));
+                directory.RunId, verdict, promises.Counterexamples, directory.TimelinePath, check.Isolation));
         }
 
         var summary = new Summary
@@ -48,6 +48,7 @@ internal static class RunSummary
             Check = check.ToMetrics() with { Counterexample = promises.Example },
             Promises = promises.Findings,
             Staleness = check.Staleness,
+            Isolation = check.Isolation,
             ReadBack = found.ReadBack,
             Replicas = found.Replicas,
             Bytes = RunBytes.Of(options, found, metrics),

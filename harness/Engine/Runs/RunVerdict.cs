@@ -1,5 +1,4 @@
 using System.Globalization;
-using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Operations;
@@ -95,10 +94,7 @@ internal static class RunVerdict
             return (VerdictKind.Void, noSuccess, ExitCodes.Void);
         }
 
-        var operations = check.Result.Counts.Operations;
-        var reason =
-            string.Create(CultureInfo.InvariantCulture, $"all {operations:N0} operations are linearizable")
-            + (options.Promises.Has(Promise.Linearizable) ? "" : $", which {facts.Title} does not promise")
+        var reason = promises.WhyValid(facts.Title)
             + (loss is null ? "" : "; " + Declared(loss, options)
                 + (loss.AnsweredKeys == 0 ? "" : ", nothing else was lost"));
         return (VerdictKind.Valid, reason + (stop is null ? "" : $"; {stop}") + failures, ExitCodes.Ok);

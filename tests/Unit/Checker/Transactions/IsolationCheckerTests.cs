@@ -67,7 +67,8 @@ public sealed class IsolationCheckerTests(ITestOutputHelper output)
     public void An_anomaly_has_its_name_and_breaks_its_level(string text, AnomalyKind? kind, Isolation? strongest)
     {
         var result = Check(Parse(text));
-        Assert.Equal((kind, strongest), (result.Anomalies is [var first, ..] ? first.Example.Kind : null, result.Strongest));
+        Assert.Equal(kind, result.Anomalies is [var first, ..] ? first.Example.Kind : null);
+        Assert.Equal(strongest, result.Strongest);
     }
 
     [Fact]
@@ -83,6 +84,33 @@ public sealed class IsolationCheckerTests(ITestOutputHelper output)
     [Fact]
     public void A_value_that_is_appended_twice_leaves_the_verdict_open() =>
         Assert.Equal(Verdict.Unknown, Check(Parse("x+1; x+1; x=11")).VerdictFor(Isolation.ReadCommitted));
+
+    [Theory]
+    [InlineData(256, Verdict.Valid)]
+    [InlineData(257, Verdict.Unknown)]
+    public void Too_many_reads_of_a_list_with_too_many_unseen_appends_leave_the_verdict_open(int count, Verdict verdict)
+    {
+        var history = Parse(string.Join(';', Enumerable.Range(1, count).Select(value => $"x+{value}; x=")));
+        Assert.Equal(verdict, Check(history).VerdictFor(Isolation.Serializable));
+    }
+
+    [Fact]
+    public void Appends_are_counted_by_what_became_of_them() => Assert.Equal(
+        new CheckCounts
+        {
+            Operations = 10, Keys = 2, AcknowledgedWrites = 4, LostWrites = 1, UnreadWrites = 2, StaleReads = 2,
+            IndefiniteWrites = 2, IndefiniteSeen = 1,
+        },
+        Check(Parse("x+1; x+2; ? x+3; ? x+4; ! x+5; y+1; x= | x=1 | x=13; x+6")).Counts);
+
+    [Fact]
+    public void A_history_before_a_time_lacks_what_went_wrong_later()
+    {
+        var history = Parse("x+1 y+1; x= y=1 | z+1 | z=2");
+        Assert.Equal(Isolation.StrictSerializable, Check(history.Before(1)).Strongest);
+        Assert.Equal(Isolation.ReadCommitted, Check(history.Before(5)).Strongest);
+        Assert.Null(Check(history.Before(6)).Strongest);
+    }
 
     private static IsolationResult Check(TransactionHistory history) =>
         IsolationChecker.Check(history, TestContext.Current.CancellationToken);

@@ -10,7 +10,7 @@ internal sealed class SmallTransactions
 
     private readonly List<(Transaction Head, List<TransactionStep> Steps)> _all = [];
 
-    /// <summary>What a sloppy store answers: each read sees some earlier state, and a few are bent afterwards.</summary>
+    /// <summary>What a sloppy store answers: each read sees some earlier state, and a few are bent.</summary>
     public SmallTransactions(Random random, bool hasFinalRead)
     {
         List<long[][]> states = [[.. Enumerable.Repeat(Array.Empty<long>(), Keys)]];

@@ -79,7 +79,7 @@ public readonly record struct Dependency(
 
 /// <summary>One example of an anomaly.</summary>
 /// <param name="Transactions">Those of the cycle in its order; or else the reader, and whom it contradicts.</param>
-public sealed record Anomaly(AnomalyKind Kind, IReadOnlyList<int> Transactions)
+public sealed record IsolationAnomaly(AnomalyKind Kind, IReadOnlyList<int> Transactions)
 {
     /// <summary>Empty where the anomaly is no cycle.</summary>
     public IReadOnlyList<Dependency> Cycle { get; init; } = [];
@@ -94,11 +94,12 @@ public sealed record Anomaly(AnomalyKind Kind, IReadOnlyList<int> Transactions)
 /// <summary>What was found of one kind.</summary>
 /// <param name="Count">Reads; or for cycles, groups of transactions that all lie on cycles with each other.</param>
 /// <param name="Example">The first of the smallest.</param>
-public sealed record AnomalyTally(long Count, Anomaly Example);
+public sealed record AnomalyTally(long Count, IsolationAnomaly Example);
 
 /// <param name="Anomalies">The gravest kind first.</param>
 /// <param name="Undecided">Why there may be more than was found; null when nothing was left out.</param>
-public sealed record IsolationResult(IReadOnlyList<AnomalyTally> Anomalies, string? Undecided)
+/// <param name="Counts">Operations are transactions here, and writes are appends.</param>
+public sealed record IsolationResult(IReadOnlyList<AnomalyTally> Anomalies, string? Undecided, CheckCounts Counts)
 {
     /// <summary>The strongest level that no anomaly breaks; null: none.</summary>
     public Isolation? Strongest => Anomalies is [var gravest, ..]

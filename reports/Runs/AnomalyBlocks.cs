@@ -1,0 +1,29 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Anomalies of transactions as parts of a report.</summary>
+internal static class AnomalyBlocks
+{
+    /// <summary>The gravest kind; on the page the other kinds too, folded.</summary>
+    public static Section Of(IsolationFinding found) => new("Anomaly",
+    [
+        .. found.Anomalies.Take(1).SelectMany(Of),
+        Section.Appendix("The smallest example of each other kind", [.. found.Anomalies.Skip(1).SelectMany(Of)]),
+    ]);
+
+    public static IEnumerable<Block> Of(AnomalyEntry anomaly)
+    {
+        bool isDrawn = anomaly.Cycle.Count is > 0 and <= IsolationText.MaxShown;
+        yield return new CycleBlock(anomaly) { In = isDrawn ? Media.Page : Media.None };
+        yield return new LabelledList(
+        [
+            new Labelled("anomaly", IsolationText.Title(anomaly)),
+            .. IsolationText.Transactions(anomaly).Select(one => new Labelled(one.Name, one.Text)),
+            new Labelled("because", [.. IsolationText.Sentences(anomaly)]),
+        ])
+        {
+            In = isDrawn ? Media.Brief : Media.All,
+        };
+    }
+}

@@ -1,0 +1,69 @@
+using Testbed.Checker;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Isolation levels and their anomalies in words.</summary>
+public static class IsolationText
+{
+    /// <summary>Transactions of a cycle that are told and drawn; the JSON has all.</summary>
+    internal const int MaxShown = 40;
+
+    private const int MaxSteps = 8;
+
+    internal static string Of(Isolation level) => PromiseText.Of(Promises.Of(level));
+
+    public static string Strongest(IsolationFinding found) =>
+        found.Strongest is { } level ? "the strongest level that held is " + Of(level)
+        : found.Anomalies is [{ Breaks: Isolation.ReadCommitted }, ..] ? "no isolation level held"
+        : "no isolation level is known to have held";
+
+    public static string Outcomes(IsolationFinding found) =>
+        $"{Units.Count(found.Committed)} committed, {Units.Count(found.Aborted)} aborted, "
+        + $"{Units.Count(found.Unknown)} unknown";
+
+    /// <summary>Such as <c>lost-update (3), G2-item (14)</c>.</summary>
+    internal static string Counts(IEnumerable<AnomalyEntry> anomalies) =>
+        string.Join(", ", anomalies.Select(one => $"{one.Kind} ({Units.Count(one.Count)})"));
+
+    internal static string Title(AnomalyEntry anomaly) => $"{anomaly.Kind}: {anomaly.Meaning}";
+
+    internal static string Client(TransactionEntry transaction) =>
+        $"process {transaction.Process}" + (transaction.Node is null ? "" : " at " + transaction.Node)
+        + transaction.Type switch { "ok" => "", "fail" => ", aborted", _ => ", outcome unknown" };
+
+    /// <summary>Of a long transaction, first those that the cycle passes through; each with its place.</summary>
+    internal static List<(int Index, string Text)> Steps(AnomalyEntry anomaly, int place)
+    {
+        IReadOnlyList<string> all = anomaly.Transactions[place].Steps;
+        List<(int, string)> shown =
+            [.. all.Index().OrderBy(step => EdgeAt(anomaly, place, step.Index) is null).Take(MaxSteps).Order()];
+        return all.Count <= MaxSteps ? shown : [.. shown, (all.Count, $"and {all.Count - MaxSteps} more")];
+    }
+
+    /// <summary>The edge that a step of a transaction makes; null: none.</summary>
+    internal static DependencyEntry? EdgeAt(AnomalyEntry anomaly, int place, int step) =>
+        anomaly.Cycle.Count == 0 ? null
+        : anomaly.Cycle[place] is var leaving && leaving.FromStep == step ? leaving
+        : anomaly.Cycle[(place + anomaly.Cycle.Count - 1) % anomaly.Cycle.Count] is var coming && coming.ToStep == step
+            ? coming : null;
+
+    internal static IEnumerable<(string Name, string Text)> Transactions(AnomalyEntry anomaly) =>
+        anomaly.Transactions.Take(MaxShown).Select((transaction, place) => (
+            AnomalyText.Name(place),
+            string.Join(", ", Steps(anomaly, place).Select(step => step.Text))
+            + $" ({Client(transaction)}, {transaction.When})"));
+
+    internal static IEnumerable<string> Sentences(AnomalyEntry anomaly) =>
+    [
+        .. anomaly.Explanation.Take(MaxShown),
+        .. anomaly.Cycle.Count > MaxShown
+            ? [$"The cycle has {Units.Count(anomaly.Cycle.Count)} transactions; the JSON has them all."]
+            : Array.Empty<string>(),
+        .. anomaly.Faults.Count > 0 ? [$"Active then: {string.Join(", ", anomaly.Faults)}."] : Array.Empty<string>(),
+    ];
+
+    /// <summary>The whole example, in lines.</summary>
+    internal static string Example(AnomalyEntry anomaly) => string.Join('\n',
+        [Title(anomaly), .. Transactions(anomaly).Select(one => $"{one.Name}: {one.Text}"), .. Sentences(anomaly)]);
+}

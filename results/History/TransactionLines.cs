@@ -1,0 +1,148 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Testbed.Checker;
+
+namespace Testbed.Results;
+
+/// <summary>Carries the steps of list-append transactions from the lines of a history to the checker.</summary>
+internal sealed class TransactionLines(HistoryValues values)
+{
+    /// <summary>In place of a list's length: the step is an append, and one value follows.</summary>
+    public const int Append = -1;
+
+    private const string Form = """'value' must be a list of steps such as ["append",1,2] and ["r",1,[2]]""";
+
+    private readonly Dictionary<int, List<long>> _open = [];
+    private readonly Stack<List<long>> _spare = [];
+
+    public TransactionHistory History { get; } = new();
+
+    /// <summary>Of the line at hand, for each step: its key, how many values it read, and those values.</summary>
+    public List<long> Steps { get; private set; } = [];
+
+    /// <summary>Fills <see cref="Steps"/> from the value of a line; throws <see cref="FormatException"/>.</summary>
+    public void Read(ReadOnlySpan<byte> json, HistoryEventType type)
+    {
+        Steps.Clear();
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
+        if (json is not [(byte)'[', ..] || !reader.Read())
+        {
+            throw new FormatException(Form + "; other histories need another --model");
+        }
+
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            if (reader.TokenType != JsonTokenType.StartArray || !reader.Read()
+                || reader.TokenType != JsonTokenType.String)
+            {
+                throw new FormatException(Form);
+            }
+
+            var name = reader.GetString()!.Trim().TrimStart(':').ToLowerInvariant();
+            if (name is not ("append" or "r" or "read"))
+            {
+                throw new FormatException($"a step is '{name}', and the model list-append has only append and r");
+            }
+
+            Steps.Add(Element(ref reader, json, "a step needs a key"));
+            if (name == "append")
+            {
+                Steps.Add(Append);
+                Steps.Add(Element(ref reader, json, "an append needs a value"));
+                reader.Read();
+            }
+            else
+            {
+                ReadList(ref reader, json, type);
+            }
+
+            if (reader.TokenType != JsonTokenType.EndArray)
+            {
+                throw new FormatException(Form);
+            }
+        }
+    }
+
+    /// <summary>The line at hand is the invocation of a process.</summary>
+    public void Begin(int process)
+    {
+        _open[process] = Steps;
+        Steps = _spare.TryPop(out var spare) ? spare : [];
+    }
+
+    /// <summary>Only of a committed transaction does the line at hand count, for it has what was read.</summary>
+    /// <returns>False where it has other steps than its invocation.</returns>
+    public bool End(in Transaction transaction)
+    {
+        var isSame = true;
+        var steps = CollectionsMarshal.AsSpan(Steps);
+        if (_open.Remove(transaction.Process, out var invoked))
+        {
+            _spare.Push(invoked);
+            var begun = CollectionsMarshal.AsSpan(invoked);
+            steps = transaction.Outcome == Operations.Outcome.Ok ? steps : begun;
+            isSame = AreSame(begun, steps);
+        }
+
+        History.Add(transaction);
+        for (; !steps.IsEmpty; steps = steps[Length(steps)..])
+        {
+            if (steps[1] == Append)
+            {
+                History.Append(steps[0], steps[2]);
+            }
+            else
+            {
+                History.Read(steps[0], steps[2..Length(steps)]);
+            }
+        }
+
+        return isSame;
+    }
+
+    private static int Length(ReadOnlySpan<long> step) => 2 + Math.Abs((int)step[1]);
+
+    private static bool AreSame(ReadOnlySpan<long> a, ReadOnlySpan<long> b)
+    {
+        for (; !a.IsEmpty && !b.IsEmpty; a = a[Length(a)..], b = b[Length(b)..])
+        {
+            if (a[0] != b[0] || (a[1] == Append ? b[1] != Append || a[2] != b[2] : b[1] == Append))
+            {
+                return false;
+            }
+        }
+
+        return a.IsEmpty && b.IsEmpty;
+    }
+
+    /// <summary>Leaves the reader behind the list. Null is a list that nobody has appended to.</summary>
+    private void ReadList(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, HistoryEventType type)
+    {
+        var length = Steps.Count;
+        Steps.Add(0);
+        reader.Read();
+        if (reader.TokenType == JsonTokenType.EndArray && type != HistoryEventType.Ok)
+        {
+            return;
+        }
+
+        if (reader.TokenType is not (JsonTokenType.StartArray or JsonTokenType.Null))
+        {
+            throw new FormatException("""a read must return a list or null, as in ["r",1,[2]]""");
+        }
+
+        if (reader.TokenType == JsonTokenType.StartArray)
+        {
+            for (; JsonFields.Next(ref reader, json) is not [(byte)']'] and var value; Steps[length]++)
+            {
+                Steps.Add(values.Key(value));
+            }
+        }
+
+        reader.Read();
+    }
+
+    private long Element(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, string missing) =>
+        JsonFields.Next(ref reader, json) is not ([(byte)']'] or [(byte)'n', ..]) and var element
+            ? values.Key(element) : throw new FormatException(missing);
+}
