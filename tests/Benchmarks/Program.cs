@@ -69,7 +69,7 @@ internal static class Program
         }
 
         if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
-            or "containers" or "idle" or "syncs" or "promises"
+            or "containers" or "idle" or "syncs" or "promises" or "transactions"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "machine")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
@@ -94,7 +94,7 @@ internal static class Program
         Console.Out.WriteLine();
         var limit = command switch
         {
-            "containers" or "isal" or "recovery" or "checker" or "syncs" => ContainersTimeout,
+            "containers" or "isal" or "recovery" or "checker" or "syncs" or "transactions" => ContainersTimeout,
             "store" or "unary" or "promises" => LongTimeout,
             _ => CommandTimeout,
         };
@@ -160,6 +160,9 @@ internal static class Program
                 break;
             case "checker":
                 CheckerCommand.Run(Console.Out, 1, cancel);
+                break;
+            case "transactions":
+                TransactionsCommand.Run(Console.Out, 1, cancel);
                 break;
             case "promises":
                 TryNumber(args[1..], 10_000_000, MaxStoreKeys, out var operations);
@@ -240,6 +243,7 @@ internal static class Program
               recovery        MB/s with which real Raft nodes come back by their log, and by a snapshot under puts
               load            operations/s and cost per operation of the load generator without a cluster
               checker         seconds to the verdict on histories of 1 and 10 million operations, and the most memory
+              transactions    time and memory for files of 1 and 10 million transactions, against one of operations
               promises HARNESS [N]
                               time and memory of all checkers against HARNESS, the program of release 0.1.0, on
                               histories of N operations (10000000) with and without stale reads

@@ -73,7 +73,7 @@ take() {
   [[ -z $chosen || " $chosen " == *" $section "* ]] || return 1
   page=$(grep -lxF -- "<!-- take $section -->" "${pages[@]}")
   rest_before "$section"
-  printf '%s  %-11s' "$(date +%T)" "$section"
+  printf '%s  %-13s' "$(date +%T)" "$section"
   if ! "$@" >"$kept/$section.txt" 2>"$kept/$section.log" ||
     grep ': skipped: ' "$kept/$section.txt" >>"$kept/$section.log"; then
     echo "failed, the page keeps its old numbers: $(tail -n 1 "$kept/$section.log")"
@@ -137,6 +137,7 @@ take cluster benchmark cluster
 take gateway benchmark gateway
 take load benchmark load
 take checker benchmark checker
+take transactions benchmark transactions
 take adapters benchmark adapters
 take containers benchmark containers
 take links benchmark links

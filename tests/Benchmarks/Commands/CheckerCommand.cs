@@ -26,7 +26,7 @@ internal static class CheckerCommand
             (10_000_000, 1_000_000, 0)];
 
     /// <summary>What one check took; memory is known only of a process that did nothing else.</summary>
-    private readonly record struct Taken(double Seconds, double CpuSeconds, double? MaxBytes = null);
+    internal readonly record struct Taken(double Seconds, double CpuSeconds, double? MaxBytes = null);
 
     public static void Run(TextWriter output, int divisor, CancellationToken cancel)
     {
@@ -78,7 +78,7 @@ internal static class CheckerCommand
         return 0;
     }
 
-    private static Taken InProcess(string path)
+    internal static Taken InProcess(string path, string expected = "valid")
     {
         var command = NodeProgram.In(AppContext.BaseDirectory, "Testbed.Benchmarks");
         var begun = Stopwatch.GetTimestamp();
@@ -90,10 +90,10 @@ internal static class CheckerCommand
         var said = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         var seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds;
-        return said.Split(' ') is ["valid", var cpu, var bytes]
+        return said.Split(' ') is [var verdict, var cpu, var bytes] && verdict == expected
             ? new Taken(seconds, double.Parse(cpu, CultureInfo.InvariantCulture),
                 double.Parse(bytes, CultureInfo.InvariantCulture))
-            : throw new InvalidOperationException($"the check of a valid history in a file said '{said}'");
+            : throw new InvalidOperationException($"the check of a file said '{said}', not {expected}");
     }
 
     internal static void WithFile(HistoryOperation[] history, Action<string> use)

@@ -137,6 +137,14 @@ public sealed class BenchmarkTests
     }
 
     [Fact]
+    public void Each_history_of_the_transactions_table_gets_its_verdict()
+    {
+        using var output = new StringWriter();
+        TransactionsCommand.Run(output, 100, TestContext.Current.CancellationToken);
+        Assert.Equal(5, output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)[4..].Length);
+    }
+
+    [Fact]
     public void The_machine_is_described()
     {
         Assert.Equal(5, Machine.Describe().Count);
