@@ -71,6 +71,11 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => new ContainerFaults(this, cluster).Providers;
 
+    /// <summary>The engine carries the nodes' traffic and restarts them, so all below it counts as the store.</summary>
+    public Func<CpuReading> MeterCpu() => new CpuMeter(stat => !Engine.IsThisMachines ? null
+        : _proxy?.Tree?.Known.Any(known => known.Pid == stat.Pid) == true ? ProcessRole.LinkProxy
+        : stat.Name is "dockerd" or "containerd" or "containerd-shim" ? ProcessRole.Store : null).Read;
+
     /// <summary>The id of a node's container; throws <see cref="NodeControlException"/>.</summary>
     public string ContainerOf(int node) =>
         _ids[node] ?? throw new NodeControlException($"{LinkPlan.NodeName(node)} has no container");

@@ -116,13 +116,17 @@ internal static class LatencySpectrumChart
 
     private static string Finding(Findings findings)
     {
+        ILookup<bool, string> isDisturbed = new[] { PhaseNames.Steady, PhaseNames.Fault, PhaseNames.Degraded }
+            .Where(_ => findings.Faults.Count > 0).ToLookup(findings.IsDisturbed);
+        string disturbed = findings.Disturbed.Count == 0 ? "" : "; the machine was disturbed"
+            + (isDisturbed[true].Any() ? " in " + string.Join(", ", isDisturbed[true]) : "");
         string[] parts =
             [.. findings.Total.Take(2).Select(total => OperationWords.Plural(total.Operation) + " "
-            + string.Join(", ", new[] { PhaseNames.Steady, PhaseNames.Fault, PhaseNames.Degraded }
+            + string.Join(", ", isDisturbed[false]
                 .Select(phase => findings.Of(phase, total.Operation)).OfType<OperationSummary>()
-                .Where(_ => findings.Faults.Count > 0).Select(o => $"{P99(o)} in {o.Phase}")
+                .Select(o => $"{P99(o)} in {o.Phase}")
                 .DefaultIfEmpty(P99(total))))];
-        return parts.Length == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts);
+        return parts.Length == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts) + disturbed;
 
         static string P99(OperationSummary charts) => Units.Micros(LatencyPoint.P99.Of(charts));
     }

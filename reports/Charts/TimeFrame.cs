@@ -10,6 +10,8 @@ internal sealed class TimeFrame
     /// <summary>Maximum fault rows drawn; more would be taller than the data.</summary>
     public const int MaxFaultRows = 8;
 
+    public const string Disturbed = "disturbed";
+
     /// <summary>Maximum faults shaded; beyond that the shading would say nothing.</summary>
     private const int MaxShaded = 100;
 
@@ -38,11 +40,18 @@ internal sealed class TimeFrame
     public Axis X { get; }
 
     /// <summary>
-    /// Shading of faults, their names above it, and lines at phase boundaries, to lie behind data.
+    /// Shading of disturbances and faults, names above it, and lines at phase boundaries, to lie behind data.
     /// </summary>
     public IReadOnlyList<Mark> Background()
     {
-        List<Mark> marks = [];
+        List<Mark> marks =
+        [
+            .. findings.Disturbed.Select(span =>
+                new BoxMark(span.Start, span.End, double.NegativeInfinity, double.PositiveInfinity, Tone.Yellow)
+                {
+                    Opacity = 0.25, Name = Disturbed,
+                }),
+        ];
         foreach (FaultSpan fault in findings.Faults.Take(MaxShaded))
         {
             marks.Add(new BoxMark(fault.Start, fault.End, double.NegativeInfinity, double.PositiveInfinity,

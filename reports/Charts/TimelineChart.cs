@@ -37,6 +37,7 @@ internal static class TimelineChart
         }
 
         panels.Add(Latency(frame, findings));
+        panels.AddRange(MachinePanel.Of(findings, frame));
         panels.Add(Failures(frame, findings));
         panels.AddRange(AnomalyCharts.Panels(findings, frame));
         return new Chart("timeline", Finding(findings), RunWords.Line(findings.Run.Manifest), panels);
@@ -52,17 +53,18 @@ internal static class TimelineChart
         string rate = $"Goodput {Units.Rate(findings.Goodput)}"
             + (findings.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered"
                 : " (closed loop)");
+        string disturbed = findings.Disturbed.Count == 0 ? ""
+            : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
         if (findings.Deepest is not DownSpan down)
         {
-            return findings.Faults.Count == 0
-                ? rate + "; no fault was applied" : rate + "; no node was taken away";
+            return rate + (findings.Faults.Count == 0 ? "; no fault was applied" : "; no node was taken away") + disturbed;
         }
 
         string nodes = down.Nodes == 1 ? $"one node {Downtime.Word(findings.Faults)}"
             : $"{down.Nodes} nodes {Downtime.Word(findings.Faults)}";
-        string stalls = string.Join(", ", FaultSentences.Stalls(findings));
-        return stalls.Length == 0 ? $"{rate}, {nodes} for a while"
-            : $"{rate}; {nodes} for a while; longest stall from the first fault on: {stalls}";
+        string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
+        return stalls.Length == 0 ? $"{rate}, {nodes} for a while{disturbed}"
+            : $"{rate}; {nodes} for a while; longest stall from the first fault on: {stalls}{disturbed}";
     }
 
     private static Panel Goodput(

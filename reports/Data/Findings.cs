@@ -9,12 +9,17 @@ internal sealed class Findings
     /// <summary>Coming back disturbs too: stalls count until so long after the last heal.</summary>
     private const double AfterHealSeconds = 5;
 
+    /// <summary>A disturbance may reach into the windows beside it, which it filled too little to mark.</summary>
+    private const double AroundDisturbanceSeconds = 0.25;
+
     public Findings(RunData run)
     {
         Run = run;
         Standing = Standing.Of(run.Summary);
         Clock = ReportClock.Of(run.Summary);
         Faults = Downtime.Spans(run, Clock);
+        Disturbed = [.. (run.Summary.Disturbance?.Spans ?? [])
+            .Select(span => (Clock.Seconds(span.FromNs), Clock.Seconds(span.UntilNs)))];
         Func<string, bool> takesAway = Downtime.TakesAway(run.Manifest.FaultPlan);
         Deepest = Downtime.Deepest([.. Faults.Where(span => takesAway(span.Kind))]);
         WhileDown = run.Summary.WhileDown ?? Downtime.WhileDown(
@@ -46,6 +51,13 @@ internal sealed class Findings
 
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }
+
+    /// <summary>When other programs or the host took CPUs that the run needed.</summary>
+    public IReadOnlyList<(double Start, double End)> Disturbed { get; }
+
+    /// <summary>A stall, and a late recovery, may then be the machine's doing and not the fault's.</summary>
+    public bool AreFaultsDisturbed =>
+        Faults.Count > 0 && IsDisturbed(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds);
 
     /// <summary>The stretch with most nodes down.</summary>
     public DownSpan? Deepest { get; }
@@ -105,6 +117,11 @@ internal sealed class Findings
     public OperationSummary? Of(string phase, string operation) =>
         Run.Summary.Operations.FirstOrDefault(o =>
             o.Phase == phase && o.Operation == operation && o.Offered > 0);
+
+    public bool IsDisturbed(string phase) => Clock.Phases.Any(p => p.Name == phase && IsDisturbed(p.Start, p.End));
+
+    public bool IsDisturbed(double from, double until) => Disturbed.Any(
+        span => span.Start - AroundDisturbanceSeconds < until && span.End + AroundDisturbanceSeconds > from);
 
     private long? Stall(WindowSeries series, long? ofOneKey) => Faults.Count > 0
         && series.StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds) is long ofAll

@@ -20,6 +20,8 @@ public sealed record RunData
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
+    public IReadOnlyList<CpuRow> Cpu { get; init; } = [];
+
     /// <summary>How many nodes may still fail.</summary>
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
@@ -44,6 +46,7 @@ public sealed record RunData
             Latencies = run.ReadLatency(),
             Faults = faults,
             Nodes = run.ReadNodes(),
+            Cpu = CsvRows.Read<CpuRow>(run.CpuPath),
             Budget = run.ReadBudget(),
             Anomalies = CsvRows.Read<AnomalyRow>(run.AnomaliesPath),
         };

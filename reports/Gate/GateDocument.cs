@@ -23,6 +23,7 @@ internal static class GateDocument
 
     public static Document Of(GateFindings gate) => new("Performance gate", Sentence(gate))
     {
+        Remarks = [.. NoiseText.Cautions(gate.Series.Runs)],
         Blocks =
         [
             new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets),
@@ -119,6 +120,11 @@ internal static class GateDocument
         if (gate.Series.Pairs > 0)
         {
             yield return $"runs: {2 * gate.Series.Pairs} in turns" + Again(gate.VoidRuns);
+        }
+
+        if (gate.Series.Runs.Any(run => run.Instrument is not null))
+        {
+            yield return "per operation: " + string.Join(", ", NoiseText.Costs(gate.Series.Runs));
         }
 
         if (gate.Verdict == GateVerdict.Passed

@@ -26,6 +26,9 @@ internal sealed record GateFile
     /// <summary>Runs that proved nothing and were made again.</summary>
     public required int VoidRuns { get; init; }
 
+    /// <summary>Runs that count although they were disturbed.</summary>
+    public required int DisturbedRuns { get; init; }
+
     /// <summary>The metrics that decide.</summary>
     public required IReadOnlyList<GateMetric> Figures { get; init; }
 
@@ -44,6 +47,7 @@ internal sealed record GateFile
         Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateDocument.Sentence(gate),
         Store = gate.Store, Baseline = gate.Baseline, Candidate = gate.Candidate, Counters = gate.Costs,
         NotCounted = gate.NotCounted, Pairs = gate.Series.Pairs, VoidRuns = gate.VoidRuns,
+        DisturbedRuns = gate.Series.Runs.Count(run => run.IsDisturbed),
         Figures = [.. gate.Deciding.Select(o => GateMetric.Of(gate.Series.Model!.MetricOf(o), o))],
         Limits = gate.Series.Limits, Allowed = gate.Allowed, Seconds = Math.Round(gate.Seconds, 1),
         BudgetSeconds = gate.BudgetSeconds,

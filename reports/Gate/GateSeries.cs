@@ -1,3 +1,5 @@
+using Testbed.Results;
+
 namespace Testbed.Reports;
 
 /// <summary>The pairs of runs of a gate so far, and what they say.</summary>
@@ -7,6 +9,8 @@ public sealed class GateSeries(ComparisonRules rules)
     private readonly List<RunData> candidate = [];
 
     public int Pairs => Math.Min(baseline.Count, candidate.Count);
+
+    internal IReadOnlyList<Summary> Runs => [.. baseline.Concat(candidate).Select(run => run.Summary)];
 
     /// <summary>The comparison as it stands; null before the first pair.</summary>
     internal ComparisonModel? Model { get; private set; }

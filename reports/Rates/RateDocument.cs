@@ -27,9 +27,11 @@ internal static class RateDocument
         {
             Subtitle = RunWords.Setting(m), Word = search.Met is double met ? Units.Rate(met) : "NOT FOUND",
             Look = search.Ended is not null ? Look.Open : search.Met is null ? Look.Bad : Look.Good,
+            Remarks = [.. NoiseText.Cautions(search.Runs.Select(run => run.Summary))],
             Blocks =
             [
                 new Paragraphs([RunWords.Setting(m)]) { In = Media.Brief },
+                new Paragraphs(Costs(search)),
                 new ChartBlock(RateChart.Build(search)) { HasTitle = false },
                 new Section("Runs", Runs(search), new LabelledList(Provenance.Again(search.Again))),
                 Provenance.HowToRead(
@@ -64,12 +66,21 @@ internal static class RateDocument
 
     private static Table Runs(RateFindings search) => Table.Of(search.Runs.OrderBy(run => run.Rate))
         .Number("rate", run => Units.Rate(run.Rate))
-        .Verdict("result", run => Word(run.Result),
+        .Verdict("result", run => Word(run.Result) + FaultSentences.Doubt(run.Summary.IsDisturbed),
             run => run.Result == RateResult.Met ? Tone.Green : Tone.Vermilion)
         .Each(search.Phases, (table, phase) => table.Each(["reads", "writes"], (_, kind) => table.Number(
             $"{kind} p99" + (phase == PhaseNames.Measured ? "" : " in " + phase),
             run => Units.Micros(LatencyOf(run.Summary, phase, kind + ".p99")))))
         .Text("why", Why);
+
+    /// <summary>At the rate that was found; without one, at the lowest that was tried.</summary>
+    private static IReadOnlyList<string> Costs(RateFindings search)
+    {
+        double? rate = search.Met ?? search.Missed;
+        Summary[] runs = [.. search.Runs.Where(run => run.Rate == rate).Select(run => run.Summary)];
+        return runs.Any(run => run.Instrument is not null)
+            ? [$"per operation at {Units.Rate(rate)}: {string.Join(", ", NoiseText.Costs(runs))}"] : [];
+    }
 
     private static string TooHigh(RateFindings search, double rate) => Units.Rate(rate)
         + (search.Runs.Where(run => run.Rate == rate).All(run => run.Result == RateResult.Overloaded)

@@ -17,7 +17,7 @@ internal static class RunDocument
         {
             Subtitle = string.Join(" · ", subtitle.OfType<string>()),
             Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
-            Remarks = findings.Shortened is { } shortened ? [shortened] : [],
+            Remarks = [.. NoiseText.Cautions(summary).Prepend(findings.Shortened).OfType<string>()],
             Blocks =
             [
                 summary.Isolation is { } isolation ? AnomalyBlocks.Of(isolation) : new Section(
@@ -117,7 +117,8 @@ internal static class RunDocument
         {
             yield return ($"longest {(findings.Writes.IsEmpty ? "read" : "write")} stall",
                 Units.Nanos(findings.WriteStallNs ?? findings.ReadStallNs),
-                $"from the first fault on; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.Faults)}");
+                $"from the first fault on; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.Faults)}"
+                + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
 
         if (summary.KeyAvailability is { } keys)
@@ -137,6 +138,11 @@ internal static class RunDocument
             yield return ("CPU per operation", Units.Micros(cpu), "all nodes");
         }
 
+        if (summary.Instrument is { } instrument)
+        {
+            yield return ("generator CPU", Units.Micros(instrument.CpuMicrosPerOperation), "per operation");
+        }
+
         if (summary.Syncs is { PerWrite: double each, Uncounted: null } syncs)
         {
             yield return ("syncs per write", Units.Three(each),
@@ -151,8 +157,11 @@ internal static class RunDocument
             new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
             Outcomes(Table.Of(findings.Total)),
             Table.Of(phases.Length > 1 ? findings.Total : []).Text("p99 by phase", o => o.Operation)
-                .Each(phases, (table, phase) => table.Number(phase, total => Units.Micros(
-                    findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
+                .Each(phases, (table, phase) => table.Number(
+                    phase + (findings.IsDisturbed(phase) ? "*" : ""), total => Units.Micros(
+                        findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
+            new Paragraphs(phases.Length > 1 && phases.Any(findings.IsDisturbed)
+                ? ["* disturbed: these latencies may be the machine's, and not those of store or fault"] : []),
             Section.Appendix("Each phase in full",
                 Outcomes(
                     Table.Of(findings.Phases.SelectMany(findings.Ordered)).Text("phase", o => o.Phase))));
@@ -220,7 +229,7 @@ internal static class RunDocument
         ];
         string?[] costs =
         [
-            bytes.CpuMicrosPerOperation is double cpu ? $"{Units.Three(cpu)} us of node CPU" : null,
+            .. NoiseText.Costs(summary),
             bytes.SentPerOperation is double sent ? $"{Units.Bytes(sent)} sent by clients and nodes" : null,
         ];
         return new LabelledList(
@@ -240,7 +249,8 @@ internal static class RunDocument
                     + $"(theory {Units.Times(bytes.TheoryStoredPerLogical)}); {Units.Times(bytes.TotalPerLogical)} "
                     + "with keys and metadata",
             ]),
-            new Labelled("per op", costs is [null, null] ? [] : [string.Join(", ", costs.OfType<string>())]));
+            new Labelled("per op", costs is [null] ? [] : [string.Join(", ", costs.OfType<string>())]),
+            new Labelled("machine", NoiseText.Machine(summary)));
     }
 
     private static string Sentence(SyncMetrics syncs) =>

@@ -43,11 +43,21 @@ public static class SummaryLine
             yield return failures;
         }
 
+        if (findings.Run.Summary.Instrument?.Warning is not null)
+        {
+            yield return "the load generator may be the limit";
+        }
+
+        if (findings.Disturbed.Count > 0)
+        {
+            yield return "the machine was disturbed";
+        }
+
         if (findings.Faults.Count > 0)
         {
             yield return $"faults {findings.Faults.Count}";
             string stalls = string.Join(", ", FaultSentences.Stalls(findings));
-            if (stalls.Length > 0)
+            if (stalls.Length > 0 && !findings.AreFaultsDisturbed)
             {
                 yield return "longest time a client got no answer: " + stalls;
             }

@@ -68,7 +68,9 @@ internal static class FaultSentences
                 + $"({Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
                 + string.Join(
                     ", ", down.Operations.Select(o => $"{Units.Count(o.Ok)} of {Units.Count(o.Offered)} "
-                    + $"{OperationWords.Plural(o.Operation)} ok{P99(o)}"));
+                    + $"{OperationWords.Plural(o.Operation)} ok{P99(o)}"))
+                + Doubt(findings.IsDisturbed(
+                    findings.Clock.Seconds(down.FromNs), findings.Clock.Seconds(down.UntilNs)));
         }
 
         if (findings.Deepest is null)
@@ -79,7 +81,7 @@ internal static class FaultSentences
         string stalls = string.Join(", ", Stalls(findings));
         if (stalls.Length > 0)
         {
-            yield return "longest time a client got no answer: " + stalls;
+            yield return "longest time a client got no answer: " + stalls + Doubt(findings.AreFaultsDisturbed);
         }
 
         FaultMetrics[] faults =
@@ -88,11 +90,14 @@ internal static class FaultSentences
         bool all = faults.All(f => f.FullRecoveryNs is not null);
         if (faults.Length > 0)
         {
-            yield return all
+            yield return (all
                 ? $"full goodput and latency again {WithinWindow(recovery)} of the fault"
-                : "full goodput and latency were not seen again after every fault";
+                : "full goodput and latency were not seen again after every fault") + Doubt(findings.AreFaultsDisturbed);
         }
     }
+
+    /// <summary>What follows a metric that may be the machine's doing and not the fault's.</summary>
+    public static string Doubt(bool isDisturbed) => isDisturbed ? " (disturbed)" : "";
 
     public static string Keys(KeyAvailability keys) => keys.Seconds.Count == 0 ? "all were available all the time"
         : $"{Units.Percent(keys.MeanShare)} were available on average, {Units.Percent(keys.LowestShare)} in the worst "

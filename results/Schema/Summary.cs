@@ -65,6 +65,17 @@ public sealed record Summary
 
     public required ByteMetrics Bytes { get; init; }
 
+    /// <summary>Null where nothing was measured, and in runs of earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public InstrumentMetrics? Instrument { get; init; }
+
+    /// <summary>Null: not measured.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DisturbanceMetrics? Disturbance { get; init; }
+
+    [JsonIgnore]
+    public bool IsDisturbed => Disturbance is { Spans.Count: > 0 };
+
     /// <summary>Memory of all nodes at the end; null when they were not asked.</summary>
     public MemoryMetrics? Memory { get; init; }
 

@@ -4,6 +4,7 @@ using Testbed.Faults;
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Packets;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Clusters.Providers;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
@@ -102,6 +103,8 @@ internal sealed class Cluster : ICluster
         > Options.System.Tolerates(new ClusterLayout(Count, Options.DataElements, Options.Settings));
 
     public ClusterNode this[int node] => _nodes[node];
+
+    public Func<CpuReading> MeterCpu() => Host.MeterCpu();
 
     /// <summary>
     /// Returns once every node serves. Throws <see cref="ClusterStartException"/> with one line, and leaves

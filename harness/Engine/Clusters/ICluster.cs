@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Disks;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
 using Testbed.Results;
 
@@ -60,6 +61,9 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// What each node said of itself when it was sampled last; null: nothing. Empty where nobody kept it.
     /// </summary>
     IReadOnlyList<NodeStatus?> LastStatuses => [];
+
+    /// <summary>Reads the CPU time of this machine and of the run, as far as its processes are known.</summary>
+    Func<CpuReading> MeterCpu() => new CpuMeter().Read;
 
     /// <summary>Another node program for a node, from its next start on.</summary>
     void UseProgram(int node, string program) => throw NotStartedHere();

@@ -33,6 +33,9 @@ internal interface INodeHost : IAsyncDisposable
     /// <summary>What is still there although the host is disposed, in one line; null: nothing.</summary>
     string? Leftover => null;
 
+    /// <summary>See <see cref="ICluster.MeterCpu"/>.</summary>
+    Func<CpuReading> MeterCpu() => new CpuMeter().Read;
+
     /// <summary>Faults that only this platform can inject. Asked before <see cref="OpenAsync"/>.</summary>
     IEnumerable<FaultProvider> Faults(Cluster cluster) => [];
 

@@ -24,6 +24,7 @@ internal sealed class GateRuns(
     private static readonly string[] Sides = ["baseline", "candidate"];
 
     private readonly LagLimit _lag = new(options.Run.MaxLagNanos);
+    private readonly Reruns _reruns = new(view);
     private int _void;
 
     public async Task<GateFindings> MakeAsync(CancellationToken cancel)
@@ -59,7 +60,7 @@ internal sealed class GateRuns(
             {
                 return gate with
                 {
-                    VoidRuns = _void,
+                    VoidRuns = _void + _reruns.Count,
                     Verdict = verdict == SeriesVerdict.Worse ? GateVerdict.Regression
                         : gate.Series.Limits.Any(limit => limit.IsMissed) ? GateVerdict.Missed
                         : verdict == SeriesVerdict.NotWorse ? GateVerdict.Passed : GateVerdict.Undecided,
@@ -74,7 +75,7 @@ internal sealed class GateRuns(
     /// <summary>What one run says of the gate, whatever the others did.</summary>
     private GateFindings Ended(GateVerdict end, int turn, Summary run) => gate with
     {
-        Verdict = end, VoidRuns = _void,
+        Verdict = end, VoidRuns = _void + _reruns.Count,
         Reason = $"run {run.RunId} of the {Sides[Turns.SideOf(turn)]} is {Standing.Of(run).Word}: "
             + run.VerdictReason,
     };
@@ -136,7 +137,7 @@ internal sealed class GateRuns(
             var run = RunOf(turn);
             view.Note(FormattableString.Invariant(
                 $"run {turn + 1}: {Sides[Turns.SideOf(turn)]}, seed {run.Seed}"));
-            var result = await MakeAsync(turn, run, cancel).ConfigureAwait(false);
+            var result = await _reruns.MakeAsync(run, () => MakeAsync(turn, run, cancel)).ConfigureAwait(false);
             if (VerdictOf(result.Summary) is null or GateVerdict.Invalid || _void >= MaxVoid + turn)
             {
                 return result;
@@ -144,16 +145,8 @@ internal sealed class GateRuns(
 
             _void++;
             view.Note($"{Standing.Of(result.Summary).Word}: {result.Summary.VerdictReason}; once more");
-            PutAside(result.DirectoryPath);
+            Reruns.PutAside(result.DirectoryPath, Path.Combine(directory, "void"));
             _lag.Add(result.Summary.ScheduleLagP99Ns);
         }
-    }
-
-    /// <summary>A run that proves nothing is no part of its side, but there to be looked at.</summary>
-    private void PutAside(string run)
-    {
-        var place = Path.Combine(directory, "void");
-        Directory.CreateDirectory(place);
-        Directory.Move(run, Path.Combine(place, Path.GetFileName(run)));
     }
 }

@@ -61,6 +61,9 @@ internal sealed class GeneratorGroup(
     /// <summary>Bytes their clients had sent by then.</summary>
     public long SentBytes => _links.Sum(link => link?.SentBytes ?? 0);
 
+    /// <summary>What they used in the measured time, once they have ended.</summary>
+    public double CpuSeconds { get; private set; }
+
     /// <summary>What keeps the metrics from being those of the load that was asked for.</summary>
     public IReadOnlyList<string> Problems => _problems;
 
@@ -228,6 +231,7 @@ internal sealed class GeneratorGroup(
             }
 
             _counters.AddRange(end.Counters);
+            CpuSeconds += end.CpuSeconds;
             if ((end.Problem ?? (end.Report is { Interrupted: true } && !isStopped() ? "somebody ended it" : null))
                 is { } problem)
             {

@@ -82,8 +82,9 @@ internal sealed record RunOrder(
 /// <param name="Report">What it did; null where it could not.</param>
 /// <param name="Counters">Those of its client.</param>
 /// <param name="Problem">Why it, or its client, was of no use; null: it was.</param>
+/// <param name="CpuSeconds">Its own in the measured time.</param>
 internal sealed record GeneratorEnd(
-    LoadReport? Report, IReadOnlyDictionary<string, long> Counters, string? Problem);
+    LoadReport? Report, IReadOnlyDictionary<string, long> Counters, string? Problem, double CpuSeconds);
 
 [JsonSerializable(typeof(GeneratorJob))]
 [JsonSerializable(typeof(RunOrder))]

@@ -144,6 +144,7 @@ internal sealed class GeneratorSession(
         clock.OriginNanos = order.OriginNanos;
         using var end = new CancellationTokenSource();
         var sending = _sink!.RunAsync(end.Token);
+        var cpuBefore = CpuAtAsync(order.CountFromNanos, end.Token);
         LoadReport? report = null;
         string? problem = null;
         try
@@ -158,11 +159,19 @@ internal sealed class GeneratorSession(
 
         await end.CancelAsync().ConfigureAwait(false);
         await sending.ConfigureAwait(false);
-        await EndAsync(report, problem ?? _client!.Fault).ConfigureAwait(false);
+        var before = await cpuBefore.ConfigureAwait(false);
+        await EndAsync(report, problem ?? _client!.Fault, Environment.CpuUsage.TotalTime - before)
+            .ConfigureAwait(false);
     }
 
-    private Task EndAsync(LoadReport? report, string? problem) => stream.SendAsync(
+    private async Task<TimeSpan> CpuAtAsync(long nanos, CancellationToken sooner)
+    {
+        await clock.DelayUntilAsync(nanos, sooner).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Environment.CpuUsage.TotalTime;
+    }
+
+    private Task EndAsync(LoadReport? report, string? problem, TimeSpan cpu = default) => stream.SendAsync(
         MessageKind.End,
-        new GeneratorEnd(report, _client?.Counters() ?? new Dictionary<string, long>(), problem),
+        new GeneratorEnd(report, _client?.Counters() ?? new Dictionary<string, long>(), problem, cpu.TotalSeconds),
         GeneratorJson.Default.GeneratorEnd, CancellationToken.None);
 }

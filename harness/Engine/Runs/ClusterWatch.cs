@@ -46,6 +46,7 @@ internal sealed class ClusterWatch : IDisposable
             _budget.Add(rows);
             recording.Add(rows);
         });
+        Cpu = new CpuWatch(cluster.MeterCpu(), clock);
         var guard = options.AllowOutage ? null : new ToleranceGuard(
             options.Tolerance, options.Level == Durability.Memory,
             id => CatchUp.CaughtUpNanos(id) is not null);
@@ -59,6 +60,8 @@ internal sealed class ClusterWatch : IDisposable
     public PhaseTracker Tracker { get; }
 
     public NodeSampler Sampler { get; }
+
+    public CpuWatch Cpu { get; }
 
     public PhaseFaults Faults { get; }
 
@@ -107,6 +110,7 @@ internal sealed class ClusterWatch : IDisposable
     {
         var now = _recording.Clock.NowNanos;
         Tracker.Tick(now);
+        Cpu.Sample();
         var live = _recording.Recorder.Live;
         var origin = live.Phase == PhaseNames.Load ? null : MeasuredFromNanos;
         _view.Status(new LiveStatus

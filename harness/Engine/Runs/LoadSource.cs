@@ -162,6 +162,7 @@ internal class LoadSource : IAsyncDisposable
             base.Report(found.Void(group.Problems)) with
             {
                 ClientCounters = group.WithCounters(Client.Counters()),
+                GeneratorCpuSeconds = group.CpuSeconds,
                 ClockErrorNanos = group.ClockErrorNanos,
                 GeneratorNote = group.ClockErrorNanos > 0 ? group.Note : null,
             };

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
@@ -77,8 +76,13 @@ internal sealed record RunFindings
 
     public string? GeneratorNote { get; init; }
 
-    /// <summary>Who had this machine's CPUs; null: not known, as of nodes that run elsewhere.</summary>
+    /// <summary>What generators in other processes say that they used in the measured time.</summary>
+    public double GeneratorCpuSeconds { get; init; }
+
+    /// <summary>Null when the measured time never began.</summary>
     public CpuUsage? Cpus { get; init; }
+
+    public IReadOnlyList<CpuRow> CpuRows { get; init; } = [];
 
     public bool LinkProxy { get; init; }
 
@@ -123,24 +127,3 @@ internal sealed record RunFindings
 
 /// <summary>What <see cref="CatchUpWatch"/> saw after one fault.</summary>
 internal readonly record struct CatchUp(long? AtNanos, bool BySnapshot, RebuildStatus? Rebuild);
-
-/// <summary>How many of a machine's CPUs were busy with what, over the measured time.</summary>
-/// <param name="All">CPUs there are.</param>
-/// <param name="Nodes">Busy with the nodes.</param>
-/// <param name="Generator">Busy with the load generator and all else that the harness does.</param>
-internal readonly record struct CpuUsage(int All, double Nodes, double Generator)
-{
-    /// <summary>With so much of all CPUs taken, whoever comes next has to wait.</summary>
-    private const double Busy = 0.75;
-
-    /// <summary>Why load came late: whoever had the CPUs was the limit.</summary>
-    public string WhyLate(string system) =>
-        Nodes + Generator < Busy * All
-            ? $"the load came late though nodes and load generator took only {Text(Nodes + Generator)}"
-        : Nodes > Generator
-            ? $"{system} was overloaded and the load came late, for the nodes took {Text(Nodes)}"
-        : $"the load generator was overloaded, for it took {Text(Generator)}";
-
-    private string Text(double busy) =>
-        string.Create(CultureInfo.InvariantCulture, $"{busy:F1} of {All} CPUs");
-}

@@ -1,7 +1,6 @@
 using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Packets;
 using Testbed.Harness.Load;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Injectors;
@@ -25,7 +24,6 @@ internal sealed class RunPhases(
     private readonly TrafficMeter _traffic = new(watch.Sampler, load.Client);
     private long _measuredFrom;
     private long _sentBefore;
-    private TimeSpan _cpuBefore;
 
     /// <summary>What the phases so far have found, so that a run cut short has what came before.</summary>
     public RunFindings Found { get; private set; } = new();
@@ -59,7 +57,7 @@ internal sealed class RunPhases(
         finally
         {
             Found = Found with { VoidReasons = [.. Found.VoidReasons, .. cluster.Flaws] };
-            Found = load.Report(await watch.StopAsync(Found).ConfigureAwait(false)) with
+            Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found).ConfigureAwait(false)), options) with
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
             };
@@ -173,7 +171,8 @@ internal sealed class RunPhases(
         await watch.Sampler.SampleAsync(cancel).ConfigureAwait(false);
         watch.Sampler.Measuring = true;
         _ = cluster.Syncs?.Take();
-        (_sentBefore, _cpuBefore) = (load.SentBytes ?? 0, Environment.CpuUsage.TotalTime);
+        watch.Cpu.Begin();
+        _sentBefore = load.SentBytes ?? 0;
         await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel))
             .ConfigureAwait(false);
     }
@@ -191,10 +190,8 @@ internal sealed class RunPhases(
             running.IsCompleted ? Math.Clamp(endNanos, _measuredFrom, MeasuredUntil) : MeasuredUntil);
         await watch.Sampler.SampleAsync(CancellationToken.None).ConfigureAwait(false);
         watch.Sampler.Measuring = false;
-        Found = Found with
-        {
-            ClientSentBytes = load.SentBytes - _sentBefore, Cpus = CpuUse(), Syncs = cluster.Syncs?.Take(),
-        };
+        watch.Cpu.End();
+        Found = Found with { ClientSentBytes = load.SentBytes - _sentBefore, Syncs = cluster.Syncs?.Take() };
     }
 
     private bool ComparesLast => watch.Faults.AreIn(FaultPhase.Drain) || ReplicaCheck.MayChangeData(options);
@@ -256,19 +253,6 @@ internal sealed class RunPhases(
         {
             await _clock.DelayUntilAsync(_clock.NowNanos + lag - options.QuietNanos, cancel).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Over the measured time. What generators in other processes take is not known.</summary>
-    private CpuUsage? CpuUse()
-    {
-        var own = (Environment.CpuUsage.TotalTime - _cpuBefore).TotalSeconds;
-        var seconds = (_clock.NowNanos - _measuredFrom) / 1e9;
-        var nodes = Enumerable.Range(0, options.Nodes)
-            .Select(node => watch.Sampler.Of(node).Known(NodeMetric.Cpu)).OfType<double>().ToList();
-        var areHere = options.Generators == 0 && (options.Kind == ClusterKind.Process
-            || (options.Kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere));
-        return areHere && seconds > 0 && nodes.Count > 0 && nodes.Count == options.Nodes
-            ? new CpuUsage(Environment.ProcessorCount, nodes.Sum() / seconds, own / seconds) : null;
     }
 
     /// <summary>Notes why the run proves nothing. Returns false, as a phase does that ends the run.</summary>

@@ -19,6 +19,7 @@ internal static class RunSummary
         var faults = found.FaultRows is null ? [] : Faults(directory, disk, found, rows);
         var keyOutage = KeyOutage(directory, disk, found, metrics, rows);
         var budget = Budget(directory, disk, found, metrics);
+        disk.Try(() => CsvRows.Write(directory.CpuPath, found.CpuRows));
         var syncs = Syncs(found, metrics);
         var notes = Notes(options, found with { Syncs = syncs }, metrics);
         var loss = Loss(options, found, check);
@@ -52,6 +53,8 @@ internal static class RunSummary
             ReadBack = found.ReadBack,
             Replicas = found.Replicas,
             Bytes = RunBytes.Of(options, found, metrics),
+            Instrument = found.Cpus?.Of(options, metrics),
+            Disturbance = found.Cpus?.Disturbance,
             Memory = RunBytes.Memory(found),
             Traffic = found.Traffic.Count == 0 ? null : found.Traffic,
             Faults = faults,

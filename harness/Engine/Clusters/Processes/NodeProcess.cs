@@ -86,6 +86,10 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     private string LastLogLine => LogTail.LastLine(_logFile, Ended?.Code);
 
+    /// <summary>Whether a process was one of its own when it was last looked at.</summary>
+    public bool Has(ProcessStat stat) =>
+        _tree?.Known.Any(known => known.Pid == stat.Pid && known.Start == stat.Start) == true;
+
     public Task<string> LastLogLineAsync() => Task.FromResult(LastLogLine);
 
     public Task<string> LogTailAsync() => Task.FromResult(LogTail.Read(_logFile));

@@ -70,6 +70,9 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => [new Starving(cluster).Provider];
 
+    public Func<CpuReading> MeterCpu() => new CpuMeter(stat => stat.Pid == Proxy?.Pid ? ProcessRole.LinkProxy
+        : _processes.Any(each => each.Value.Has(stat)) ? ProcessRole.Store : null).Read;
+
     public Task CheckAsync(Launch launch, CancellationToken cancel)
     {
         _ = ChoosePorts(launch);

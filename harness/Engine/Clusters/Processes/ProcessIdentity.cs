@@ -44,6 +44,12 @@ internal sealed record ProcessStat(
 {
     private const int ChildSignal = 17;
 
+    /// <summary>The children's part of the ticks.</summary>
+    public long ChildTicks { get; init; }
+
+    /// <summary>The first 15 characters of its program's name.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>
     /// The first thread of a killed process can be a zombie while others still end; until the last one has,
     /// its files and ports are in use.
@@ -60,17 +66,25 @@ internal sealed record ProcessStat(
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return fields.Length <= 30 ? null : new ProcessStat(
             pid, fields[0][0], (int)At(1), At(11) + At(12) + At(13) + At(14), At(17), At(19),
-            (At(30) & (1 << (ChildSignal - 1))) != 0);
+            (At(30) & (1 << (ChildSignal - 1))) != 0)
+        {
+            ChildTicks = At(13) + At(14),
+            Name = text[(text.IndexOf('(', StringComparison.Ordinal) + 1)..text.LastIndexOf(')')],
+        };
 
         long At(int place) => long.Parse(fields[place], CultureInfo.InvariantCulture);
     }
 
     /// <summary>A file of /proc/PID; empty when the process is gone or somebody else's.</summary>
-    public static string Text(int pid, string file)
+    public static string Text(int pid, string file) =>
+        TextOf(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/{file}"));
+
+    /// <summary>Any file of the kernel's; empty where it cannot be read.</summary>
+    public static string TextOf(string path)
     {
         try
         {
-            return File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/{file}"));
+            return File.ReadAllText(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

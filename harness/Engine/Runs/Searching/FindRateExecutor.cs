@@ -28,13 +28,14 @@ internal static class FindRateExecutor
         var search = new RateSearch(options.RatePerSecond
             ?? throw new ArgumentException("there is no rate to begin with", nameof(options)));
         var runs = new List<RateRun>();
+        var reruns = new Reruns(view);
         Manifest? manifest = null;
         var (exitCode, proveNothing, ended) = (ExitCodes.Ok, 0, (string?)null);
         for (var number = 0; ended is null && search.Next is { } rate; number++)
         {
             view.Note(string.Create(CultureInfo.InvariantCulture, $"run {number + 1}: {rate:#,0.##} operations/s"));
             var run = SearchedRun.At(options, rate, number, Path.Combine(directory, "runs"));
-            var result = await make(run, view, cancel).ConfigureAwait(false);
+            var result = await reruns.MakeAsync(run, () => make(run, view, cancel)).ConfigureAwait(false);
             manifest ??= result.Run.Manifest;
             var summary = result.Summary;
             if (ResultOf(summary, options) is { } found)

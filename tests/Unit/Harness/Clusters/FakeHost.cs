@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
 
@@ -40,7 +41,12 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
     /// <summary>Added to the status of every node, or in place of what it says.</summary>
     public Func<int, Dictionary<string, string>> Says { get; set; } = _ => [];
 
+    /// <summary>CPU seconds so far; those of the real machine mean nothing in virtual time.</summary>
+    public Func<CpuReading> Cpu { get; set; } = () => new CpuReading(0, null, null, null);
+
     public bool IsDisposed { get; private set; }
+
+    public Func<CpuReading> MeterCpu() => Cpu;
 
     public bool IsServing(int node) => Ghosts.Contains(node)
         || (_lives.GetValueOrDefault(node) is { IsPaused: false, Exit.IsCompleted: false } life

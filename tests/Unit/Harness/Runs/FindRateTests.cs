@@ -66,6 +66,20 @@ public sealed class FindRateTests : IDisposable
     }
 
     [Fact]
+    public async Task A_run_that_misses_since_it_was_disturbed_is_made_again_and_does_not_count()
+    {
+        Assert.Equal(ExitCodes.Ok, await FindAsync(run => _made.Count != 2 ? run : run with
+        {
+            ExitCode = ExitCodes.Missed, Disturbance = new(2, 1.5, 0, [new(0, 1_000_000_000, 1.5, 0)]),
+        }));
+
+        Assert.Equal((2000, _made[1].Seed), (_made[2].RatePerSecond!.Value, _made[2].Seed));
+        var rows = CsvRows.Read<RateRow>(Path.Combine(Said[1], "find-rate.csv"));
+        Assert.Equal(_made.Count - 1, rows.Count);
+        Assert.DoesNotContain(rows, row => row.Run == "r2");
+    }
+
+    [Fact]
     public async Task Where_no_rate_keeps_the_limits_the_exit_code_is_that_of_a_missed_limit()
     {
         Assert.Equal(ExitCodes.Missed, await FindAsync(run => run with { ExitCode = ExitCodes.Missed }));
@@ -158,6 +172,8 @@ public sealed class FindRateTests : IDisposable
             Sample.Summary($"r{_made.Count}", complete: true) with { Limits = [], Operations = [reads] },
             run.Thresholds.All));
         var data = new RunData { Manifest = Sample.Manifest(summary.RunId), Summary = summary };
-        return new FinishedRun(run.ResultsRoot, summary, "", "", data);
+        var directory = Path.Combine(run.ResultsRoot, summary.RunId);
+        _ = summary.IsDisturbed ? Directory.CreateDirectory(directory) : null;
+        return new FinishedRun(directory, summary, "", "", data);
     }
 }

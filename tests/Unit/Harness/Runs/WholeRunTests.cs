@@ -67,6 +67,35 @@ public sealed class WholeRunTests : IDisposable
         Assert.True(_host.IsDisposed);
     }
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(64, false)]
+    public void A_busy_loop_while_a_node_is_down_is_not_put_down_to_the_fault(int cpus, bool isDisturbed)
+    {
+        var loop = new Stack<long>();
+        double Since(long begun) => _time.GetElapsedTime(begun).TotalSeconds;
+        var start = _time.GetTimestamp();
+        After(PhaseNames.Degraded, 1000, () => loop.Push(_time.GetTimestamp()));
+        _host.Cpu = () =>
+        {
+            var (now, other) = (Since(start), loop.TryPeek(out var begun) ? 1.5 * Math.Min(1, Since(begun)) : 0);
+            var programs = (0.4 * now) + other;
+            return new(0.1 * now, null, 0.4 * now, new(cpus, programs, 0, (cpus * now) - programs, 0));
+        };
+
+        var (summary, directory) = Run(With("kill:n1@2s for 4s"));
+
+        var findings = new Findings(RunData.Load(directory.FullPath));
+        Assert.Equal((VerdictKind.Valid, isDisturbed), (summary.Verdict, summary.IsDisturbed));
+        Assert.Equal(1000, summary.Instrument!.CpuMicrosPerOperation, 10.0);
+        Assert.Equal(1.5 / 8, summary.Disturbance!.OtherCpus!.Value, 0.01);
+        Assert.Equal(1.5, findings.Run.Cpu.Max(row => row.OtherCpus)!.Value, 0.01);
+        Assert.Equal(isDisturbed ? 1 : 0, findings.Disturbed.Sum(span => span.End - span.Start), 0.3);
+        Assert.Equal(
+            isDisturbed ? [PhaseNames.Degraded] : [], findings.Phases.Where(findings.IsDisturbed).ToArray());
+        Assert.Equal(isDisturbed, findings.AreFaultsDisturbed);
+    }
+
     [Fact]
     public void A_closed_loop_ends_with_its_count_of_operations()
     {

@@ -1,0 +1,78 @@
+using System.Globalization;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>What the instrument added to a measurement, and what disturbed it, in sentences.</summary>
+public static class NoiseText
+{
+    private const int MaxSpans = 3;
+
+    /// <summary>When and by whom, as a clause; null: the run was not disturbed.</summary>
+    public static string? Disturbed(Summary summary)
+    {
+        if (summary.Disturbance is not { Spans: [_, ..] spans } machine)
+        {
+            return null;
+        }
+
+        ReportClock clock = ReportClock.Of(summary);
+        string At(long nanos) => Units.Seconds(Math.Max(0, clock.Seconds(nanos)));
+        DisturbedSpan worst = spans.MaxBy(span => (span.OtherCpus ?? 0) + span.StolenCpus)!;
+        return "disturbed " + string.Join(", ", spans.Take(MaxSpans).Select(s => $"from {At(s.FromNs)} to {At(s.UntilNs)}"))
+            + (spans.Count > MaxSpans ? $" and {Units.Count(spans.Count - MaxSpans, "more time")}" : "")
+            + (worst.OtherCpus > worst.StolenCpus ? $": other programs took {OfAll(worst.OtherCpus.Value, machine)}"
+                : $": the host stole {OfAll(worst.StolenCpus, machine)}");
+    }
+
+    /// <summary>What belongs to the answer of a report on one run.</summary>
+    internal static IEnumerable<string> Cautions(Summary summary) =>
+        new[] { Disturbed(summary), summary.Instrument?.Warning }.OfType<string>().Select(what => $"Warning: {what}.");
+
+    /// <summary>The same for a report on several.</summary>
+    public static IEnumerable<string> Cautions(IEnumerable<Summary> runs)
+    {
+        Summary[] all = [.. runs];
+        if (all.Count(run => run.IsDisturbed) is > 0 and var disturbed)
+        {
+            yield return $"Warning: other programs or the host disturbed {disturbed} of {Units.Count(all.Length, "run")}. "
+                + "Measure again on a quiet machine.";
+        }
+
+        if (all.Select(run => run.Instrument?.Warning).OfType<string>().ToList() is [.., var last] limits)
+        {
+            yield return $"Warning: in {limits.Count} of {Units.Count(all.Length, "run")} {last}.";
+        }
+    }
+
+    /// <summary>CPU time per operation of nodes and instrument, the median of several runs; empty: not known.</summary>
+    internal static IEnumerable<string> Costs(params IReadOnlyList<Summary> runs)
+    {
+        string? Cost(Func<Summary, double?> micros, string whose) =>
+            runs.Select(micros).OfType<double>().ToList() is [_, ..] known
+                ? $"{Units.Three(Quantiles.Median(known))} us of {whose} CPU" : null;
+        return new[]
+        {
+            Cost(run => run.Bytes.CpuMicrosPerOperation, "node"),
+            Cost(run => run.Instrument?.CpuMicrosPerOperation, "generator"),
+            Cost(run => run.Instrument?.ProxyCpuMicrosPerOperation, "link proxy"),
+        }.OfType<string>();
+    }
+
+    /// <summary>What others took over the whole measured time; nothing for runs of earlier releases.</summary>
+    internal static IReadOnlyList<string> Machine(Summary summary) => summary.Disturbance switch
+    {
+        { OtherCpus: double others } machine =>
+        [
+            $"{(summary.IsDisturbed ? "disturbed" : "quiet")}; on average other programs took "
+            + $"{OfAll(others, machine)}, and the host stole {Cpus(machine.StolenCpus)}",
+        ],
+        { } machine => [$"other programs were not measured; the host stole {OfAll(machine.StolenCpus, machine)}"],
+        null => summary.Instrument is null ? [] : ["other programs and the host were not measured"],
+    };
+
+    private static string Cpus(double cpus) => cpus.ToString("0.00", CultureInfo.InvariantCulture);
+
+    private static string OfAll(double cpus, DisturbanceMetrics machine) =>
+        $"{Cpus(cpus)} of {Units.Three(machine.Cpus)} CPUs";
+}
