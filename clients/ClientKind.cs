@@ -17,7 +17,7 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
     /// <summary>etcd's version 3 API.</summary>
     public static ClientKind Etcd { get; } = new("etcd", options => new EtcdClient(options))
     {
-        CanScan = true, NeedsNodes = true,
+        CanScan = true, CanTransact = true, NeedsNodes = true,
         Settings = [.. ClientSecurity.Settings, ExternalClientOptions.ReplicaReadsSetting],
     };
 
@@ -34,19 +34,21 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
 
     public static ClientKind Postgres { get; } = new("postgres", options => new PostgresClient(options))
     {
-        NeedsNodes = true, Settings = PostgresClient.Settings,
+        CanTransact = true, NeedsNodes = true, Settings = PostgresClient.Settings,
     };
 
     /// <summary>A program that takes requests as lines of JSON, see docs/guides/write-a-client.md.</summary>
     public static ClientKind Exec { get; } = new("exec", options => new ExecClient(options))
     {
-        NeedsProgram = true, Settings = [ExecClient.LogSetting],
+        CanTransact = true, NeedsProgram = true, Settings = [ExecClient.LogSetting],
     };
 
     /// <summary>Those that a description can name.</summary>
     public static IReadOnlyList<ClientKind> BuiltIn { get; } = [Etcd, Resp, Nats, Postgres, Exec];
 
     public bool CanScan { get; init; }
+
+    public bool CanTransact { get; init; }
 
     /// <summary>A pinned client can read its node's own state, so that replicas can be compared.</summary>
     public bool ReadsSingleNodes { get; init; } = true;

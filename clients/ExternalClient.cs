@@ -17,6 +17,9 @@ public readonly record struct ClientAnswer(Outcome Outcome, string? Reason = nul
     /// <summary>The answer of a scan that is ok.</summary>
     public IReadOnlyList<KvEntry>? Entries { get; init; }
 
+    /// <summary>The steps of a transaction that is ok, with what they found.</summary>
+    public IReadOnlyList<ListStep>? Steps { get; init; }
+
     /// <summary>The store said that this user may not do it.</summary>
     public bool IsDenied { get; init; }
 
@@ -56,7 +59,7 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
         ArgumentNullException.ThrowIfNull(operation);
         var refusal = Interlocked.Increment(ref _outstanding) > options.MaxInFlight ? "client full"
             : IsClosed ? "client closed"
-            : operation.Key.IsEmpty && operation.Kind != RequestKind.Scan ? "key empty"
+            : operation.Key.IsEmpty && operation.Kind is not (RequestKind.Scan or RequestKind.Transaction) ? "key empty"
             : null;
         if (refusal is null)
         {
@@ -128,6 +131,11 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
         // Before the completion, which may submit the next operation.
         Interlocked.Decrement(ref _outstanding);
         var node = answer.Node ?? options.PinnedNode ?? (options.Nodes.Count == 1 ? 0 : ClientAnswer.OtherNode);
+        if (answer.Steps is { } steps)
+        {
+            operation.Steps = steps;
+        }
+
         operation.CompleteAs(
             answer.Outcome, answer.Value, answer.Reason, answer.Entries, node == ClientAnswer.OtherNode ? null : node);
     }

@@ -21,6 +21,9 @@ public sealed record ExternalClientOptions
     /// <summary>The pinned node alone, or all.</summary>
     public IReadOnlyList<string> OwnNodes => PinnedNode is { } node ? [Nodes[node]] : Nodes;
 
+    /// <inheritdoc cref="Client.KvClientOptions.Isolation"/>
+    public string? Isolation { get; init; }
+
     /// <summary>Maximum operations outstanding.</summary>
     public int MaxInFlight { get; init; } = 4096;
 

@@ -17,7 +17,11 @@ internal sealed class StoreCall(KvOperation operation)
     /// <summary>What a compare-and-set needs the key to hold; null: to be absent.</summary>
     public byte[]? Expected { get; } = operation.ExpectsValue ? operation.Expected.ToArray() : null;
 
-    public bool ReadsReplica { get; } = operation is { Kind: RequestKind.Get, ReadsReplica: true };
+    public IReadOnlyList<ListStep> Steps { get; } = operation.Steps;
+
+    public bool IsRead { get; } = operation.IsRead;
+
+    public bool ReadsReplica { get; } = operation is { IsRead: true, ReadsReplica: true };
 
     /// <summary>Set just before a write is handed to the library.</summary>
     public bool IsWritten { get; set; }

@@ -27,6 +27,12 @@ public static class WorkloadDump
 
     private static string Line(in WorkloadOperation operation, KeyFormat keys)
     {
+        if (operation.Steps is { } steps)
+        {
+            return FormattableString.Invariant($"{operation.Sequence} txn ") + string.Join(", ", steps.Select(step =>
+                step.Appended is { } value ? FormattableString.Invariant($"append {step.Name} {value}") : "read " + step.Name));
+        }
+
         var name = OperationNames.Of(operation.Type);
         var line = string.Create(
             CultureInfo.InvariantCulture, $"{operation.Sequence} {name} {keys.Text(operation.Key)}");

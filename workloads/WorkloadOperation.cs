@@ -15,4 +15,7 @@ public readonly record struct WorkloadOperation(
     /// True for an update or read-modify-write that keeps the other fields of the record it read.
     /// </summary>
     public bool IsPartial => Field >= 0;
+
+    /// <summary>Null: it is no transaction.</summary>
+    public IReadOnlyList<ListStep>? Steps { get; init; }
 }

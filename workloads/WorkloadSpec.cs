@@ -103,6 +103,14 @@ public sealed record WorkloadSpec
 
     public double ScanProportion => Weights[(int)OperationType.Scan];
 
+    /// <summary>0: operations are no transactions.</summary>
+    public int MaxTransactionSteps { get; init; }
+
+    public bool HasTransactions => MaxTransactionSteps > 0;
+
+    /// <summary>After so many a list is replaced.</summary>
+    public int MaxAppendsPerList { get; init; }
+
     public required RequestDistribution RequestDistribution { get; init; }
 
     /// <summary>Share of the records that is hot.</summary>

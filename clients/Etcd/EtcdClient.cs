@@ -79,8 +79,12 @@ internal sealed class EtcdClient : ExternalClient
     private async Task CarryOutAsync(KvOperation operation)
     {
         var deadline = Now() + TimeSpan.FromMicroseconds(operation.TimeoutMicros);
-        End(operation, await AnswerAsync(EtcdRequest.Of(operation), deadline).ConfigureAwait(false));
+        End(operation, await (operation.Kind == RequestKind.Transaction ? TransactAsync(operation, deadline)
+            : AnswerAsync(EtcdRequest.Of(operation), deadline)).ConfigureAwait(false));
     }
+
+    private Task<ClientAnswer> TransactAsync(KvOperation operation, DateTime deadline) =>
+        new EtcdTransaction(operation).RunAsync(request => AnswerAsync(request, deadline));
 
     private async Task<ClientAnswer> AnswerAsync(EtcdRequest request, DateTime deadline)
     {

@@ -16,6 +16,7 @@ internal sealed class EtcdRequest
 
     private readonly RequestKind _kind;
     private readonly IMessage _message;
+    private Func<TxnResponse, ClientAnswer>? _readTxn;
 
     private EtcdRequest(RequestKind kind, IMessage message)
     {
@@ -42,6 +43,10 @@ internal sealed class EtcdRequest
         });
     }
 
+    /// <summary>One of the calls of an <see cref="EtcdTransaction"/>.</summary>
+    public static EtcdRequest Of(TxnRequest txn, bool isRead, Func<TxnResponse, ClientAnswer> read) =>
+        new(isRead ? RequestKind.Get : RequestKind.Transaction, txn) { _readTxn = read };
+
     /// <summary>Makes the call; <see cref="Read"/> reads its answer.</summary>
     public Task SendAsync(KV.KVClient store, CallOptions options) => _message switch
     {
@@ -54,6 +59,7 @@ internal sealed class EtcdRequest
     public ClientAnswer Read(Task call) => call switch
     {
         Task<RangeResponse> range => Found(range.Result),
+        Task<TxnResponse> txn when _readTxn is not null => _readTxn(txn.Result),
         Task<TxnResponse> { Result.Succeeded: false } => new ClientAnswer(Outcome.PreconditionFailed),
         _ => new ClientAnswer(Outcome.Ok),
     };

@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Operations;
 
 namespace Testbed.Clients.Exec;
 
@@ -19,6 +20,10 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
 
     /// <summary>What it was asked for; the operation may be another one's after the end.</summary>
     public RequestKind Kind { get; } = operation.Kind;
+
+    public bool IsRead { get; } = operation.IsRead;
+
+    public IReadOnlyList<ListStep> Steps { get; } = operation.Steps;
 
     /// <summary>A compare-and-set that needs the key to be absent.</summary>
     public bool Creates { get; } = operation is { Kind: RequestKind.CompareAndSet, ExpectsValue: false };

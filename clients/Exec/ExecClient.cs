@@ -257,7 +257,7 @@ internal sealed class ExecClient : ExternalClient
         }
         else if (_calls.TryGetValue(reply.To, out var call))
         {
-            if (!reply.IsError && reply.Done != call.Kind)
+            if (Answer(call, reply) is not { } answer)
             {
                 // The request is still open: it ends with a better answer, or with its time.
                 Nonsense(line);
@@ -265,13 +265,22 @@ internal sealed class ExecClient : ExternalClient
             else if (call.TryEnd(out _))
             {
                 _calls.TryRemove(reply.To, out _);
-                End(call.Operation, Answer(call, reply));
+                if (call.Kind == RequestKind.Transaction && reply is { IsError: true, Code: ExecErrors.NotSupported })
+                {
+                    Blame($"has no transactions ({answer.Reason}); use another --workload");
+                }
+
+                End(call.Operation, answer);
             }
         }
     }
 
-    private ClientAnswer Answer(ExecCall call, in ExecReply reply) =>
+    /// <summary>Null: the reply does not fit the request.</summary>
+    private ClientAnswer? Answer(ExecCall call, in ExecReply reply) =>
         reply.IsError ? _errors.Of(call, reply.Code, reply.Text)
+        : reply.Done != call.Kind ? null
+        : call.Kind == RequestKind.Transaction ? ExecTransactions.Read(reply.Txn, call.Steps) is { } steps
+            ? new ClientAnswer(Outcome.Ok) { Steps = steps } : null
         : call.Kind != RequestKind.Get ? new ClientAnswer(Outcome.Ok)
         : reply.Value is { } value ? new ClientAnswer(Outcome.Ok) { Value = value }
         : new ClientAnswer(Outcome.NotFound);
@@ -323,7 +332,7 @@ internal sealed class ExecClient : ExternalClient
             {
                 _calls.TryRemove(number, out _);
                 End(call.Operation, new ClientAnswer(
-                    mayHaveEffect && call.Kind != RequestKind.Get ? Outcome.Unknown : Outcome.Failed,
+                    mayHaveEffect && !call.IsRead ? Outcome.Unknown : Outcome.Failed,
                     reason ?? "no answer before the deadline"));
             }
         }

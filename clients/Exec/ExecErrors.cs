@@ -13,9 +13,11 @@ internal sealed class ExecErrors(Func<string, string> redact)
 {
     public const int NotSupported = 10;
 
+    private const int Abort = 14;
     private const int KeyDoesNotExist = 20;
     private const int KeyExists = 21;
     private const int PreconditionFailed = 22;
+    private const int Conflict = 30;
 
     // Phrases are counted; a program that makes up a new one for each error must not fill the memory.
     private const int MaxPhrases = 100;
@@ -28,11 +30,11 @@ internal sealed class ExecErrors(Func<string, string> redact)
         [11] = ("temporarily unavailable", true),
         [12] = ("malformed request", true),
         [13] = ("crash", false),
-        [14] = ("abort", true),
+        [Abort] = ("abort", true),
         [KeyDoesNotExist] = ("key does not exist", true),
         [KeyExists] = ("key already exists", true),
         [PreconditionFailed] = ("precondition failed", true),
-        [30] = ("transaction conflict", true),
+        [Conflict] = ("transaction conflict", true),
     };
 
     private readonly ConcurrentDictionary<(int Code, string? Text), string> _phrases = new();
@@ -50,8 +52,9 @@ internal sealed class ExecErrors(Func<string, string> redact)
                 new ClientAnswer(Outcome.Failed, "the client program ignores create_if_not_exists"),
             (RequestKind.CompareAndSet, KeyDoesNotExist or KeyExists or PreconditionFailed) =>
                 new ClientAnswer(Outcome.PreconditionFailed),
-            _ => new ClientAnswer(
-                isDefinite || kind == RequestKind.Get ? Outcome.Failed : Outcome.Unknown, Phrase(code, text)),
+            (RequestKind.Transaction, Abort or PreconditionFailed or Conflict) =>
+                new ClientAnswer(Outcome.Aborted, Phrase(code, text)),
+            _ => new ClientAnswer(isDefinite || call.IsRead ? Outcome.Failed : Outcome.Unknown, Phrase(code, text)),
         };
     }
 

@@ -12,11 +12,12 @@ namespace Testbed.Clients.Exec;
 /// <param name="Code">Number of the error; those of Maelstrom's protocol are known.</param>
 /// <param name="Text">What the program says of it; null: nothing.</param>
 /// <param name="Value">The value read; null: there is none.</param>
+/// <param name="Txn">The steps of a transaction; null: there are none.</param>
 internal readonly record struct ExecReply(
-    long To, RequestKind? Done, bool IsError, int Code, string? Text, ReadOnlyMemory<byte>? Value);
+    long To, RequestKind? Done, bool IsError, int Code, string? Text, ReadOnlyMemory<byte>? Value, JsonElement? Txn);
 
 /// <summary>
-/// Requests and answers as lines of JSON: the messages of the workload lin-kv of Maelstrom's protocol
+/// Requests and answers as lines of JSON: the messages of Maelstrom's workloads lin-kv and txn-list-append
 /// (doc/protocol.md and doc/workloads.md of jepsen-io/maelstrom), and beyond them <c>delete</c>.
 /// </summary>
 internal static class ExecMessages
@@ -57,9 +58,18 @@ internal static class ExecMessages
             RequestKind.Get => "read"u8,
             RequestKind.Put => "write"u8,
             RequestKind.Delete => "delete"u8,
+            RequestKind.Transaction => "txn"u8,
             _ => "cas"u8,
         }, number);
-        ExecText.Write(json, "key"u8, operation.Key.Span);
+        if (operation.Kind == RequestKind.Transaction)
+        {
+            ExecTransactions.Write(json, operation.Steps);
+        }
+        else
+        {
+            ExecText.Write(json, "key"u8, operation.Key.Span);
+        }
+
         if (operation.Kind == RequestKind.Put)
         {
             ExecText.Write(json, "value"u8, operation.Value.Span);
@@ -96,7 +106,8 @@ internal static class ExecMessages
                 type?.ValueEquals("error"u8) == true, Field(body, "code"u8)?.GetInt32() ?? 0,
                 Field(body, "text"u8) is { ValueKind: JsonValueKind.String } text ? text.GetString() : null,
                 Field(body, "value"u8) is { ValueKind: not JsonValueKind.Null } value
-                    ? ExecText.Read(JsonMarshal.GetRawUtf8Value(value)) : default(ReadOnlyMemory<byte>?));
+                    ? ExecText.Read(JsonMarshal.GetRawUtf8Value(value)) : default(ReadOnlyMemory<byte>?),
+                Field(body, "txn"u8)?.Clone());
         }
         catch (Exception wrong) when (wrong is JsonException or InvalidOperationException or FormatException)
         {
@@ -112,6 +123,7 @@ internal static class ExecMessages
         : type.ValueEquals("write_ok"u8) ? RequestKind.Put
         : type.ValueEquals("cas_ok"u8) ? RequestKind.CompareAndSet
         : type.ValueEquals("delete_ok"u8) ? RequestKind.Delete
+        : type.ValueEquals("txn_ok"u8) ? RequestKind.Transaction
         : null;
 
     private static void Begin(Utf8JsonWriter json, ReadOnlySpan<byte> type, long number)

@@ -8,26 +8,32 @@ namespace Testbed.Clients.Postgres;
 /// A client of PostgreSQL that keeps its keys in one table. Only reads that ask for a replica go to standbys, also
 /// in a pinned client: a standby has no read that sees every commit.
 /// </summary>
-internal sealed class PostgresClient : RoutingClient
+internal sealed partial class PostgresClient : RoutingClient
 {
     private const string DatabaseSetting = "database";
     private const string PoolSetting = "pool_size";
+    private const string Insert = "INSERT INTO testbed_kv VALUES ($1, $2) ON CONFLICT (k) DO ";
 
     // Writes that wait for a standby keep their connections, so reads have a pool of their own.
     private readonly NpgsqlDataSource[] _reads;
     private readonly NpgsqlDataSource[] _writes;
+    private readonly string _level;
 
     public PostgresClient(ExternalClientOptions options)
         : base(options)
     {
         var security = new ClientSecurity(options);
+        _level = LevelOf(options);
         _reads = [.. options.Nodes.Select(node => Pool(node, options, security))];
         _writes = [.. options.Nodes.Select(node => Pool(node, options, security))];
         Search();
     }
 
     public static IReadOnlyList<string> Settings { get; } =
-        [DatabaseSetting, PoolSetting, ExternalClientOptions.ReplicaReadsSetting, .. ClientSecurity.Settings];
+    [
+        DatabaseSetting, PoolSetting, IsolationSetting, ExternalClientOptions.ReplicaReadsSetting,
+        .. ClientSecurity.Settings,
+    ];
 
     protected override string NoServer => "no primary";
 
@@ -51,6 +57,11 @@ internal sealed class PostgresClient : RoutingClient
     protected override async Task<(ClientAnswer? Answer, StoreFault? Fault)> SendAsync(
         int node, StoreCall call, CancellationToken cancel)
     {
+        if (call.Kind == RequestKind.Transaction)
+        {
+            return await TransactAsync(node, call, cancel).ConfigureAwait(false);
+        }
+
         if (call.Kind == RequestKind.Get)
         {
             const string Get = "SELECT pg_is_in_recovery(), (SELECT v FROM testbed_kv WHERE k = $1)";
@@ -60,7 +71,6 @@ internal sealed class PostgresClient : RoutingClient
                 : (new ClientAnswer(Outcome.NotFound) { Node = node }, null);
         }
 
-        const string Insert = "INSERT INTO testbed_kv VALUES ($1, $2) ON CONFLICT (k) DO ";
         (string Sql, byte[][] Values) write = call switch
         {
             { Kind: RequestKind.Put } => (Insert + "UPDATE SET v = excluded.v", [call.Key, call.Value]),
@@ -92,13 +102,20 @@ internal sealed class PostgresClient : RoutingClient
     {
         var connection = await pool.OpenConnectionAsync(cancel).ConfigureAwait(false);
         write?.IsWritten = true;
-        return await ExecuteAsync(connection, sql, values).WaitAsync(cancel).ConfigureAwait(false);
+        var statement = ExecuteAsync(connection, sql, values);
+        _ = ReleaseAfterAsync(statement, connection);
+        return await statement.WaitAsync(cancel).ConfigureAwait(false);
+    }
+
+    private static async Task ReleaseAfterAsync(Task statement, NpgsqlConnection connection)
+    {
+        await statement.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static async Task<(int Changed, object[] Row)> ExecuteAsync(
         NpgsqlConnection connection, string sql, byte[][] values)
     {
-        using var held = connection;
         using var command = new NpgsqlCommand(sql, connection);
         foreach (var value in values)
         {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A store in fifty lines: a dictionary behind standard input and output, as docs/guides/write-a-client.md describes.
+"""A store in sixty lines: a dictionary behind standard input and output, as docs/guides/write-a-client.md describes.
 
     dictionary.py            answers as a store should
     dictionary.py --stale    each hundredth read gives what the key held before its last write
@@ -17,13 +17,22 @@ def write(key, value):
     now[key] = value
 
 
-def answer(request):
+def read(key):
     global reads
+    reads += 1
+    return (before if STALE and reads % 100 == 0 and key in before else now).get(key)
+
+
+def step(kind, key, value):
+    if kind == "append":
+        write(key, now.get(key, []) + [value])
+    return [kind, key, read(key) if kind == "r" else value]
+
+
+def answer(request):
     kind, key = request["type"], request.get("key")
     if kind == "read":
-        reads += 1
-        seen = before if STALE and reads % 100 == 0 and key in before else now
-        return {"type": "read_ok", "value": seen.get(key)}
+        return {"type": "read_ok", "value": read(key)}
     if kind == "write":
         write(key, request["value"])
     elif kind == "delete":
@@ -34,6 +43,8 @@ def answer(request):
         if now.get(key) != request["from"]:
             return {"type": "error", "code": 22, "text": "it holds another value"}
         write(key, request["to"])
+    elif kind == "txn":
+        return {"type": "txn_ok", "txn": [step(*each) for each in request["txn"]]}
     elif kind != "init":
         return {"type": "error", "code": 10, "text": "not supported: " + kind}
     return {"type": kind + "_ok"}

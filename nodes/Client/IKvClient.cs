@@ -70,6 +70,9 @@ public sealed record KvClientOptions
     /// </summary>
     public TimeSpan MinHedge { get; init; }
 
+    /// <summary>The isolation level that transactions are held to, by its word; null: there will be none.</summary>
+    public string? Isolation { get; init; }
+
     /// <summary>Maximum operations outstanding.</summary>
     public int MaxInFlight { get; init; } = 4096;
 

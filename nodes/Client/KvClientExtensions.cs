@@ -1,3 +1,5 @@
+using Testbed.Operations;
+
 namespace Testbed.Client;
 
 /// <summary>
@@ -45,6 +47,11 @@ public static class KvClientExtensions
     public static Task<KvResult> ScanAsync(this IKvClient client, ReadOnlyMemory<byte> start, int limit,
         TimeSpan? timeout = null) =>
         Start(client, RequestKind.Scan, start, default, limit, timeout);
+
+    /// <summary>A transaction; the result says only what became of it.</summary>
+    public static Task<KvResult> TransactAsync(
+        this IKvClient client, IReadOnlyList<ListStep> steps, TimeSpan? timeout = null) =>
+        Submit(client, new AwaitedOperation { Kind = RequestKind.Transaction, Steps = steps }, timeout);
 
     private static Task<KvResult> Start(IKvClient client, RequestKind kind, ReadOnlyMemory<byte> key,
         ReadOnlyMemory<byte> value, int scanLimit, TimeSpan? timeout) =>

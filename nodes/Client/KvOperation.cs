@@ -21,6 +21,9 @@ public enum RequestKind : byte
     /// fails it with the reason.
     /// </summary>
     CompareAndSet = 4,
+
+    /// <summary>All of <see cref="KvOperation.Steps"/> in their order, or none. Some external stores only.</summary>
+    Transaction = 5,
 }
 
 /// <summary>
@@ -33,7 +36,8 @@ public abstract class KvOperation
     public RequestKind Kind { get; set; }
 
     /// <summary>True when it changes nothing, so that it may be sent again whatever became of it.</summary>
-    public bool IsRead => Kind is RequestKind.Get or RequestKind.Scan;
+    public bool IsRead => Kind is RequestKind.Get or RequestKind.Scan
+        || (Kind == RequestKind.Transaction && Steps.All(step => step.Appended is null));
 
     /// <summary>1 to 1,024 bytes; for a scan the first key, may be empty.</summary>
     public ReadOnlyMemory<byte> Key { get; set; }
@@ -50,6 +54,9 @@ public abstract class KvOperation
     public ReadOnlyMemory<byte> Expected { get; set; }
 
     public int ScanLimit { get; set; }
+
+    /// <summary>A transaction; immutable. One that is ok is replaced by its steps with what they found.</summary>
+    public IReadOnlyList<ListStep> Steps { get; set; } = [];
 
     /// <summary>
     /// A get may be answered from a node's own state, which can be stale: that of the client's pinned node, or of

@@ -20,11 +20,14 @@ public enum OperationType : byte
 
     /// <summary>Write a record if it holds a value that was seen earlier (beyond YCSB).</summary>
     CompareAndSet = 6,
+
+    /// <summary>A transaction that appends to a list (beyond YCSB). One that only reads is a read.</summary>
+    Append = 7,
 }
 
 public static class OperationNames
 {
-    public const int Count = 7;
+    public const int Count = 8;
 
     private static readonly Dictionary<string, OperationType> Types =
         Enum.GetValues<OperationType>().ToDictionary(Of);
@@ -37,6 +40,7 @@ public static class OperationNames
         OperationType.Scan => "scan",
         OperationType.ReadModifyWrite => "read-modify-write",
         OperationType.CompareAndSet => "compare-and-set",
+        OperationType.Append => "append",
         _ => "delete",
     };
 

@@ -1,8 +1,8 @@
 namespace Testbed.Operations;
 
 /// <summary>
-/// What is known about an operation when it ends, from the client's answer to the report. A client says one
-/// of the first five; <see cref="Corrupt"/> and <see cref="Shed"/> are the load generator's.
+/// What is known about an operation when it ends, from the client's answer to the report. Only
+/// <see cref="Corrupt"/> and <see cref="Shed"/> are the load generator's, and not said by a client.
 /// </summary>
 public enum Outcome : byte
 {
@@ -28,11 +28,14 @@ public enum Outcome : byte
 
     /// <summary>Never sent: the in-flight limit was reached.</summary>
     Shed = 6,
+
+    /// <summary>A transaction was rolled back for a conflict: an answer with a latency, but no goodput.</summary>
+    Aborted = 7,
 }
 
 public static class OutcomeNames
 {
-    public const int Count = 7;
+    public const int Count = 8;
 
     private static readonly Dictionary<string, Outcome> Outcomes =
         Enum.GetValues<Outcome>().ToDictionary(Of);
@@ -45,11 +48,15 @@ public static class OutcomeNames
         Outcome.Unknown => "unknown",
         Outcome.PreconditionFailed => "precondition-failed",
         Outcome.Corrupt => "corrupt",
+        Outcome.Aborted => "aborted",
         _ => "shed",
     };
 
     /// <summary>The outcome with this name; null for none.</summary>
     public static Outcome? Find(string name) => Outcomes.TryGetValue(name, out var outcome) ? outcome : null;
 
-    public static bool IsGood(string name) => name is "ok" or "not-found";
+    /// <summary>The store did its job, so this is no outage.</summary>
+    public static bool IsAnswer(this Outcome outcome) => outcome is Outcome.Ok or Outcome.NotFound or Outcome.Aborted;
+
+    public static bool IsAnswer(string name) => Find(name)?.IsAnswer() == true;
 }

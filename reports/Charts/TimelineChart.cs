@@ -52,7 +52,8 @@ internal static class TimelineChart
 
         string rate = $"Goodput {Units.Rate(findings.Goodput)}"
             + (findings.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered"
-                : " (closed loop)");
+                : " (closed loop)")
+            + (findings.Run.Summary.AbortRate is double aborted ? $", {Units.Percent(aborted)} aborted" : "");
         string disturbed = findings.Disturbed.Count == 0 ? ""
             : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
         if (findings.Deepest is not DownSpan down)
@@ -207,6 +208,7 @@ internal static class TimelineChart
             Legend = largest == 0 ? [] : [Failed, Unknown, Shed],
             Empty = largest > 0 ? null
                 : all.IsEmpty ? "no operation was measured"
+                : findings.Run.Summary.AbortRate > 0 ? "every transaction committed or was aborted"
                 : "every operation succeeded: none failed, none unknown, none shed",
         };
     }
@@ -231,7 +233,7 @@ internal static class TimelineChart
     }
 
     private static bool Stopped(WindowSeries series, int index) =>
-        series.All[index] > 0 && series.Good[index] == 0;
+        series.All[index] > 0 && series.Answered[index] == 0;
 
     /// <summary>Mean over one second, centred, of values of the same segment.</summary>
     private static double[] MovingMean(double[] values, int[] segments)

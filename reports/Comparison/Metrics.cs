@@ -60,6 +60,7 @@ internal static class Metrics
         Lower("read_stall_us", "longest read stall", f => f.ReadStallNs / 1e3, Units.Micros),
         Lower("write_stall_us", "longest write stall", f => f.WriteStallNs / 1e3, Units.Micros),
         Lower("not_ok_share", "operations not ok", NotOkShare, Units.Percent),
+        Lower("abort_rate", "transactions aborted", f => f.Run.Summary.AbortRate, Units.Percent),
     ];
 
     /// <summary>What rules may call metrics.</summary>

@@ -79,7 +79,7 @@ internal sealed class Findings
     public double Goodput => Total.Sum(o => double.IsFinite(o.GoodputPerSecond) ? o.GoodputPerSecond : 0);
 
     /// <summary>Answered operations of the measured time.</summary>
-    public long Good => Total.Sum(o => o.Succeeded);
+    public long Good => Total.Sum(o => o.Answered);
 
     /// <summary>Every operation of the measured time, whatever became of it.</summary>
     public long Attempted => Total.Sum(o => o.Offered);

@@ -9,7 +9,7 @@ internal static class OperationWords
     private static readonly OperationType[] Order =
     [
         OperationType.Read, OperationType.Scan, OperationType.Update, OperationType.Insert,
-        OperationType.ReadModifyWrite, OperationType.CompareAndSet, OperationType.Delete,
+        OperationType.ReadModifyWrite, OperationType.CompareAndSet, OperationType.Append, OperationType.Delete,
     ];
 
     /// <summary>How a metric's name begins: letters only, <c>readmodifywrite</c>.</summary>

@@ -23,6 +23,7 @@ internal sealed class WindowSeries
         this.lastShare = lastShare;
         Seconds = new double[count];
         Good = new long[count];
+        Answered = new long[count];
         All = new long[count];
         Failed = new long[count];
         Unknown = new long[count];
@@ -37,6 +38,9 @@ internal sealed class WindowSeries
 
     /// <summary>Ok and not found.</summary>
     public long[] Good { get; }
+
+    /// <summary>The good ones, and transactions that were aborted.</summary>
+    public long[] Answered { get; }
 
     /// <summary>Every operation the schedule wanted in the window, whatever became of it.</summary>
     public long[] All { get; }
@@ -84,7 +88,7 @@ internal sealed class WindowSeries
 
             any = true;
             slowestUs = Math.Max(slowestUs, double.IsNaN(MaxUs[i]) ? 0 : MaxUs[i]);
-            first = Good[i] > 0 ? -1 : first < 0 ? i : first;
+            first = Answered[i] > 0 ? -1 : first < 0 ? i : first;
             longest = first < 0 ? longest : Math.Max(longest, i - first + 1);
         }
 
@@ -142,8 +146,9 @@ internal sealed class WindowSeries
         MaxUs[index] = Larger(MaxUs[index], row.LatencyMaxUs);
         switch (OutcomeNames.Find(row.Outcome))
         {
-            case Outcome.Ok or Outcome.NotFound:
-                Good[index] += row.Count;
+            case { } outcome when outcome.IsAnswer():
+                Answered[index] += row.Count;
+                Good[index] += outcome == Outcome.Aborted ? 0 : row.Count;
                 // Percentiles of two kinds cannot be merged here: the worse one stands for the window.
                 P50Us[index] = Larger(P50Us[index], row.LatencyP50Us);
                 P99Us[index] = Larger(P99Us[index], row.LatencyP99Us);

@@ -73,7 +73,8 @@ internal static class RunDocument
     {
         Summary summary = findings.Run.Summary;
         string time = $"for {Units.Seconds(summary.MeasuredNs / 1e9)}";
-        string goodput = $"goodput {Units.Rate(findings.Goodput)}";
+        string goodput = $"goodput {Units.Rate(findings.Goodput)}"
+            + (summary.AbortRate is double aborted ? $" ({Units.Percent(aborted)} aborted)" : "");
         return findings.Run.Manifest.OfferedRate is not double offered
             ? $"{goodput} closed loop {time}: latency leaves out what waited for a free client"
             : $"offered {Units.Rate(offered)} {time}"
@@ -100,6 +101,11 @@ internal static class RunDocument
         (Manifest m, Summary summary) = (findings.Run.Manifest, findings.Run.Summary);
         yield return ("goodput", Units.Rate(findings.Goodput),
             m.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
+        if (summary.AbortRate is double aborted)
+        {
+            yield return ("aborted", Units.Percent(aborted), $"of {Units.Count(findings.Attempted, "transaction")}");
+        }
+
         foreach (OperationSummary o in findings.Total)
         {
             double p99 = LatencyPoint.P99.Of(o);
@@ -169,6 +175,7 @@ internal static class RunDocument
 
     private static Table Outcomes(Table<OperationSummary> rows) => rows.Text("operation", o => o.Operation)
         .Number("ok", o => Units.Count(o.Ok)).Number("not found", o => Rare(o.NotFound))
+        .Number("aborted", o => Rare(o.Aborted))
         .Number("failed", o => Units.Count(o.Failed)).Number("unknown", o => Units.Count(o.Unknown))
         .Number("corrupt", o => Rare(o.Corrupt)).Number("shed", o => Rare(o.Shed))
         .Number("goodput", o => Units.Rate(o.GoodputPerSecond), Media.Page)

@@ -27,6 +27,11 @@ public static class SummaryLine
         }
 
         yield return "goodput " + Units.Rate(findings.Goodput);
+        if (findings.Run.Summary.AbortRate is double aborted)
+        {
+            yield return "aborted " + Units.Percent(aborted);
+        }
+
         foreach (bool isRead in (bool[])[true, false])
         {
             // Percentiles of several kinds cannot be joined: the kind of which there is most stands for them.

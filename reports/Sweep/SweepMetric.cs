@@ -134,7 +134,8 @@ internal static class SweepMetrics
         foreach (OperationSummary o in f.Total)
         {
             OperationType? type = OperationNames.Find(o.Operation);
-            if (type is OperationType.Scan or OperationType.Delete or OperationType.CompareAndSet)
+            if (type is OperationType.Scan or OperationType.Delete or OperationType.CompareAndSet
+                or OperationType.Append)
             {
                 return null;
             }

@@ -64,11 +64,12 @@ internal static class FaultSentences
             string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
             string P99(SpanMetrics o) => findings.Run.Summary.WhileDown is null ? ""
                 : $" (p99 {Units.Micros(o.OfferedP99Us ?? double.PositiveInfinity)})";
+            string ok = findings.Run.Summary.AbortRate is null ? "ok" : "answered";
             yield return $"while {nodes} {Downtime.Word(findings.Faults)} "
                 + $"({Units.Seconds((down.UntilNs - down.FromNs) / 1e9)}): "
                 + string.Join(
                     ", ", down.Operations.Select(o => $"{Units.Count(o.Ok)} of {Units.Count(o.Offered)} "
-                    + $"{OperationWords.Plural(o.Operation)} ok{P99(o)}"))
+                    + $"{OperationWords.Plural(o.Operation)} {ok}{P99(o)}"))
                 + Doubt(findings.IsDisturbed(
                     findings.Clock.Seconds(down.FromNs), findings.Clock.Seconds(down.UntilNs)));
         }

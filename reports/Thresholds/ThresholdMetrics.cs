@@ -35,7 +35,7 @@ public static class ThresholdMetrics
             Also = subject.Also is null ? [] : [$"{subject.Also}.{point.Name}"],
             Thing = subject.Thing, IsAbout = subject.IsAbout,
         })),
-        new("goodput", "operations per second that were answered", ThresholdUnit.Rate, Goodput),
+        new("goodput", "operations per second that were answered, without aborts", ThresholdUnit.Rate, Goodput),
         new("downtime", Silence, ThresholdUnit.Time,
             (run, phase) => Down(run, phase, null, _ => true, d => d.EitherNs)),
         new("reads.downtime", Silence, ThresholdUnit.Time,
@@ -48,6 +48,12 @@ public static class ThresholdMetrics
             (run, phase) => Part(run, phase, "failed operations", o => o.Failed)),
         new("unknown", "share of the operations that may have had an effect or not", ThresholdUnit.Share,
             (run, phase) => Part(run, phase, "unknown operations", o => o.Unknown)),
+        new("aborted", "share of the transactions that were rolled back for a conflict", ThresholdUnit.Share,
+            (run, phase) => Part(run, phase, "aborted transactions", o => o.Aborted))
+        {
+            Also = ["abort_rate"], Thing = "transaction",
+            IsAbout = name => OperationNames.Find(name) == OperationType.Append,
+        },
         new("lost", "share of the acknowledged writes that are gone, or were never seen while an older value "
             + "was; a lower bound", ThresholdUnit.Share, (run, _) => Lost(run)) { HasPhases = false },
         Whole("keys_unavailable", "share of a sharded store's keys that failed, in the worst second",

@@ -194,7 +194,7 @@ public static class Availability
                 slots.Add(index, slot = new Slot());
             }
 
-            var good = OutcomeNames.IsGood(row.Outcome);
+            var good = OutcomeNames.IsAnswer(row.Outcome);
             slot.Measured |= PhaseNames.IsMeasured(row.Phase);
             if (OperationNames.IsRead(row.Operation))
             {

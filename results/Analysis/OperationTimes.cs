@@ -24,7 +24,7 @@ public sealed class OperationTimes
         var times = new OperationTimes();
         foreach (var row in windows)
         {
-            var isGood = OutcomeNames.IsGood(row.Outcome);
+            var isGood = OutcomeNames.IsAnswer(row.Outcome);
             var type = OperationNames.Find(row.Operation);
             for (var rank = 1; type is not null && rank <= Math.Min(row.Count, MaxPerRow); rank++)
             {

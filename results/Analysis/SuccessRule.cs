@@ -33,14 +33,14 @@ public static class SuccessRule
 
     /// <summary>How many of each kind had no success in the measured time; null: all succeeded.</summary>
     public static string? Failures(IEnumerable<OperationSummary> operations) =>
-        string.Join(", ", Measured(operations).Where(o => o.Succeeded < o.Offered).Select(o => string.Create(
+        string.Join(", ", Measured(operations).Where(o => o.Answered < o.Offered).Select(o => string.Create(
             CultureInfo.InvariantCulture,
-            $"{Failures(o)} ({100 - (100.0 * o.Succeeded / o.Offered):0.###} %)")))
+            $"{Failures(o)} ({100 - (100.0 * o.Answered / o.Offered):0.###} %)")))
             is { Length: > 0 } text ? text : null;
 
     /// <summary>Such as <c>3 of 13 updates failed or are unknown</c>.</summary>
     public static string Failures(OperationSummary kind) => string.Create(CultureInfo.InvariantCulture,
-        $"{kind.Offered - kind.Succeeded:N0} of {kind.Offered:N0} {kind.Operation}s failed")
+        $"{kind.Offered - kind.Answered:N0} of {kind.Offered:N0} {kind.Operation}s failed")
         + (kind.Unknown > 0 ? " or are unknown" : "");
 
     private static IEnumerable<OperationSummary> Measured(IEnumerable<OperationSummary> operations) =>

@@ -37,6 +37,9 @@ public readonly record struct HistoryEvent(
     /// <inheritdoc cref="HistoryOperation.IsCorrupt"/>
     public bool IsCorrupt { get; init; }
 
+    /// <summary>A transaction, in place of key and value; null: it is none.</summary>
+    public IReadOnlyList<ListStep>? Steps { get; init; }
+
     /// <summary>How the operation ended; unknown while it has only begun.</summary>
     public Outcome Outcome => Type switch
     {

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Testbed.Checker;
+using Testbed.Operations;
 
 namespace Testbed.Results;
 
@@ -21,7 +22,7 @@ internal static class HistoryLine
 {
     public const string Schema = "testbed.history/1";
 
-    /// <summary>Bytes that suffice for any event that is written.</summary>
+    /// <summary>Bytes that suffice for any event that is written, but for its steps.</summary>
     public const int MaxBytes = 256;
 
     private static readonly JsonReaderOptions Lenient = new() { AllowTrailingCommas = true };
@@ -29,17 +30,27 @@ internal static class HistoryLine
     /// <summary>The first line.</summary>
     public static ReadOnlySpan<byte> Header => "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\"}\n"u8;
 
-    /// <summary>Writes an event into at least <see cref="MaxBytes"/>; returns how many it took.</summary>
+    public static ReadOnlySpan<byte> TransactionsHeader =>
+        "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\",\"model\":\"list-append\"}\n"u8;
+
+    /// <summary>A number has at most 20 characters.</summary>
+    public static int MaxBytesOf(in HistoryEvent e) =>
+        MaxBytes + (e.Steps?.Sum(step => 64 + (21 * (step.Found?.Count ?? 0))) ?? 0);
+
+    /// <summary>Writes an event into at least <see cref="MaxBytesOf"/>; returns how many it took.</summary>
     public static int Write(in HistoryEvent e, Span<byte> line)
     {
         var rest = line;
         Add(ref rest, "{\"process\":"u8, e.Process);
         Add(ref rest, Part(e.Type));
-        Add(ref rest, Part(e.Kind), e.Key);
-        Add(ref rest, ",\"value\":"u8);
-        if (e.Kind == HistoryKind.Cas)
+        if (e.Steps is { } steps)
         {
-            Add(ref rest, "["u8);
+            AddSteps(ref rest, steps);
+        }
+        else if (e.Kind == HistoryKind.Cas)
+        {
+            Add(ref rest, Part(e.Kind), e.Key);
+            Add(ref rest, ",\"value\":["u8);
             AddValue(ref rest, e.Expected);
             Add(ref rest, ","u8);
             AddValue(ref rest, e.Value);
@@ -47,6 +58,8 @@ internal static class HistoryLine
         }
         else
         {
+            Add(ref rest, Part(e.Kind), e.Key);
+            Add(ref rest, ",\"value\":"u8);
             AddValue(ref rest, e.Value);
         }
 
@@ -133,6 +146,35 @@ internal static class HistoryLine
         {
             throw new FormatException("a text holds half a character (a lone surrogate)", e);
         }
+    }
+
+    private static void AddSteps(ref Span<byte> rest, IReadOnlyList<ListStep> steps)
+    {
+        Add(ref rest, ",\"f\":\"txn\",\"value\":["u8);
+        for (var i = 0; i < steps.Count; i++)
+        {
+            var step = steps[i];
+            Add(ref rest, i == 0 ? "["u8 : ",["u8);
+            Add(ref rest, step.Appended is null ? "\"r\","u8 : "\"append\","u8, step.Key);
+            if (step.Appended is { } value)
+            {
+                Add(ref rest, ","u8, value);
+            }
+            else
+            {
+                Add(ref rest, step.Found is null ? ",null"u8 : ",["u8);
+                for (var at = 0; at < step.Found?.Count; at++)
+                {
+                    Add(ref rest, at == 0 ? [] : ","u8, step.Found[at]);
+                }
+
+                Add(ref rest, step.Found is null ? [] : "]"u8);
+            }
+
+            Add(ref rest, "]"u8);
+        }
+
+        Add(ref rest, "]"u8);
     }
 
     private static void AddValue(ref Span<byte> rest, ulong value)

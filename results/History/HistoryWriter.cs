@@ -23,8 +23,9 @@ public sealed class HistoryWriter : IDisposable
     private readonly ManualResetEventSlim _room = new(true);
     private readonly IHistoryWatch? _watch;
     private readonly PartialFile _file;
-    private readonly byte[] _lines = new byte[1 << 16];
+    private readonly bool _hasTransactions;
     private readonly Thread _thread;
+    private byte[] _lines = new byte[1 << 16];
     private HistoryEvent[] _filling = new HistoryEvent[QueueLength];
     private HistoryEvent[] _writing = new HistoryEvent[QueueLength];
     private int _count;
@@ -37,9 +38,9 @@ public sealed class HistoryWriter : IDisposable
     /// Begins the file; throws <see cref="ResultsException"/> when it cannot be created. A watch sees every
     /// event within about 50 ms.
     /// </summary>
-    public HistoryWriter(string path, IHistoryWatch? watch = null)
+    public HistoryWriter(string path, IHistoryWatch? watch = null, bool hasTransactions = false)
     {
-        _watch = watch;
+        (_watch, _hasTransactions) = (watch, hasTransactions);
         _file = new PartialFile(path);
         _thread = new Thread(Run) { IsBackground = true, Name = "history writer" };
         _thread.Start();
@@ -130,7 +131,7 @@ public sealed class HistoryWriter : IDisposable
         try
         {
             using var zip = new GZipStream(_file.Stream, CompressionLevel.Fastest, leaveOpen: true);
-            zip.Write(HistoryLine.Header);
+            zip.Write(_hasTransactions ? HistoryLine.TransactionsHeader : HistoryLine.Header);
             var lastFlush = Environment.TickCount64;
             var dirty = true;
             while (TakeBatch(out var batch))
@@ -177,10 +178,11 @@ public sealed class HistoryWriter : IDisposable
         var length = 0;
         foreach (ref readonly var e in batch)
         {
-            if (_lines.Length - length < HistoryLine.MaxBytes)
+            var needed = HistoryLine.MaxBytesOf(e);
+            if (_lines.Length - length < needed)
             {
                 zip.Write(_lines, 0, length);
-                length = 0;
+                (_lines, length) = (needed > _lines.Length ? new byte[needed] : _lines, 0);
             }
 
             length += HistoryLine.Write(e, _lines.AsSpan(length));

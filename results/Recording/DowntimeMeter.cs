@@ -22,7 +22,7 @@ internal sealed class DowntimeMeter
         var from = Math.Max(0, intendedNanos);
         (OperationNames.IsRead(type) ? _reads : _writes).Add(
             (int)(from / SlotNanos), (int)((from + latencyNanos) / SlotNanos),
-            outcome is Outcome.Ok or Outcome.NotFound);
+            outcome.IsAnswer());
     }
 
     public IReadOnlyList<DowntimeMetrics> Metrics(IReadOnlyList<PhaseSpan> phases, long endNanos)

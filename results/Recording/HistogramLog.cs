@@ -64,7 +64,7 @@ internal sealed class HistogramLog : IDisposable
             }
 
             var histogram = _cells[i] ??= Histograms.Create();
-            var good = outcome is Outcome.Ok or Outcome.NotFound;
+            var good = outcome.IsAnswer();
             foreach (var sample in cell)
             {
                 histogram.RecordValue(sample.LatencyNanos);

@@ -38,8 +38,8 @@ internal sealed class LiveMeter
     {
         switch (outcome)
         {
-            case Outcome.Ok or Outcome.NotFound:
-                _ok++;
+            case var _ when outcome.IsAnswer():
+                _ok += outcome == Outcome.Aborted ? 0 : 1;
                 (OperationNames.IsRead(type) ? _reads : _writes).RecordValue(latencyNanos);
                 break;
             case Outcome.Shed:

@@ -105,7 +105,7 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             var cell = cells[Window.CellOf(type, (Outcome)outcome)];
             all += cell?.Count ?? 0;
             degraded += cell?.Degraded ?? 0;
-            if ((Outcome)outcome is Outcome.Ok or Outcome.NotFound)
+            if (((Outcome)outcome).IsAnswer())
             {
                 Histograms.Merge(ref latency, cell?.Latency);
                 Histograms.Merge(ref service, cell?.Service);
@@ -127,9 +127,9 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             Histograms.MicrosAt(latency, 99.9), Histograms.MaxMicros(latency),
             Histograms.MicrosAt(service, 50),
             Histograms.MicrosAt(service, 99), degraded, Offered(990), Offered(500), Offered(900),
-            Offered(999), Offered(950));
+            Offered(999), Offered(950)) { Aborted = Count(Outcome.Aborted) };
 
-        // Whatever brought no success takes for ever; null: for ever.
+        // Whatever got no answer takes for ever; null: for ever.
         double? Offered(int perMille) => Histograms.MicrosOfRank(latency, LatencyPoint.Rank(all, perMille));
     }
 

@@ -198,7 +198,7 @@ public sealed class RunRecorder : IDisposable
             if (KeepsOperations)
             {
                 _times.Add(operation.Type, operation.IntendedNanos,
-                    operation.Outcome is Outcome.Ok or Outcome.NotFound ? latency : null);
+                    operation.Outcome.IsAnswer() ? latency : null);
             }
 
             if (operation.Reason is { } reason)

@@ -32,7 +32,7 @@ public sealed record LatencyPoint(
     /// </summary>
     public double Of(OperationSummary metrics)
     {
-        var good = metrics.Succeeded;
+        var good = metrics.Answered;
         var rank = Rank(metrics.Offered, PerMille);
         return (rank > good ? null
             : Offered(metrics) ?? (good == metrics.Offered ? Good(metrics) : null)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Testbed.Operations;
 
 namespace Testbed.Results;
 
@@ -42,6 +43,12 @@ public sealed record Summary
 
     /// <summary>Operations attempted over operations offered; null for closed loop.</summary>
     public double? AttemptedShare { get; init; }
+
+    /// <summary>Transactions aborted over those offered in the measured time; null in runs without any.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? AbortRate => Operations.Where(o => o.Phase == PhaseNames.Measured).ToList() is var measured
+        && measured.Exists(o => OperationNames.Find(o.Operation) == OperationType.Append)
+            ? (double)measured.Sum(o => o.Aborted) / Math.Max(1, measured.Sum(o => o.Offered)) : null;
 
     public required CheckMetrics Check { get; init; }
 
@@ -157,13 +164,20 @@ public sealed record OperationSummary(
     double? OfferedP99Us = null, double? OfferedP50Us = null, double? OfferedP90Us = null,
     double? OfferedP999Us = null, double? OfferedP95Us = null)
 {
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Aborted { get; init; }
+
     /// <summary>Every operation the schedule wanted, whatever became of it.</summary>
     [JsonIgnore]
-    public long Offered => Ok + NotFound + Failed + Unknown + Corrupt + Shed;
+    public long Offered => Answered + Failed + Unknown + Corrupt + Shed;
 
-    /// <summary>Those that were answered, with a value or without.</summary>
+    /// <summary>With a value or without; these make the goodput.</summary>
     [JsonIgnore]
     public long Succeeded => Ok + NotFound;
+
+    /// <summary>These have a latency.</summary>
+    [JsonIgnore]
+    public long Answered => Succeeded + Aborted;
 }
 
 /// <summary>

@@ -5,7 +5,7 @@ internal static class PropertyNames
     /// <summary>Names that change the workload.</summary>
     public static readonly string[] Effective =
     [
-        "compareandsetproportion",
+        "appendproportion", "compareandsetproportion", "maxlistlength", "maxtransactionlength",
         "core_workload_insertion_retry_interval", "core_workload_insertion_retry_limit", "dataintegrity",
         "deleteproportion", "exponential.frac", "exponential.percentile", "fieldcount", "fieldlength",
         "fieldlengthdistribution", "fieldlengthhistogram", "hotspotdatafraction", "hotspotopnfraction",

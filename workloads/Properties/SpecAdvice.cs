@@ -64,6 +64,11 @@ internal static class SpecAdvice
             bag.Unused("there are no scans", "minscanlength", "maxscanlength", "scanlengthdistribution");
         }
 
+        if (spec.HasTransactions)
+        {
+            bag.Unused("lists hold numbers", "valuesize", "fieldcount", "fieldlength", "writeallfields");
+        }
+
         var law = spec.Length.Distribution;
         if (spec.LengthIsOfRecord)
         {

@@ -108,6 +108,7 @@ internal sealed class SpecReader(
         var request = (RequestDistribution)_bag.Word("requestdistribution", 0, Requests);
         var retries = (int)_bag.Number(RetryLimit, 0, 0, 1000);
         var retryInterval = _bag.Real(RetryInterval, 3, 0, 3600, "from 0 to 3600");
+        var hasLists = known?.Types.Contains(OperationType.Append) == true;
         var spec = new WorkloadSpec
         {
             Name = file.Name,
@@ -123,6 +124,8 @@ internal sealed class SpecReader(
             LengthIsOfRecord = ofRecord,
             WriteAllFields = _bag.Flag("writeallfields", false),
             Weights = [.. Enum.GetValues<OperationType>().Select(type => Proportion(type, known))],
+            MaxTransactionSteps = OfLists("maxtransactionlength", 4, 100),
+            MaxAppendsPerList = OfLists("maxlistlength", 8, 1000),
             RequestDistribution = request,
             HotspotDataFraction = _bag.Real("hotspotdatafraction", 0.2, 0, 1, Fraction, ofHundred: 1),
             HotspotOperationFraction = _bag.Real("hotspotopnfraction", 0.8, 0, 1, Fraction, ofHundred: 1),
@@ -139,6 +142,16 @@ internal sealed class SpecReader(
         ReadFlagsWithoutEffect(length);
         SpecAdvice.Give(spec, _bag);
         return spec with { Properties = _bag.Resolved };
+
+        int OfLists(string name, int fallback, int max)
+        {
+            if (!hasLists && _bag.Has(name))
+            {
+                _bag.Error(name, $"the workload {file.Name} has no transactions; leave {name} out");
+            }
+
+            return hasLists ? (int)_bag.Number(name, fallback, 1, max) : 0;
+        }
     }
 
     private double Proportion(OperationType type, WorkloadClass? known)
@@ -152,7 +165,7 @@ internal sealed class SpecReader(
         };
 
         // Not given, it stays out of the resolved properties, so that runs equal those of earlier releases.
-        var isOfYcsb = type != OperationType.CompareAndSet;
+        var isOfYcsb = type is not (OperationType.CompareAndSet or OperationType.Append);
         var weight = isOfYcsb || _bag.Has(name) ? _bag.Real(name, fallback, 0, 1e9, FromZero, ofHundred: 1) : 0;
         if (weight > 0 && !(known?.Types.Contains(type) ?? isOfYcsb))
         {

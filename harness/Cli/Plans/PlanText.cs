@@ -95,9 +95,10 @@ internal static class PlanText
         var (min, max) = (w.Length.Min * fields, w.Length.Max * fields);
         var mix = Enum.GetValues<OperationType>().Where(type => w.Weights[(int)type] > 0)
             .Select(type => Text($"{100 * w.Weights[(int)type] / all:0.##} % {OperationNames.Of(type)}"));
-        return w.Name + ": " + string.Join(", ", mix)
-            + Text($"; {w.InsertCount:N0} records of ")
-            + (min == max ? Text($"{max:N0} bytes") : Text($"{min:N0} to {max:N0} bytes"));
+        return w.Name + ": " + string.Join(", ", mix) + (w.HasTransactions
+            ? Text($"; transactions of 1 to {w.MaxTransactionSteps} steps on {w.InsertCount:N0} lists")
+            : Text($"; {w.InsertCount:N0} records of ")
+                + (min == max ? Text($"{max:N0} bytes") : Text($"{min:N0} to {max:N0} bytes")));
     }
 
     private static string Limits(RunOptions o)

@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Operations;
 
 namespace Testbed.Harness.Load;
 
@@ -22,6 +23,7 @@ internal sealed class Connections : IKvClient
 
     // Those that carry the load. One that only compares replicas may fail without spoiling a run.
     private readonly IKvClient[] _working;
+    private readonly bool _hasTransactions;
     private uint _submitted;
 
     /// <param name="options">Those of the first. The others differ in the seed, which is the identity.</param>
@@ -33,6 +35,7 @@ internal sealed class Connections : IKvClient
             Seed = unchecked(options.Seed + ((ulong)number << SeedShift)), PinnedNode = node,
         });
 
+        _hasTransactions = options.Isolation is not null;
         _clients = [.. Enumerable.Range(0, count).Select(number => Connect(number, null))];
         _pinned = [.. options.Nodes.Select((_, node) => new Lazy<IKvClient>(() => Connect(Max + node, node)))];
         _working = pins ? [.. _clients, .. _pinned.Select(client => client.Value)] : _clients;
@@ -50,8 +53,11 @@ internal sealed class Connections : IKvClient
     public IKvClient To(int node) => _pinned[node].Value;
 
     /// <summary>Waits until the clients of sessions have started, as a program may take seconds to.</summary>
-    public Task AwaitPinnedAsync() => Task.WhenAll(
-        _working.Skip(_clients.Length).Select(client => client.GetAsync("readiness"u8.ToArray(), StartTimeout)));
+    public Task AwaitPinnedAsync() =>
+        Task.WhenAll(_working.Skip(_clients.Length).Select(client => ProbeAsync(client, StartTimeout)));
+
+    /// <summary>A read that shows whether the store answers.</summary>
+    public Task<KvResult> ProbeAsync() => ProbeAsync(this, null);
 
     public void Submit(KvOperation operation) =>
         (operation is LoadSlot { PinnedNode: { } node } ? To(node)
@@ -63,4 +69,9 @@ internal sealed class Connections : IKvClient
     public async ValueTask DisposeAsync() => await Task.WhenAll(
         _clients.Concat(_pinned.Where(one => one.IsValueCreated).Select(one => one.Value))
             .Select(one => one.DisposeAsync().AsTask())).ConfigureAwait(false);
+
+    // A client program may know transactions and nothing else.
+    private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan? timeout) => _hasTransactions
+        ? client.TransactAsync([new ListStep(0, "readiness")], timeout)
+        : client.GetAsync("readiness"u8.ToArray(), timeout);
 }

@@ -36,7 +36,7 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
         base.Ended(slot, outcome);
     }
 
-    protected override bool IsAnswer(Outcome outcome) => outcome != Outcome.Failed;
+    protected override bool IsAnswer(Outcome outcome) => outcome is not (Outcome.Failed or Outcome.Aborted);
 
     private static WorkloadOperation Read(long key) => new(0, OperationType.Read, key, 0, 0, -1);
 }

@@ -197,7 +197,7 @@ internal sealed class LoadEngine
         slot.TimeoutMicros = _options.TimeoutMicros;
         if (slot.RecordedAs is not (null or HistoryKind.Read))
         {
-            Written.Mark(slot.Work.Key);
+            Written.Mark(slot.Work);
         }
 
         _reporter.Sending(slot);

@@ -99,6 +99,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             sink.History(new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
             {
                 Expected = slot.ExpectedIdentity,
+                Steps = slot.Work.Steps is not null && type == HistoryEventType.Ok ? slot.Steps : slot.Work.Steps,
                 Session = slot.Session,
                 Node = (byte?)(type == HistoryEventType.Invoke || slot.Abandoned ? null : slot.Node),
                 IsCorrupt = type == HistoryEventType.Fail && slot.Check == RecordCheck.Corrupt,
@@ -113,7 +114,7 @@ internal sealed class OperationReporter(IOperationSink sink)
 
         // A refusal is an answer like any other: the expected value was not found.
         Outcome.PreconditionFailed when slot.Kind == RequestKind.CompareAndSet => Outcome.NotFound,
-        Outcome.Failed => Outcome.Failed,
+        Outcome.Failed or Outcome.Aborted => slot.Outcome,
 
         // A read has no effect that could be unknown.
         _ => slot.IsRead ? Outcome.Failed : Outcome.Unknown,

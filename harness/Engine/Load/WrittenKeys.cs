@@ -1,4 +1,5 @@
 using System.Numerics;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Load;
 
@@ -8,6 +9,20 @@ internal sealed class WrittenKeys
     private ulong[] _bits = new ulong[1024];
 
     public long Count { get; private set; }
+
+    public void Mark(in WorkloadOperation write)
+    {
+        if (write.Steps is null)
+        {
+            Mark(write.Key);
+            return;
+        }
+
+        foreach (var step in write.Steps.Where(step => step.Appended is not null))
+        {
+            Mark(step.Key);
+        }
+    }
 
     public void Mark(long key)
     {

@@ -42,7 +42,10 @@ internal class LoadSource : IAsyncDisposable
         RunOptions options, IWorkload workload, ICluster cluster, string? certificates,
         RunRecording recording)
     {
-        var clientOptions = ClientOptionsOf(options, cluster, certificates);
+        var clientOptions = ClientOptionsOf(options, cluster, certificates) with
+        {
+            Isolation = workload.Spec.HasTransactions ? options.Promises.Isolation.ToString() : null,
+        };
         var load = LoadOptionsOf(options, workload, cluster);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         var client = new Connections(options.Connections, clientOptions,

@@ -1,4 +1,3 @@
-using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
@@ -77,7 +76,7 @@ internal sealed class RunPhases(
         while (load.Client.Fault is null && !crashes.TooMany.IsCancellationRequested)
         {
             cancel.ThrowIfCancellationRequested();
-            var result = await load.Client.GetAsync("readiness"u8.ToArray()).ConfigureAwait(false);
+            var result = await load.Client.ProbeAsync().ConfigureAwait(false);
             if (result.Outcome is Outcome.Ok or Outcome.NotFound)
             {
                 await load.Client.AwaitPinnedAsync().WaitAsync(cancel).ConfigureAwait(false);
@@ -247,6 +246,7 @@ internal sealed class RunPhases(
     {
         view.Detail("each node is asked what it holds, until they agree");
         var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves")
+            : load.Own.Spec.HasTransactions ? ReplicaComparison.NotCompared("the workload has transactions")
             : await ReplicaCheck.RunAsync(options, cluster, load, _clock, cancel).ConfigureAwait(false);
         Found = Found with { Replicas = replicas };
         if (replicas.State == ReplicaState.NotCompared && options.Promises.MaxStalenessNanos is { } lag)

@@ -19,7 +19,7 @@ internal sealed class RunRecording : IDisposable
         {
             KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,
         };
-        History = new HistoryWriter(directory.HistoryPath, FailFast);
+        History = new HistoryWriter(directory.HistoryPath, FailFast, workload.Spec.HasTransactions);
         _nodes = new CsvAppender<NodeRow>(directory.NodesPath);
         Recorder.SetPhase(PhaseNames.Load, 0);
         Recorder.Start();

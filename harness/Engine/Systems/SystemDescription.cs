@@ -71,6 +71,9 @@ internal abstract class SystemDescription
 
     public virtual bool CanCompareAndSet => true;
 
+    /// <summary>Its client can send transactions over several keys.</summary>
+    public virtual bool CanTransact => false;
+
     /// <summary>Its client is set to let replicas answer reads.</summary>
     public virtual bool ReadsReplicas => false;
 

@@ -14,6 +14,7 @@ internal static class KnownWorkloads
         // No key is overwritten, so the final read shows every write that was lost.
         new("set", "recordcount=100 valuesize=128 insertproportion=0.8 readproportion=0.2 requestdistribution=latest",
             [OperationType.Read, OperationType.Insert], spec => new YcsbWorkload(spec)),
+        new("append", AppendWorkload.Defaults, AppendWorkload.Types, spec => new AppendWorkload(spec)),
     ];
 
     public static Known? Find(string? name) =>

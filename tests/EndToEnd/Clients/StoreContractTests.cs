@@ -103,7 +103,7 @@ public sealed class StoreContractTests
         Assert.Equal("Valkey Cluster", results.Run.ReadManifest().SystemFacts.Title);
     }
 
-    private static ExternalSystem Require(string store)
+    internal static ExternalSystem Require(string store)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "links between external nodes are cut on Linux");
         var system = ExternalSystems.Find(store)

@@ -6,10 +6,12 @@ namespace Testbed.Tests.EndToEnd.Harness;
 public sealed class OwnStoreTests
 {
     [Theory]
-    [InlineData("", 0, VerdictKind.Valid)]
-    [InlineData(", \"--stale\"", 2, VerdictKind.Invalid)]
+    [InlineData("a", "", 0, VerdictKind.Valid)]
+    [InlineData("a", ", \"--stale\"", 2, VerdictKind.Invalid)]
+    [InlineData("append", "", 0, VerdictKind.Valid)]
+    [InlineData("append", ", \"--stale\"", 2, VerdictKind.Invalid)]
     public async Task The_dictionary_that_comes_with_the_harness_is_valid_unless_it_reads_stale_values(
-        string arguments, int expected, VerdictKind verdict)
+        string workload, string arguments, int expected, VerdictKind verdict)
     {
         Installed.Program("python3");
         const string program = "\"{here}/dictionary.py\"";
@@ -24,12 +26,12 @@ public sealed class OwnStoreTests
         }
 
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
-            "run", "--system", Path.Combine(results.Root, "dictionary.json"), "--workload", "a", "--records", "20",
+            "run", "--system", Path.Combine(results.Root, "dictionary.json"), "--workload", workload, "--records", "20",
             "--rate", "500", "--warmup", "200ms", "--duration", "3s", "--max-lag", "10s", "--results", results.Root);
 
         Assert.True(exitCode == expected, $"exit {exitCode}\n{output}\n{error}");
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal((verdict, expected != 0), (summary.Verdict, summary.Check.StaleReads > 0));
+        Assert.Equal((verdict, expected != 0 && workload == "a"), (summary.Verdict, summary.Check.StaleReads > 0));
         Assert.Empty(results.Orphans());
     }
 }

@@ -49,6 +49,35 @@ public sealed class ExecClientTests
         Assert.Null(client.Fault);
     }
 
+    [Theory]
+    [InlineData(0, Outcome.Unknown)]
+    [InlineData(10, Outcome.Failed)]
+    [InlineData(11, Outcome.Failed)]
+    [InlineData(13, Outcome.Unknown)]
+    [InlineData(14, Outcome.Aborted)]
+    [InlineData(30, Outcome.Aborted)]
+    public async Task A_transaction_is_aborted_only_where_the_program_says_so(int code, Outcome outcome)
+    {
+        await using var client = Connect(
+            Ready + $$$"""read l; echo '{"body":{"type":"error","code":{{{code}}},"in_reply_to":2}}'""" + Wait);
+        var result = await client.TransactAsync([new(0, "k", 1)], WaitTimeout).WaitAsync(WaitTimeout, Cancel);
+        Assert.Equal((outcome, code == ExecErrors.NotSupported), (result.Outcome, client.Fault is not null));
+    }
+
+    [Theory]
+    [InlineData("""[["append","a",1],["r","b",[2,3.0]]]""", new long[] { 2, 3 })]
+    [InlineData("""[["append","a",1],["r","b",null]]""", new long[] { })]
+    [InlineData("""[["append","a",1],["r","b",["x",1.5,1e99]]]""", new long[] { -1, -1, -1 })]
+    [InlineData("""[["append","a",1],["r","b",2]]""", null)]
+    [InlineData("""[["append","a",1],["r","c",[2]]]""", null)]
+    [InlineData("""[["r","b",[2]]]""", null)]
+    [InlineData("7", null)]
+    public void The_answer_to_a_transaction_must_have_its_steps(string txn, long[]? found)
+    {
+        var reply = ExecMessages.Read(Encoding.UTF8.GetBytes($$$"""{"body":{"txn":{{{txn}}},"in_reply_to":2}}"""));
+        Assert.Equal(found, ExecTransactions.Read(reply.Txn, [new(0, "a", 1), new(1, "b")])?[1].Found);
+    }
+
     [Fact]
     public async Task What_a_program_says_of_an_error_is_one_line_for_people()
     {

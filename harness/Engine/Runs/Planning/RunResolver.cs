@@ -34,6 +34,12 @@ internal static class RunResolver
     /// </summary>
     private const double LowRate = 200;
 
+    /// <summary>
+    /// Anomalies need transactions that overlap. At a fixed rate they hardly do, or else pile up behind each other's
+    /// locks; a closed loop keeps so many under way on any machine.
+    /// </summary>
+    private const int TransactionClients = 10;
+
     private const long DiskToFillBytes = 128L << 20;
 
     /// <summary>A node may take seconds to come back.</summary>
@@ -125,6 +131,8 @@ internal static class RunResolver
         var isOnKubernetes = run.Kind == ClusterKind.Kubernetes;
         Default(Flags.Rate, LowRate, workload.ScanProportion > 0 || (run.RatePerSecond > LowRate
             && isOnKubernetes && run.Generators == 0 && !KubePlace.IsDirect(run.NodeAccess)));
+        Default(Flags.Rate, double.PositiveInfinity, workload.HasTransactions);
+        Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
         // Others may reach the nodes there, too.
         Default(Flags.Tls, true, isOnKubernetes && run.System.HasManagedTls);

@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Simulator;
 using Testbed.Workloads;
@@ -154,6 +155,7 @@ internal static class RunRules
 
     public static void CheckLoad(RunOptions run, WorkloadSpec workload)
     {
+        CheckTransactions(run, workload);
         ThrowIf(run.RatePerSecond is null && run.Spec.Has(Flags.Arrival),
             "--arrival needs a rate; with --rate max there is no schedule", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Generators > 0 && run.FailFast,
@@ -205,6 +207,29 @@ internal static class RunRules
 
     public static string LevelsOf(SystemDescription system) =>
         string.Join(" and ", system.DurabilityLevels.Select(level => level.Word()));
+
+    private static void CheckTransactions(RunOptions run, WorkloadSpec workload)
+    {
+        var said = run.Spec.Get(Flags.Promises);
+        var unfit = said is null ? null : PromiseText.WhyUnfit(said, workload.HasTransactions, "--workload append");
+        ThrowIf(workload.HasTransactions && !run.System.CanTransact,
+            $"{workload.Name} has transactions, and the client of {run.Strategy} knows none; use another --workload",
+            Flags.Workload);
+        ThrowIf(unfit is not null, "--promises: " + unfit, Flags.Promises, Flags.Workload);
+        if (!workload.HasTransactions)
+        {
+            return;
+        }
+
+        ThrowIf(run.Promises.Isolation is null,
+            $"{workload.Name} has transactions, and {run.Strategy} is held to no isolation level; name one, such as "
+            + "--promises serializable", Flags.Workload, Flags.Promises);
+        ThrowIf(run.Generators > 0,
+            "--generators share the keys out, and a transaction has several; leave --generators out",
+            Flags.Generators, Flags.Workload);
+        ThrowIf(run.FailFast, "--fail-fast: transactions are checked at the end of a run; leave it out",
+            Flags.FailFast, Flags.Workload);
+    }
 
     private static string OwnersOf(SystemOption option) => string.Join(
         " and ", KnownSystems.All.Where(system => system.Options.Contains(option)).Select(s => s.Name));

@@ -113,9 +113,9 @@ internal static class Flags
         new KubePlace().MachineWaitNanos);
 
     public static readonly Flag<string> Workload = Add(OfWorkload, "--workload",
-        Forms.Text("a..f|cas|set|FILE") with { Words = WorkloadChoice.Names },
+        Forms.Text("a..f|cas|set|append|FILE") with { Words = WorkloadChoice.Names },
         "YCSB workload a to f; cas: reads, writes, compare-and-sets and deletes on few keys; set: each key is "
-        + "written once, so every lost write shows; or a property file.", "b");
+        + "written once, so every lost write shows; append: transactions on lists; or a property file.", "b");
 
     public static readonly Flag<IReadOnlyDictionary<string, string>> Properties = Add(
         OfWorkload, new Flag<IReadOnlyDictionary<string, string>>(
@@ -123,20 +123,20 @@ internal static class Flags
         { Alias = "-p", AddsUp = true, Default = new Dictionary<string, string>() });
 
     public static readonly Flag<long> Records = Add(OfWorkload, "--records", Forms.Count(1, 1_000_000_000),
-        "Records loaded.", 10_000, "10000; 10 for cas, 100 for set");
+        "Records loaded.", 10_000, "10000; 10 for cas and append, 100 for set");
 
     public static readonly Flag<long> ValueSize = Add(OfWorkload, "--value-size", Forms.Size(1, MaxValueBytes),
         "Size of a record's value.", 1024, "1KiB; 128B for cas and set");
 
     public static readonly Flag<double> Rate = Add(OfLoad, "--rate", Forms.Rate,
         "Operations offered per second; max: as fast as the clients can (closed loop).", 2000,
-        "2000; 200 for workloads with scans, and through the API server of a Kubernetes");
+        "2000; max for append; 200 for workloads with scans, and through the API server of a Kubernetes");
 
     public static readonly Flag<string> Arrival = Add(OfLoad, "--arrival", Forms.Word("poisson", "constant"),
         "How offered operations are spread.", "poisson");
 
     public static readonly Flag<int> Clients = Add(OfLoad, "--clients", Forms.Number(1, 65_536),
-        "Logical clients.", 64);
+        "Logical clients.", 64, "64; 10 for append");
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
         Forms.Number(1, Load.Connections.Max),

@@ -58,6 +58,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override bool CanScan => file.Client.Kind.CanScan;
 
+    public override bool CanTransact => file.Client.Kind.CanTransact;
+
     public override bool ReadsReplicas => file.Client.ReadsReplicas;
 
     public override bool ReadsSingleNodes => file.Client.Kind.ReadsSingleNodes;
@@ -226,7 +228,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             PinnedNode = options.PinnedNode, Peers = further?.GetValueOrDefault(NodePlace.ReachName) ?? [],
             Program = file.Client.Program is { } name ? file.Find(values.Expand(name)) ?? values.Expand(name) : null,
             Arguments = values.Expand(file.Client.Arguments), Settings = file.Client.Expand(values),
-            Directory = file.Here, Redact = Redact,
+            Directory = file.Here, Redact = Redact, Isolation = options.Isolation,
         }));
     }
 

@@ -19,6 +19,9 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
 
     public Func<KvOperation, int> Millis { get; set; } = _ => 1;
 
+    /// <summary>Carries out transactions.</summary>
+    public Func<KvOperation, Outcome>? Transact { get; set; }
+
     public override string Name => "memory-store";
 
     public override string Kind => "a dictionary";
@@ -45,7 +48,11 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
     private async Task AnswerAsync(KvOperation operation)
     {
         await Task.Delay(TimeSpan.FromMilliseconds(Millis(operation)), time).ConfigureAwait(false);
-        if (host.IsServing(0))
+        if (host.IsServing(0) && Transact is not null)
+        {
+            operation.CompleteAs(Transact(operation));
+        }
+        else if (host.IsServing(0))
         {
             Data.Submit(operation);
         }

@@ -16,7 +16,7 @@ namespace Testbed.Tests.Unit.Runs;
 
 /// <summary>Runs from start to summary, on a fake host in virtual time.</summary>
 [Collection(nameof(VirtualTime))]
-public sealed class WholeRunTests : IDisposable
+public sealed partial class WholeRunTests : IDisposable
 {
     private const long Milli = 1_000_000;
     private const long Second = 1_000 * Milli;

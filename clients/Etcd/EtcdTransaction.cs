@@ -1,0 +1,73 @@
+using Google.Protobuf;
+using Testbed.Client;
+using Testbed.Operations;
+
+namespace Testbed.Clients.Etcd;
+
+/// <summary>
+/// A transaction on lists, by optimistic concurrency control. One <c>Txn</c> reads all of its lists at one revision.
+/// A second writes those that grew, if no list has been modified since; else the transaction is aborted.
+/// </summary>
+internal sealed class EtcdTransaction(KvOperation operation)
+{
+    private readonly IReadOnlyList<ListStep> _steps = operation.Steps;
+    private readonly string[] _names = [.. operation.Steps.Select(step => step.Name).Distinct()];
+    private readonly TxnRequest _commit = new();
+
+    /// <param name="send">Sends a request, and again while that is safe.</param>
+    public async Task<ClientAnswer> RunAsync(Func<EtcdRequest, Task<ClientAnswer>> send)
+    {
+        var snapshot = new TxnRequest
+        {
+            Success =
+            {
+                _names.Select(name => new RequestOp
+                {
+                    RequestRange = new() { Key = ByteString.CopyFromUtf8(name), Serializable = operation.ReadsReplica },
+                }),
+            },
+        };
+        var read = await send(EtcdRequest.Of(snapshot, isRead: true, Execute)).ConfigureAwait(false);
+        return read.Outcome != Outcome.Ok || _commit.Success.Count == 0 ? read
+            : await send(EtcdRequest.Of(_commit, isRead: false, commit => commit.Succeeded ? read
+                : new ClientAnswer(Outcome.Aborted, "aborted: a list was modified"))).ConfigureAwait(false);
+    }
+
+    /// <summary>Carries out the steps on the snapshot, and prepares the commit.</summary>
+    private ClientAnswer Execute(TxnResponse snapshot)
+    {
+        if (snapshot.Responses.Count != _names.Length)
+        {
+            return new ClientAnswer(Outcome.Failed, "the answer lacks some of the lists");
+        }
+
+        // An absent key has no value, and was modified by revision 0.
+        var found = _names.Zip(snapshot.Responses).ToDictionary(
+            each => each.First, each => each.Second.ResponseRange?.Kvs.FirstOrDefault() ?? new KeyValue());
+        Dictionary<string, byte[]> grown = [];
+        var steps = _steps.ToArray();
+        foreach (ref var step in steps.AsSpan())
+        {
+            var list = grown.TryGetValue(step.Name, out var own) ? own : found[step.Name].Value.Span;
+            if (step.Appended is { } value)
+            {
+                grown[step.Name] = [.. list, .. ListText.Element(value)];
+            }
+            else
+            {
+                step = step with { Found = ListText.Parse(list) };
+            }
+        }
+
+        _commit.Compare.Add(found.Select(each => new Compare
+        {
+            Key = ByteString.CopyFromUtf8(each.Key), Target = Compare.Types.CompareTarget.Mod,
+            ModRevision = each.Value.ModRevision,
+        }));
+        _commit.Success.Add(grown.Select(each => new RequestOp
+        {
+            RequestPut = new() { Key = ByteString.CopyFromUtf8(each.Key), Value = ByteString.CopyFrom(each.Value) },
+        }));
+        return new ClientAnswer(Outcome.Ok) { Steps = steps };
+    }
+}
