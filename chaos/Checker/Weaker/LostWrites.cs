@@ -31,7 +31,7 @@ internal sealed class LostWrites(VersionOrder order)
             var isLost = write < 0 || operations[write].Outcome == Outcome.Ok;
             for (var i = 0; isLost && i < _lastReads.Count; i++)
             {
-                isLost = order.IsNewer(version, _lastReads[i], operations[_lastReads[i]]);
+                isLost = order.IsNewer(version, order.Of(_lastReads[i]), operations[_lastReads[i]].CompleteNanos);
             }
 
             _isLost[version] = isLost;

@@ -12,38 +12,41 @@ namespace Testbed.Checker;
 /// </remarks>
 internal sealed class SessionGuarantees(VersionOrder order)
 {
-    private readonly List<int> _next = [];
-    private readonly List<int> _firsts = [];
+    /// <summary>
+    /// By session, what it did. Sessions interleave, so to look each step up in the history would miss the cache.
+    /// </summary>
+    private readonly List<List<Step>> _steps = [];
 
     /// <summary>By version: the last session that has read a newer one, and that read.</summary>
     private readonly List<(int Session, int By)> _passed = [];
-    private Dictionary<long, int> _lastOf = [];
+    private Dictionary<long, int> _numbers = [];
 
     public (Breach OwnWrites, Breach Monotonic) Check(ReadOnlySpan<HistoryOperation> operations)
     {
-        Link(operations);
+        Split(operations);
         CollectionsMarshal.SetCount(_passed, order.Count);
         CollectionsMarshal.AsSpan(_passed).Fill((-1, -1));
         (Breach OwnWrites, Breach Monotonic) found = default;
-        foreach (var first in _firsts)
+        for (var session = 0; session < _numbers.Count; session++)
         {
-            var (written, view) = (-1, new View(first));
-            for (var i = first; i >= 0; i = _next[i])
+            var (written, view) = (-1, new View(session));
+            foreach (var step in CollectionsMarshal.AsSpan(_steps[session]))
             {
-                if (operations[i].Kind != HistoryKind.Read)
+                if (!step.IsRead)
                 {
-                    written = order.Of(i);
+                    written = step.Version;
                     continue;
                 }
 
-                if (written >= 0 && order.IsNewer(written, i, operations[i]))
+                if (written >= 0 && order.IsNewer(written, step.Version, step.CompleteNanos))
                 {
-                    found.OwnWrites.Add(Size(order.Of(i)), i, written);
+                    found.OwnWrites.Add(Size(step.Version), step.Index, written);
                 }
 
-                if (Advance(ref view, i, operations[i]) is >= 0 and var earlier)
+                if (Advance(ref view, step) is >= 0 and var earlier)
                 {
-                    found.Monotonic.Add(Size(order.Of(i)) + Size(order.Of(earlier)), i, order.Of(earlier), earlier);
+                    var newer = order.Of(earlier);
+                    found.Monotonic.Add(Size(step.Version) + Size(newer), step.Index, newer, earlier);
                 }
             }
         }
@@ -55,41 +58,49 @@ internal sealed class SessionGuarantees(VersionOrder order)
     private int Size(int version) =>
         order[version].Write < 0 ? 0 : order[version].EndBy == order[version].Write ? 1 : 2;
 
-    private void Link(ReadOnlySpan<HistoryOperation> operations)
+    private void Split(ReadOnlySpan<HistoryOperation> operations)
     {
-        VersionOrder.Clear(ref _lastOf, operations.Length);
-        _next.Clear();
-        _firsts.Clear();
+        VersionOrder.Clear(ref _numbers, operations.Length);
         for (var i = 0; i < operations.Length; i++)
         {
-            _next.Add(-1);
             ref readonly var operation = ref operations[i];
             if (operation.Outcome != Outcome.Ok || order.Of(i) < 0)
             {
                 continue;
             }
 
-            var session = operation.Session is { } own ? own + (1L << 33) : operation.Process;
-            ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_lastOf, session, out var isKnown);
-            if (!isKnown)
+            var steps = StepsOf(operation.Session is { } own ? own + (1L << 33) : operation.Process);
+            if (steps.Count == 0 || operation.InvokeNanos >= steps[^1].CompleteNanos)
             {
-                _firsts.Add(last = i);
-            }
-            else if (operation.InvokeNanos >= operations[last].CompleteNanos)
-            {
-                last = _next[last] = i;
+                steps.Add(new Step(operation.CompleteNanos, i, order.Of(i), operation.Kind == HistoryKind.Read));
             }
         }
+    }
+
+    private List<Step> StepsOf(long session)
+    {
+        ref var number = ref CollectionsMarshal.GetValueRefOrAddDefault(_numbers, session, out var isKnown);
+        if (!isKnown)
+        {
+            number = _numbers.Count - 1;
+            if (number == _steps.Count)
+            {
+                _steps.Add([]);
+            }
+
+            _steps[number].Clear();
+        }
+
+        return _steps[number];
     }
 
     /// <summary>
     /// Places the version of a read as early as can be behind all that its session has read. Where it has no such
     /// place, returns the earlier read that stands against it; else -1.
     /// </summary>
-    private int Advance(ref View view, int read, in HistoryOperation operation)
+    private int Advance(ref View view, Step step)
     {
-        var version = order.Of(read);
-        var current = view.Last < 0 ? VersionOrder.Absent : order.Of(view.Last);
+        var (read, version, current) = (step.Index, step.Version, view.Version);
         if (version == current)
         {
             return -1;
@@ -97,7 +108,7 @@ internal sealed class SessionGuarantees(VersionOrder order)
 
         var isAbsent = version == VersionOrder.Absent;
         var from = isAbsent ? order.NextAbsence(view.Floor) : order[version].Start;
-        if (isAbsent ? from > operation.CompleteNanos : order[version].End < view.Floor)
+        if (isAbsent ? from > step.CompleteNanos : order[version].End < view.Floor)
         {
             return view.FloorBy;
         }
@@ -109,7 +120,7 @@ internal sealed class SessionGuarantees(VersionOrder order)
 
         (view.Floor, view.FloorBy) = from > view.Floor ? (from, read) : (view.Floor, view.FloorBy);
         _passed[current] = (view.Session, read);
-        view.Last = read;
+        view.Version = version;
 
         // What its compare-and-sets replaced is older, too. The floor excludes those further up.
         for (var at = order[version].Parent; at >= 0 && order[at].End >= view.Floor; at = order[at].Parent)
@@ -120,12 +131,14 @@ internal sealed class SessionGuarantees(VersionOrder order)
         return -1;
     }
 
+    private readonly record struct Step(long CompleteNanos, int Index, int Version, bool IsRead);
+
     /// <summary>What a session has read: its last version took effect no sooner than the floor.</summary>
     private struct View(int session)
     {
         public readonly int Session = session;
         public long Floor = ValueClusters.Never;
         public int FloorBy = -1;
-        public int Last = -1;
+        public int Version = VersionOrder.Absent;
     }
 }

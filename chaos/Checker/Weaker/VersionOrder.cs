@@ -105,9 +105,9 @@ internal sealed class VersionOrder
         return ancestor == than;
     }
 
-    /// <summary>Whether a version is surely newer than what a read returned.</summary>
-    public bool IsNewer(int version, int read, in HistoryOperation operation) => Of(read) == Absent
-        ? this[version].Start > LastAbsence(operation.CompleteNanos).To : IsNewer(version, Of(read));
+    /// <summary>Whether a version is surely newer than what a read returned that ended at a time.</summary>
+    public bool IsNewer(int version, int than, long readEnd) =>
+        than == Absent ? this[version].Start > LastAbsence(readEnd).To : IsNewer(version, than);
 
     /// <summary>Of the times in which a delete may have happened, the last that began by a time.</summary>
     public (long From, long To, int Delete) LastAbsence(long time) =>
