@@ -87,8 +87,7 @@ internal static class Reactions
             reactions.Add(new(ReactionKind.ServedWrongData, served, kinds, "values that nobody wrote"));
         }
         else if (reactions.Count == 0 && (found.Replicas?.State == ReplicaState.Differ || counts.SuspectWrites > 0
-            || (check.Verdict == VerdictKind.Invalid && (check.Isolation is null
-                ? options.System.Facts.IsLinearizable : found.Judge(options, check).Broken.Count > 0))))
+            || (check.Verdict == VerdictKind.Invalid && found.Judge(options, check).Broken.Count > 0)))
         {
             reactions.Add(new(ReactionKind.ServedWrongData, [], kinds, check.Verdict == VerdictKind.Invalid
                 ? found.Judge(options, check).Anomalies() : "replicas " + found.Replicas?.Describe()));

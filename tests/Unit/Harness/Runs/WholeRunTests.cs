@@ -280,6 +280,27 @@ public sealed partial class WholeRunTests : IDisposable
         Assert.Equal((reaction, verdict), (Assert.Single(summary.Reactions!).Kind, summary.Verdict));
     }
 
+    [Theory]
+    [InlineData("linearizable", ReactionKind.ServedWrongData)]
+    [InlineData("staleness <= 10ms", ReactionKind.ServedWrongData)]
+    [InlineData("no-lost-writes", ReactionKind.Healed)]
+    public void A_store_that_broke_any_promise_after_damage_has_not_healed(string promises, ReactionKind reaction)
+    {
+        _store.IsLinearizable = false;
+        var records = _store.Data.Records.ToList();
+        After(PhaseNames.Steady, 1_500, () =>
+        {
+            records = [.. _store.Data.Records];
+            _store.Data.Records.Clear();
+        });
+        After(PhaseNames.Steady, 1_900, () => records.ForEach(each => _store.Data.Records[each.Key] = each.Value));
+        var options = OnDisk("corrupt:n1@2s") with { Workload = "c" };
+
+        var (summary, _) = Run(options with { Spec = options.Spec.WithOption("--promises", promises) });
+
+        Assert.Equal(reaction, Assert.Single(summary.Reactions!).Kind);
+    }
+
     [Fact]
     public void Damage_that_finds_no_file_makes_the_run_void_and_leaves_the_node_running()
     {
