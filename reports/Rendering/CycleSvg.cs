@@ -116,7 +116,7 @@ internal sealed class CycleSvg
     private void Text(double x, double y, string look, string text, int max = MaxLetters)
     {
         string shown = text.Length <= max ? WebUtility.HtmlEncode(text)
-            : WebUtility.HtmlEncode($"{text[..(max / 2)]}…{text[^((max / 2) - 1)..]}")
+            : WebUtility.HtmlEncode(text[..(max / 2)].TrimEnd('.', ' ') + "…" + text[^((max / 2) - 1)..])
                 + $"<title>{WebUtility.HtmlEncode(text)}</title>";
         svg.Append(CultureInfo.InvariantCulture, $"<text x=\"{x:0.#}\" y=\"{y:0.#}\" class=\"{look}\">{shown}</text>");
     }

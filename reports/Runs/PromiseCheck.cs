@@ -80,7 +80,8 @@ public sealed class PromiseCheck
 
     /// <summary>The gravest kind of anomaly that there is, with its number.</summary>
     public string Anomalies() =>
-        Isolation is not null ? $"{Findings[^1].Found}; {IsolationText.Strongest(Isolation)}"
+        Isolation is not null
+        ? $"{Findings.First(finding => finding.Held == false).Found}; {IsolationText.Strongest(Isolation)}"
         : check.Result.Counts.LostWrites > 0 ? Lost()
         : check.Result.Counts.StaleReads > 0 ? Stale()
         : Findings.First(finding => finding.Held == false).Found;
@@ -88,9 +89,7 @@ public sealed class PromiseCheck
     /// <param name="store">What the sentence calls it.</param>
     public string WhyBroken(string store) => Broken[0].Promise == Promise.Linearizable
         ? "the history is not linearizable"
-        : Isolation is not null
-        ? $"{store} broke its promise of {PromiseText.Of(Broken[^1])}: {Broken[^1].Found}; "
-            + IsolationText.Strongest(Isolation)
+        : Isolation is not null ? $"{store} broke its promise of {PromiseText.Of(Broken[^1])}: {Anomalies()}"
         : $"{store} broke its promise of "
             + string.Join(" and of ", Broken.Select(one => $"{PromiseText.Of(one)} ({one.Found})"));
 
@@ -117,11 +116,15 @@ public sealed class PromiseCheck
             + (strongest.IsPromised ? "" : $", which {store} does not promise");
     }
 
-    /// <summary>A level is promised with any stronger one, and its example is the gravest anomaly.</summary>
+    /// <summary>
+    /// A level is promised with any stronger one. It names only the kinds that the levels before it have not, where
+    /// there are such; its example is the gravest.
+    /// </summary>
     private PromiseFinding Level(Isolation level, IsolationFinding found)
     {
         AnomalyEntry[] breaking = [.. found.Anomalies.Where(anomaly => anomaly.Breaks <= level)];
-        (bool? held, string why) = breaking.Length > 0 ? (false, IsolationText.Counts(breaking))
+        IEnumerable<AnomalyEntry> mildest = breaking.Where(anomaly => anomaly.Breaks == breaking[^1].Breaks);
+        (bool? held, string why) = breaking.Length > 0 ? (false, IsolationText.Counts(mildest))
             : found.Strongest >= level ? (true, "")
             : ((bool?)null, check.Missing ?? "the history has no invocations, so nothing is known of real time");
         return new PromiseFinding(Promises.Of(level), promises.Isolation >= level, held, why)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Testbed.Results;
 
 /// <summary>
@@ -138,13 +140,15 @@ internal ref struct TransactionScan(ReadOnlySpan<byte> line, List<long> steps)
     }
 
     /// <summary>The next byte that is no space or comma, which stays to be read; 0 at the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte Next()
     {
-        for (; _at < _line.Length; _at++)
+        var line = _line;
+        for (var at = _at; at < line.Length; _at = ++at)
         {
-            if ((char)_line[_at] is not (',' or ' ' or '\r'))
+            if ((char)line[at] is not (',' or ' ' or '\r'))
             {
-                return _line[_at];
+                return line[at];
             }
         }
 

@@ -19,7 +19,7 @@ public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly ano
         AnomalyKind.G1a => "a read saw an aborted transaction",
         AnomalyKind.G1b => "a read saw half of a transaction",
         AnomalyKind.G1c => "transactions saw each other's writes",
-        AnomalyKind.LostUpdate => "two transactions updated the same version",
+        AnomalyKind.LostUpdate => "two transactions read the same list, and both appended to it",
         AnomalyKind.GSingle => "a transaction missed a write of one that it depends on",
         AnomalyKind.GNonadjacent => "transactions saw writes in different orders",
         AnomalyKind.G2Item => "transactions missed each other's writes",
@@ -86,8 +86,7 @@ public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly ano
                 $"T1 read {value} in {key}, but not before it the value that {other} had appended first.",
             AnomalyKind.Internal => $"T1's read of {key} does not agree with its own append of {value}.",
             AnomalyKind.G1a => $"T1 read {value} in {key}, but {other}, which appended it, was aborted.",
-            AnomalyKind.G1b => $"T1 read {key} up to {value}, but {other} went on to append more to it.",
-            _ => $"T1 and {other} read the same version of {key}, and both then appended to it.",
+            _ => $"T1 read {key} up to {value}, but {other} went on to append more to it.",
         };
     }
 }

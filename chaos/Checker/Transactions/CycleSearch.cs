@@ -150,7 +150,10 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
             best = ShortestThrough(component[i], component, best.Count - 1) ?? best;
         }
 
-        return [.. WithoutLoops(best).Select(state => state / States)];
+        // It is told from the transaction that began first.
+        best = WithoutLoops(best);
+        var first = best.IndexOf(best.Min());
+        return [.. best[first..].Concat(best[..first]).Select(state => state / States)];
     }
 
     /// <summary>Breadth first. A step in real time goes to any later node at once, and so counts as one.</summary>

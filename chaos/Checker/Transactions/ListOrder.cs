@@ -24,7 +24,7 @@ internal sealed class ListOrder
     private readonly List<int> _writers = [];
     private readonly List<Append> _unseen = [];
     private readonly Dictionary<long, int> _appendOf = [];
-    private readonly Dictionary<long, int> _updaterAt = [];
+    private readonly Dictionary<long, int> _updateAt = [];
     private readonly List<long> _firstMissed = [];
     private bool _isOrdered;
     private int _walk;
@@ -142,11 +142,11 @@ internal sealed class ListOrder
     {
         // Clearing takes as long as the largest key has made them.
         _appendOf.Clear();
-        _updaterAt.Clear();
+        _updateAt.Clear();
         if (_appendOf.Capacity > 1024)
         {
             _appendOf.TrimExcess();
-            _updaterAt.TrimExcess();
+            _updateAt.TrimExcess();
         }
 
         _appends.Clear();
@@ -273,10 +273,11 @@ internal sealed class ListOrder
                 }
 
                 Precedes(reader, DependencyKind.ReadWrite, longest, length, maxPerRead);
-                if (IsBy(read.NextOwn, reader) && !_updaterAt.TryAdd(length, reader) && _updaterAt[length] != reader)
+                if (IsBy(read.NextOwn, reader) && !_updateAt.TryAdd(length, read.NextOwn)
+                    && _updateAt[length] != read.NextOwn)
                 {
-                    report(Found(AnomalyKind.LostUpdate, read.Step, _updaterAt[length], _appends[read.NextOwn].Value));
-                    _updaterAt[length] = reader;
+                    report(LostUpdate(_appends[_updateAt[length]], _appends[read.NextOwn], name, longest[..length]));
+                    _updateAt[length] = read.NextOwn;
                 }
             }
         }
@@ -321,6 +322,20 @@ internal sealed class ListOrder
             && _writers[list.Length - 1] is var writer && IsBy(_appendOf[last] + 1, writer)
             ? Found(AnomalyKind.G1b, read.Step, writer, last)
             : null;
+    }
+
+    /// <summary>Both read the same version, so each missed the append of the other.</summary>
+    private static IsolationAnomaly LostUpdate(Append first, Append second, long key, ReadOnlySpan<long> version)
+    {
+        long? last = version.IsEmpty ? null : version[^1];
+        return new IsolationAnomaly(AnomalyKind.LostUpdate, [first.Transaction, second.Transaction])
+        {
+            Cycle =
+            [
+                new(first.Transaction, second.Transaction, DependencyKind.ReadWrite, key, last, second.Value),
+                new(second.Transaction, first.Transaction, DependencyKind.ReadWrite, key, last, first.Value),
+            ],
+        };
     }
 
     private bool IsBy(int append, int transaction) =>
