@@ -23,6 +23,7 @@ internal static class CommandTree
             RunCommand.Create(context),
             RerunCommand.Create(context),
             ShrinkCommand.Create(context),
+            HuntCommand.Create(context),
             CompareCommand.Create(context),
             FindRateCommand.Create(context),
             GateCommand.Create(context),

@@ -1,4 +1,5 @@
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Hunting;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Comparing;
 using Testbed.Harness.Runs.Planning;
@@ -37,6 +38,19 @@ internal static class DryRun
             ("directory", directory),
             ("takes", PlanText.Time(SearchedRun.TypicalCount * PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Shows a hunt by its first runs.</summary>
+    public static async Task<int> ShowAsync(HuntOptions options, CliContext context, CancellationToken cancel)
+    {
+        const int shown = 30;
+        ResultsRoot.RequireReachable(options.Run.ResultsRoot);
+        var trials = new HuntOrder(options.Scope, options.Run.Seed).Trials().Take(shown).ToList();
+        var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel).ConfigureAwait(false);
+        Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on, from the seed"),
+            .. HuntReport.NotGiven(options.Refused).Select(line => ("not given", line)),
+            ("directory", Path.Combine(options.Run.ResultsRoot, "hunt-TIME"))]);
+        return await JudgeAsync(first, context, cancel).ConfigureAwait(false);
     }
 
     /// <summary>Shows a comparison, with the runs it would make.</summary>

@@ -24,11 +24,13 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     public async Task<TriedPlan> ShrinkAsync(IReadOnlyList<PlannedFault> whole)
     {
         var best = await TryAsync(whole).ConfigureAwait(false);
-        if (best.Shown == 0)
-        {
-            return best;
-        }
+        return best.Shown == 0 ? best
+            : await ConfirmAsync(await FewerAsync(best).ConfigureAwait(false)).ConfigureAwait(false);
+    }
 
+    /// <summary>The smallest part of a plan that is known to show it.</summary>
+    public async Task<TriedPlan> FewerAsync(TriedPlan best)
+    {
         // Delta debugging: drop all, then longer runs of faults before shorter ones.
         for (var size = best.Faults.Count; size >= 1 && IsThrough; size /= 2)
         {
@@ -47,7 +49,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
             }
         }
 
-        return await ConfirmAsync(best).ConfigureAwait(false);
+        return best;
     }
 
     /// <summary>Tries a plan until it shows it.</summary>
@@ -63,7 +65,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     }
 
     /// <summary>Tries it as often as can be, to say how often it shows it.</summary>
-    private async Task<TriedPlan> ConfirmAsync(TriedPlan best)
+    public async Task<TriedPlan> ConfirmAsync(TriedPlan best)
     {
         while (best.Runs < tries && IsThrough)
         {

@@ -14,20 +14,18 @@ internal sealed class ShrinkExecutor
     private readonly ShrinkOptions _options;
     private readonly IRunView _view;
     private readonly CancellationToken _cancel;
-    private readonly IReadOnlyList<PlannedFault> _whole;
+    private readonly Repeater _repeater;
     private readonly string _directory;
-    private readonly long _begun = Stopwatch.GetTimestamp();
     private int _runs;
-
-    // The newest run that showed it; those before had as many faults or more.
-    private string? _kept;
 
     private ShrinkExecutor(ShrinkOptions options, IRunView view, CancellationToken cancel)
     {
         (_options, _view, _cancel) = (options, view, cancel);
-        _whole = options.Run.CompilePlan().Faults;
         _directory = Path.Combine(options.Run.ResultsRoot, string.Create(
             CultureInfo.InvariantCulture, $"shrink-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}"));
+        var run = options.Run with { ResultsRoot = _directory, Report = false, Notes = [] };
+        _repeater = new Repeater(
+            options.Symptom.IsOfAnswers ? run with { FailFast = true } : run, options.Symptom, MakeAsync, cancel);
     }
 
     /// <summary>
@@ -37,10 +35,12 @@ internal sealed class ShrinkExecutor
     public static async Task<int> ExecuteAsync(
         ShrinkOptions options, IRunView view, CancellationToken cancel)
     {
-        var command = new ShrinkExecutor(options, view, cancel);
-        var shrinker = new PlanShrinker(options.Tries, command.ShowsAsync);
-        var best = await shrinker.ShrinkAsync(command._whole).ConfigureAwait(false);
-        if (command._kept is not { } kept)
+        var (command, clock) = (new ShrinkExecutor(options, view, cancel), Stopwatch.StartNew());
+        var repeater = command._repeater;
+        var shrinker = repeater.Shrinker(options.Tries, () => clock.Elapsed.TotalNanoseconds > options.BudgetNanos);
+        var best = await shrinker.ShrinkAsync(repeater.Whole).ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        if (repeater.Kept is not { } kept)
         {
             RunDirectory.Remove(command._directory);
         }
@@ -50,38 +50,17 @@ internal sealed class ShrinkExecutor
             RunReport.Write(kept, view.Painter);
         }
 
-        view.Done(command.Describe(best, shrinker.IsThrough), command._kept);
+        view.Done(command.Describe(best, shrinker.IsThrough), repeater.Kept);
         return best.Shown > 0 ? ExitCodes.Ok : ExitCodes.Undecided;
     }
 
-    /// <summary>Makes one run with these faults; null: the time is over.</summary>
-    private async Task<bool?> ShowsAsync(IReadOnlyList<PlannedFault> faults)
+    private async Task<FinishedRun> MakeAsync(RunOptions run, string which)
     {
-        if (Stopwatch.GetElapsedTime(_begun).TotalNanoseconds > _options.BudgetNanos)
-        {
-            return null;
-        }
-
-        var run = _options.Run with { ResultsRoot = _directory, Report = false, Notes = [] };
-        run = _options.Symptom.IsOfAnswers ? run with { FailFast = true } : run;
-        _view.Note(string.Create(CultureInfo.InvariantCulture,
-            $"run {++_runs}: {faults.Count} of {_whole.Count} faults"));
-
-        // At first nothing but chance may keep it from showing.
-        var result = await RunExecutor.MakeAsync(
-            faults.Count == _whole.Count ? run : ShortRun.Of(run, faults), _view, _cancel)
-            .ConfigureAwait(false);
+        _view.Note(string.Create(CultureInfo.InvariantCulture, $"run {++_runs}: {which}"));
+        var result = await RunExecutor.MakeAsync(run, _view, _cancel).ConfigureAwait(false);
         _cancel.ThrowIfCancellationRequested();
-        var isShown = _options.Symptom.IsIn(result.Summary);
         _view.Note($"{Standing.Of(result.Summary).Word}: {result.Summary.VerdictReason}");
-        if ((isShown ? _kept : result.DirectoryPath) is { } needless)
-        {
-            // Hundreds of histories would fill a disk.
-            RunDirectory.Remove(needless);
-        }
-
-        _kept = isShown ? result.DirectoryPath : _kept;
-        return isShown;
+        return result;
     }
 
     private string Describe(TriedPlan best, bool isThrough)
@@ -95,9 +74,9 @@ internal sealed class ShrinkExecutor
         }
 
         text.Append(CultureInfo.InvariantCulture,
-            $"{shown}: seen with {best.Faults.Count} of {_whole.Count} faults, in {best.Shown} of ")
+            $"{shown}: seen with {best.Faults.Count} of {_repeater.Whole.Count} faults, in {best.Shown} of ")
             .Append(CultureInfo.InvariantCulture, $"{best.Runs} runs\n");
-        var run = RunDirectory.Open(_kept!);
+        var run = RunDirectory.Open(_repeater.Kept!);
         var plan = FaultPlan.FromJson(run.ReadManifest().FaultPlan ?? "");
         foreach (var fault in plan.Faults)
         {

@@ -40,5 +40,5 @@ internal sealed record Symptom(string Text, bool IsOfAnswers, Func<Summary, bool
         run.Verdict is VerdictKind.Invalid or VerdictKind.Found;
 
     // A node that a fault ended is up again when the nodes are asked for the last time.
-    private static bool HasEndedNode(Summary run) => run.Nodes.Any(node => node.State == Down);
+    public static bool HasEndedNode(Summary run) => run.Nodes.Any(node => node.State == Down);
 }

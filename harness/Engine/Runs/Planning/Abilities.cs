@@ -17,7 +17,7 @@ internal static class Abilities
             RunRules.CheckLoad(with, WorkloadChoice.Resolve(with, Environment.CurrentDirectory).Spec);
         })));
 
-    private static string? WhyNot(Action check)
+    public static string? WhyNot(Action check)
     {
         try
         {

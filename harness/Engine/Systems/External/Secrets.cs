@@ -18,6 +18,9 @@ internal sealed partial class Secrets
     // A shorter value is a count or a switch, and hiding each "3" would garble messages and logs.
     private const int MinSecretLength = 4;
 
+    // A shorter value of a variable with a harmless name is likely a word that the store's own files know.
+    private const int MinTokenLength = 16;
+
     /// <summary>
     /// Keys whose values are not expanded, or must stay what they are for the file to be read.
     /// </summary>
@@ -30,6 +33,7 @@ internal sealed partial class Secrets
     private readonly Dictionary<string, string> _placeholders = new(StringComparer.Ordinal);
     private readonly Regex? _literals;
     private readonly Regex? _all;
+    private readonly Regex? _likely;
 
     public Secrets(JsonPart description, IReadOnlyDictionary<string, string> variables)
     {
@@ -47,6 +51,9 @@ internal sealed partial class Secrets
         }
 
         (_literals, _all) = (AnyOf(literals), AnyOf(_placeholders.Keys));
+        _likely = AnyOf([.. literals, .. variables
+            .Where(each => each.Value.Length >= (EndsWithName().IsMatch(each.Key) ? 1 : MinTokenLength))
+            .Select(each => each.Value)]);
     }
 
     /// <summary>There is something to hide.</summary>
@@ -54,6 +61,9 @@ internal sealed partial class Secrets
 
     /// <summary>A message or a line of a log without them.</summary>
     public string Redact(string text) => Replace(_all, text);
+
+    /// <summary>True where a file of the user's, which redacting might break, cannot be handed on.</summary>
+    public bool AreIn(string text) => Replace(_likely, text) != text;
 
     /// <summary>The text of the description without them, and otherwise as it was written.</summary>
     public string RedactJson(string json)

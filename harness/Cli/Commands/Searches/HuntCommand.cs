@@ -1,0 +1,35 @@
+using Testbed.Harness.Cli.Plans;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Hunting;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Cli.Commands.Searches;
+
+/// <summary><c>hunt</c>: many short runs, until one shows a bug.</summary>
+internal static class HuntCommand
+{
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "hunt",
+            "Looks for a broken promise or a crash: makes short runs with the workloads, faults and clients that a "
+                + "store can have, and shrinks what it finds. Options of runs narrow its choice. Exit code 2: a finding.",
+            "harness hunt --system etcd --budget 30m", "harness hunt --strategy raft --only pause,partition")
+        {
+            OptionsAsOf = "run",
+        };
+        Flag[] own = [HuntOptions.Budget, HuntOptions.Tries, HuntOptions.Only, HuntOptions.Skip];
+        command.With([
+            .. own.Select(flag => flag with { Section = "Hunt" }),
+            .. Flags.In(Flags.OfCluster, Flags.OfContainers, Flags.OfKubernetes, Flags.OfWorkload), Flags.Rate, Flags.Clients,
+            Flags.Connections, Flags.PinClients, Flags.Timeout, Flags.Seed, Flags.Results, Flags.Plant,
+            .. Flags.In(Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File]);
+        return command.Does(context, (spec, parse, cancel) =>
+        {
+            var options = new HuntOptions(spec, context.ForRuns(parse)) { IsWatched = context.Interactive };
+            return context.MakeAsync(
+                options.Run, () => DryRun.ShowAsync(options, context, cancel),
+                view => HuntExecutor.ExecuteAsync(options, view, cancel), spec.PlacesLine);
+        });
+    }
+}

@@ -1,0 +1,110 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems.External;
+using Testbed.Harness.Workloads;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Hunting;
+
+/// <summary>Makes of a run a directory for a store's maintainers, without secrets or paths of this machine.</summary>
+internal static partial class FindingDirectory
+{
+    /// <summary>Returns what the summary of the hunt says of it.</summary>
+    public static Finding Write(string directory, HuntedRun found, Recurrence often, ChartPainter? painter)
+    {
+        var description = (found.Options.System as ExternalSystem)?.File;
+        var files = new StoreFiles(Path.Combine(directory, StoreFiles.Name), description);
+        var arguments = Arguments(found.Options, description, files);
+        var run = CopyOf(RunDirectory.Open(found.Result.DirectoryPath), Path.Combine(directory, "run"), description);
+        run.Write(run.ReadManifest() with
+        {
+            Argv = arguments, Arguments = null, Spec = null, Environment = new Dictionary<string, string>(),
+            OptionSources = new Dictionary<string, string>(),
+        });
+
+        var data = RunData.Load(run.FullPath) with { DirectoryPath = "" };
+        var check = KnownWorkloads.Of(WorkloadChoice.Resolve(found.Options, Environment.CurrentDirectory).Spec)
+            .Check(HistoryReader.Read(run.HistoryPath).InRun(run, data.Summary)) with
+        {
+            CorruptReads = data.Summary.Check.CorruptReads,
+        };
+        var promises = new PromiseCheck(
+            check, found.Options.Promises, data.Summary.Replicas, PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
+        var finding = new Finding(data, often, string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness")))
+        {
+            Example = promises.Counterexamples.FirstOrDefault(each =>
+                each.Violation.Explanation == promises.Example && promises.Broken.Count > 0),
+            Needs =
+            [
+                .. Variables().Matches(description?.Text ?? "").Select(use => "the environment variable " + use.Groups[1].Value)
+                    .Distinct(),
+                .. files.LeftOut,
+            ],
+            Install = description?.Install,
+            Logs =
+            [
+                .. from log in Directory.GetFiles(run.LogDirectory, "n*.log").Order(StringComparer.Ordinal)
+                   from line in File.ReadAllText(log).Split('\n').Index()
+                   where !string.IsNullOrWhiteSpace(line.Item)
+                   select new LogLine(
+                       Path.GetFileNameWithoutExtension(log), found.View.SecondsOf(Path.GetFileName(log), line.Index), line.Item),
+            ],
+        };
+        FindingReport.Write(finding, directory, painter);
+        return finding;
+    }
+
+    /// <summary>Those of the run, with paths that begin in the directory.</summary>
+    private static string[] Arguments(RunOptions run, SystemFile? description, StoreFiles files)
+    {
+        var spec = run.Spec.OfRun.Without(Flags.Results, Flags.Strategy, Flags.BasePort);
+        spec = spec.Get(Flags.NodeProgram) is { } program ? spec.With(Flags.NodeProgram, In(files.Add(program))) : spec;
+        spec = WorkloadChoice.Names.Contains(run.Workload) || !File.Exists(run.Workload) ? spec
+            : spec.With(Flags.Workload, In(files.Add(Path.GetFullPath(run.Workload))));
+        return ["run", "--system", description?.Path is null ? run.Strategy : In(files.AddDescription()), .. spec.Arguments];
+
+        static string In(string name) => $"{StoreFiles.Name}/{name}";
+    }
+
+    /// <summary>A run's files hold no secrets, but they do hold paths.</summary>
+    private static RunDirectory CopyOf(RunDirectory run, string to, SystemFile? description)
+    {
+        string[] known = [run.FullPath, description?.Here ?? Environment.CurrentDirectory, AppContext.BaseDirectory];
+        string[] skipped = [run.SummaryTextPath, run.In(RunManifest.DescriptionName)];
+        foreach (var file in new[] { run.FullPath, run.LogDirectory, run.In("checks") }.Where(Directory.Exists)
+            .SelectMany(Directory.GetFiles).Except(skipped))
+        {
+            var copy = Path.Combine(to, Path.GetRelativePath(run.FullPath, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            if (file == run.HistoryPath)
+            {
+                File.Copy(file, copy);
+            }
+            else
+            {
+                File.WriteAllText(copy, WithoutPaths(File.ReadAllText(file), known));
+            }
+        }
+
+        return RunDirectory.Open(to);
+    }
+
+    /// <summary>Keeps of each path of this machine its last part, or what follows one of the known directories.</summary>
+    internal static string WithoutPaths(string text, IEnumerable<string> known)
+    {
+        text = known.Select(Path.TrimEndingDirectorySeparator).Where(path => path.Length > 1)
+            .SelectMany(path => new[] { path, JsonEncodedText.Encode(path).Value })
+            .Aggregate(text, (all, path) => Regex.Replace(all, $@"(?<![\w.]){Regex.Escape(path)}(?![\w-])", "..."));
+        return Directories().Replace(text, found =>
+            Directory.Exists(found.Groups[1].Value) && !StoreFiles.IsCommon(found.Value + "x") ? ".../" : found.Value);
+    }
+
+    [GeneratedRegex(@"(?<![\w.])(/[\w.+@-]+/)(?:[\w.+@-]+/)*")]
+    private static partial Regex Directories();
+
+    [GeneratedRegex(@"(?<!\{)\{env:(\w+)\}")]
+    private static partial Regex Variables();
+}

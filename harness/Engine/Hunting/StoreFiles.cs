@@ -1,0 +1,106 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Hunting;
+
+/// <summary>Gathers what it takes to start a store on another machine: its description, and the files named there.</summary>
+/// <param name="directory">Where they are put.</param>
+/// <param name="description">Null for a built-in store.</param>
+internal sealed partial class StoreFiles(string directory, SystemFile? description)
+{
+    public const string Name = "store";
+
+    private const long MaxBytes = 64 << 20;
+    private const int MaxFiles = 500;
+    private const string Here = "{here}";
+
+    /// <summary>Names in the directory that whoever gets it has to supply, with why.</summary>
+    public SortedSet<string> LeftOut { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>True for a path that says nothing of this machine, and is the same on others.</summary>
+    public static bool IsCommon(string path) => Common().IsMatch(path);
+
+    /// <summary>Writes the description with paths that lead to the copies; returns its name.</summary>
+    public string AddDescription()
+    {
+        var (file, text, before) = (description!, description!.Text, "");
+        var renamed = new Dictionary<string, string>();
+        foreach (var part in JsonPart.Parse(file.Name, text).All)
+        {
+            foreach (var word in Words().Matches(part.Text).Select(match => match.Value).Prepend(part.Text).Distinct())
+            {
+                var path = Path.GetFullPath(word.Replace(Here, file.Here, StringComparison.Ordinal).Replace('\0', '?'), file.Here);
+                var isOwn = path.StartsWith(file.Here + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+                if ((isOwn || !IsCommon(path)) && !file.Here.StartsWith(path, StringComparison.Ordinal)
+                    && (File.Exists(path) || (Directory.Exists(path) && word.Contains('/', StringComparison.Ordinal))))
+                {
+                    var lead = (part.Path + before + part.Text).Replace(word, "", StringComparison.Ordinal);
+                    var name = Add(path, isOwn ? Path.GetRelativePath(file.Here, path) : null, SecretName().IsMatch(lead));
+                    if (!isOwn || Path.IsPathRooted(word))
+                    {
+                        renamed[word] = $"{Here}/{name}";
+                    }
+                }
+            }
+
+            before = part.Text is ['-', ..] ? part.Text : "";
+        }
+
+        text = renamed.OrderByDescending(each => each.Key.Length)
+            .Aggregate(text, (all, each) => all.Replace(each.Key, each.Value, StringComparison.Ordinal));
+        var own = Path.GetFileName(file.Path)!;
+        Directory.CreateDirectory(directory);
+        File.WriteAllText(Path.Combine(directory, own), text);
+        return own;
+    }
+
+    /// <summary>Copies a file, or a directory beside the description; returns the name of the copy.</summary>
+    /// <param name="name">Null: it lies elsewhere, and keeps the last part of its path.</param>
+    public string Add(string path, string? name = null, bool isSecret = false)
+    {
+        var (isOwn, isDirectory) = (name is not null, Directory.Exists(path));
+        name ??= "other/" + Path.GetFileName(Path.TrimEndingDirectorySeparator(path));
+        var inside = isDirectory && isOwn ? Directory.EnumerateFiles(path, "*", new EnumerationOptions
+        {
+            RecurseSubdirectories = true, AttributesToSkip = FileAttributes.Hidden | FileAttributes.ReparsePoint,
+        }).Take(MaxFiles + 1).ToList() : [];
+        var why = isDirectory ? (!isOwn || inside.Count > MaxFiles ? "a whole directory" : null)
+            : new FileInfo(path).Length > MaxBytes ? "too large"
+            : isSecret || HoldsSecret(path) ? "it may hold a secret" : null;
+        if (why is not null)
+        {
+            LeftOut.Add($"{Name}/{name} ({why})");
+        }
+        else if (isDirectory)
+        {
+            inside.ForEach(each => Add(each, Path.Join(name, Path.GetRelativePath(path, each)), isSecret));
+        }
+        else
+        {
+            var copy = Path.Combine(directory, name);
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(path, copy, overwrite: true);
+        }
+
+        return name;
+    }
+
+    private bool HoldsSecret(string path)
+    {
+        var text = Encoding.UTF8.GetString(File.ReadAllBytes(path));
+
+        // Programs know the words of keys and of short passwords, too.
+        return SecretName().IsMatch(Path.GetFileName(path)) || (!text.Contains('\0', StringComparison.Ordinal)
+            && (text.Contains("PRIVATE KEY-----", StringComparison.Ordinal) || description?.Secrets.AreIn(text) == true));
+    }
+
+    [GeneratedRegex(@"^/([^/]*/?$|(usr|s?bin|lib\w*|etc|dev|proc|sys)/)")]
+    private static partial Regex Common();
+
+    [GeneratedRegex(@"[^\s=,;:'""]+")]
+    private static partial Regex Words();
+
+    [GeneratedRegex(@"pass(word|wd|file)|secret|token|credential|(?<![a-z])key(file)?(?![a-z])|^\.|\.(env|pfx|p12|jks)$", RegexOptions.IgnoreCase)]
+    private static partial Regex SecretName();
+}

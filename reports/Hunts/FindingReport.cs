@@ -1,0 +1,138 @@
+using System.Globalization;
+using Testbed.Checker;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>A finding as a page, and as a text for an issue.</summary>
+public static class FindingReport
+{
+    private const int LinesPerNode = 10;
+    private const int MinLinesPerNode = 2;
+    private const int MaxLine = 200;
+    private const int MaxFaults = 20;
+    private const double MarginSeconds = 1;
+
+    /// <summary>Writes <c>index.html</c> with its charts, and <c>README.md</c>.</summary>
+    public static void Write(Finding finding, string directory, ChartPainter? painter = null)
+    {
+        ArgumentNullException.ThrowIfNull(finding);
+        (Manifest m, Summary summary) = (finding.Run.Manifest, finding.Run.Summary);
+        Findings findings = new(finding.Run);
+        Document document = new($"A finding in {m.SystemFacts.Title}", Sentence(finding))
+        {
+            Subtitle = $"{Version(m)} · {m.StartedUtc}", Word = findings.Standing.Word, Look = Look.Bad,
+            Blocks =
+            [
+                .. Brief(finding),
+                .. finding.Example is { } example ? [new ChartBlock(new CounterexampleChart(example).Build("example"))]
+                    : Array.Empty<Block>(),
+                new Section("What happened, on one clock",
+                    new Listing("seconds since the load began; log lines were written up to 0.3 s earlier",
+                        string.Join('\n', Events(finding, findings.Clock)))),
+                new ChartBlock(TimelineChart.Build(findings)),
+                new Section("Show it again",
+                    new Paragraphs([$"Run this in the finding's directory, with Testbed {m.Versions.GetValueOrDefault("testbed")}. "
+                        + $"If it shows, the run is {findings.Standing.Word} again."]),
+                    new LabelledList(
+                        new Labelled("install", finding.Install is { } how ? [how] : []), new Labelled("needs", finding.Needs),
+                        new Labelled("command", finding.Command) { IsCommand = true })),
+                PromiseBlocks.Promises(summary.Promises) with { In = Media.Page },
+                new Section("Files", new LinkList(
+                [
+                    ("the history", "run/history.jsonl.gz"), ("the faults, with evidence", "run/faults.csv"),
+                    .. finding.Logs.Select(line => line.Node).Distinct().Select(node => ($"the log of {node}", $"run/logs/{node}.log")),
+                ])),
+            ],
+        };
+        document.WritePage(directory, painter);
+        Document.WriteFile(directory, "README.md", MarkdownWriter.Write(document));
+    }
+
+    internal static string Sentence(Finding finding) => $"{finding.Run.Manifest.SystemFacts.Title}: "
+        + (finding.Example is { } example ? example.Violation.KindText + "; " : "") + finding.Run.Summary.VerdictReason;
+
+    /// <summary>What the screen shows of it, too.</summary>
+    internal static Block[] Brief(Finding finding)
+    {
+        (Manifest m, Summary summary, Recurrence often) = (finding.Run.Manifest, finding.Run.Summary, finding.Often);
+        List<PromiseFinding> broken = [.. summary.Promises.Where(each => each is { IsPromised: true, Held: false })];
+        int faults = finding.Run.Faults.Count;
+        string repeats = often.Runs == 0 ? "seen, but not repeated"
+            : $"{(often.Shown == 0 ? "seen, and then " : "")}in {often.Shown} of {Units.Count(often.Runs, "repeat")} "
+                + $"of {Units.Seconds(summary.MeasuredNs / 1e9)}";
+        return
+        [
+            new LabelledList(
+                new Labelled("store", $"{m.SystemFacts.Title}, {Version(m)}"),
+                new Labelled("setting", RunWords.Setting(m)),
+                new Labelled("promise", [.. broken.Select(each => $"{PromiseText.Of(each)}, broken by: {each.Found}")]),
+                new Labelled("reaction", [.. (summary.Reactions ?? []).Where(each => each.Kind != ReactionKind.Healed)
+                    .Select(each => each.ToString())]),
+                new Labelled("how often", $"{repeats}; first after {HuntReport.Time(often.FoundAfter)} of hunting"),
+                new Labelled("needs",
+                    (faults == 0 ? "no fault" : string.Join(", ", finding.Run.Faults.CountBy(fault => fault.Kind)
+                        .Select(kind => Units.Count(kind.Value, "fault") + " " + kind.Key)))
+                    + (faults < often.FirstFaults ? $", of {often.FirstFaults} at first" : "")
+                    + (often.IsSmallest ? "" : "; fewer may do"))),
+            new Section("The smallest example",
+            [
+                .. broken.Count + summary.Check.CorruptReads == 0 ? []
+                    : summary.Isolation is { Anomalies: [var gravest, ..] } ? AnomalyBlocks.Of(gravest)
+                    : [new Listing("the smallest example", summary.Check.Counterexample ?? "")],
+                new Listing("the node's last lines", string.Join('\n',
+                    summary.Reactions?.FirstOrDefault(each => each.IsUnfair)?.LastLines ?? [])),
+            ]),
+        ];
+    }
+
+    private static string Version(Manifest m) => RunWords.Version(m)
+        ?? (m.NodeSource == "unknown" ? "version unknown (start.version asks for it)" : "built from " + m.NodeSource);
+
+    /// <summary>The faults, the operations of the example, and what the nodes wrote meanwhile.</summary>
+    private static IEnumerable<string> Events(Finding finding, ReportClock clock)
+    {
+        List<(double At, string Who, string What)> events = [];
+        if (finding.Example is { } example)
+        {
+            CounterexampleChart words = new(example);
+            events.AddRange(words.Witness.Select(o => (clock.Seconds(o.InvokeNanos), words.Process(o),
+                $"{words.Words(o)}: {HistoryNames.Of(o.Outcome)} after {Units.Nanos(o.CompleteNanos - o.InvokeNanos)}"
+                + (o == example.Violation.Offending ? "   <-- the wrong answer" : ""))));
+        }
+
+        events.AddRange(
+            from anomaly in finding.Run.Summary.Isolation?.Anomalies.Take(1) ?? []
+            from one in anomaly.Transactions.Index()
+            select (clock.Seconds(one.Item.InvokeNs ?? one.Item.CompleteNs), AnomalyText.Name(one.Index),
+                $"{string.Join("; ", one.Item.Steps)}: {one.Item.Type}"));
+
+        // Without an example, what counts is how the run ended.
+        double to = events.Count == 0 ? double.PositiveInfinity : events.Max(each => each.At) + MarginSeconds;
+        List<FaultRow> faults = [.. finding.Run.Faults.Where(f => f.AppliedNs is long ns && clock.Seconds(ns) < to).TakeLast(MaxFaults)];
+        double from = events.Select(each => each.At).Concat(faults.TakeLast(1).Select(f => clock.Seconds(f.RequestedNs)))
+            .DefaultIfEmpty(0).Min() - MarginSeconds;
+        events.AddRange(faults.Select(f => (clock.Seconds(f.AppliedNs!.Value), "FAULT", $"{f.Kind} {f.Node}: {f.Evidence}")));
+        events.AddRange(faults.Where(f => f.HealedNs is not null)
+            .Select(f => (clock.Seconds(f.HealedNs!.Value), "HEALED", $"{f.Kind} {f.Node}: {f.HealEvidence}")));
+        foreach (var log in finding.Logs.GroupBy(line => line.Node))
+        {
+            // Logs that arrive only after the run, as from containers, have no times.
+            List<LogLine> before = [.. log.Where(line => !(line.Seconds > to)).DefaultIfEmpty(log.Last())];
+            List<LogLine> near = [.. before.TakeLast(Math.Max(MinLinesPerNode, before.Count(line => line.Seconds >= from)))];
+            int skipped = near.Count - LinesPerNode;
+            near = skipped <= 1 ? near :
+            [
+                .. near.Take(LinesPerNode / 2), near[LinesPerNode / 2] with { Text = $"({skipped} more lines in run/logs)" },
+                .. near.TakeLast(LinesPerNode / 2),
+            ];
+            events.AddRange(near.Select(line => (line.Seconds ?? double.NegativeInfinity, line.Node, line.Text.TrimEnd())));
+        }
+
+        int width = events.Select(each => each.Who.Length).DefaultIfEmpty(0).Max();
+        return events.OrderBy(each => each.At).Select(each =>
+            (double.IsFinite(each.At) ? each.At.ToString("F3", CultureInfo.InvariantCulture) : each.At < 0 ? "start" : "end").PadLeft(7)
+            + $"  {each.Who.PadRight(width)}  "
+            + TableLayout.Printable(each.What.Length > MaxLine ? each.What[..MaxLine] + "..." : each.What));
+    }
+}
