@@ -1,5 +1,5 @@
-using Grpc.Core;
 using Testbed.Client;
+using Testbed.Clients.Connections;
 using Testbed.Operations;
 using Testbed.Transport;
 
@@ -13,7 +13,7 @@ namespace Testbed.Clients.Etcd;
 internal sealed class EtcdClient : ExternalClient
 {
     /// <summary>Waited each time a majority of the members has refused, as etcd's own client does.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
+    private const int PauseMillis = 25;
 
     private static readonly EtcdLogin LateLogin =
         new(Fault: new EtcdFault("no login before the deadline", NothingDone: true, IsPassing: false));
@@ -56,10 +56,7 @@ internal sealed class EtcdClient : ExternalClient
         ["resends"] = Interlocked.Read(ref _repeats),
     };
 
-    // A call costs its caller some ten microseconds: a load generator's schedule should not pay for it.
-    protected override void Begin(KvOperation operation) => ThreadPool.UnsafeQueueUserWorkItem(
-        static work => work.Etcd.Start(work.Operation), (Etcd: this, Operation: operation),
-        preferLocal: false);
+    protected override void Begin(KvOperation operation) => _ = CarryOutAsync(operation);
 
     protected override async ValueTask CloseAsync() => await _stop.CancelAsync().ConfigureAwait(false);
 
@@ -74,19 +71,17 @@ internal sealed class EtcdClient : ExternalClient
         _stop.Dispose();
     }
 
-    private void Start(KvOperation operation) => _ = CarryOutAsync(operation);
-
     private async Task CarryOutAsync(KvOperation operation)
     {
-        var deadline = Now() + TimeSpan.FromMicroseconds(operation.TimeoutMicros);
+        var deadline = PendingCall.After(Math.Max(1, operation.TimeoutMicros / 1000));
         End(operation, await (operation.Kind == RequestKind.Transaction ? TransactAsync(operation, deadline)
             : AnswerAsync(EtcdRequest.Of(operation), deadline)).ConfigureAwait(false));
     }
 
-    private Task<ClientAnswer> TransactAsync(KvOperation operation, DateTime deadline) =>
+    private Task<ClientAnswer> TransactAsync(KvOperation operation, long deadline) =>
         new EtcdTransaction(operation).RunAsync(request => AnswerAsync(request, deadline));
 
-    private async Task<ClientAnswer> AnswerAsync(EtcdRequest request, DateTime deadline)
+    private async Task<ClientAnswer> AnswerAsync(EtcdRequest request, long deadline)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -102,24 +97,20 @@ internal sealed class EtcdClient : ExternalClient
             var login = member.LoginAsync();
             if (!login.IsCompleted)
             {
-                await ((Task)login.WaitAsync(Until(deadline), _stop.Token))
+                await ((Task)login.WaitAsync(PendingCall.Until(deadline), _stop.Token))
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            var (headers, refusal) = login.IsCompleted ? await login.ConfigureAwait(false) : LateLogin;
+            var (token, refusal) = login.IsCompleted ? await login.ConfigureAwait(false) : LateLogin;
             if (refusal is not { } fault)
             {
                 Interlocked.Increment(ref _calls);
-                var call = request.SendAsync(member.Store, new CallOptions(headers, deadline, _stop.Token));
-                await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (call.IsCompletedSuccessfully)
+                (var answer, fault) = await member.CallAsync(request.Message, token, deadline).ConfigureAwait(false);
+                if (answer is not null)
                 {
                     member.Answered();
-                    return request.Read(call) with { Node = NodeOf(member) };
+                    return request.Read(answer) with { Node = NodeOf(member) };
                 }
-
-                fault = EtcdFault.Of((call.Exception?.InnerException as RpcException)?.Status
-                    ?? new Status(StatusCode.Cancelled, ""));
             }
 
             member.Expire(login, fault);
@@ -130,7 +121,7 @@ internal sealed class EtcdClient : ExternalClient
             {
                 // A member gives up at the deadline, too, and may be the first to say so in its own words.
                 var reason = IsClosed ? "client closed"
-                    : !fault.NothingDone && Now() + Pause >= deadline ? EtcdFault.Late
+                    : !fault.NothingDone && PendingCall.After(PauseMillis) >= deadline ? EtcdFault.Late
                     : fault.Reason;
                 return new ClientAnswer(isUndone ? Outcome.Failed : Outcome.Unknown, reason)
                 {
@@ -144,15 +135,15 @@ internal sealed class EtcdClient : ExternalClient
 
     private int? NodeOf(EtcdMember member) => _members.Length > 1 ? Array.IndexOf(_members, member) : null;
 
-    private async ValueTask<bool> MayRepeatAsync(int attempt, DateTime deadline)
+    private async ValueTask<bool> MayRepeatAsync(int attempt, long deadline)
     {
-        var pause = attempt % ((_members.Length / 2) + 1) == 0 ? Pause : TimeSpan.Zero;
-        if (IsClosed || Now() + pause >= deadline)
+        var pause = attempt % ((_members.Length / 2) + 1) == 0 ? PauseMillis : 0;
+        if (IsClosed || PendingCall.After(pause) >= deadline)
         {
             return false;
         }
 
-        if (pause > TimeSpan.Zero)
+        if (pause > 0)
         {
             await Task.Delay(pause, CancellationToken.None).ConfigureAwait(false);
         }
@@ -164,7 +155,7 @@ internal sealed class EtcdClient : ExternalClient
     /// The member to ask: the next that serves, or else the next that may. When none can be reached, waits
     /// for one; null when none comes in time.
     /// </summary>
-    private async ValueTask<EtcdMember?> MemberAsync(DateTime deadline)
+    private async ValueTask<EtcdMember?> MemberAsync(long deadline)
     {
         while (true)
         {
@@ -176,7 +167,7 @@ internal sealed class EtcdClient : ExternalClient
 
             try
             {
-                await reachable.WaitAsync(Until(deadline), _stop.Token).ConfigureAwait(false);
+                await reachable.WaitAsync(PendingCall.Until(deadline), _stop.Token).ConfigureAwait(false);
             }
             catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
             {
@@ -206,9 +197,4 @@ internal sealed class EtcdClient : ExternalClient
 
     private static TaskCompletionSource NewSignal() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    private static TimeSpan Until(DateTime deadline) =>
-        TimeSpan.FromTicks(Math.Max(0, (deadline - Now()).Ticks));
-
-    private static DateTime Now() => TimeProvider.System.GetUtcNow().UtcDateTime;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Grpc.Core;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Etcd;
 
@@ -75,14 +76,16 @@ internal readonly record struct EtcdFault(
             text, NothingDone: false, status.StatusCode == StatusCode.Unavailable, EtcdMemberState.Doubtful),
         { Detail: var text } when text.StartsWith(TooLarge, StringComparison.Ordinal) =>
             Final("request larger than the server takes"),
-
-        // No connection could be made, so nothing was sent.
-        { DebugException: HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError
-            or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError } } =>
-            new("no connection", NothingDone: true, IsPassing: true, EtcdMemberState.Away),
         { StatusCode: StatusCode.Unimplemented } => Final("the server does not know etcd's version 3 interface"),
-        { StatusCode: StatusCode.DeadlineExceeded } =>
-            new(Late, NothingDone: false, IsPassing: false),
+        _ => Of(status.StatusCode == StatusCode.DeadlineExceeded ? Delivery.Late : Delivery.Broken),
+    };
+
+    /// <summary>Why a call has no status.</summary>
+    public static EtcdFault Of(Delivery delivery) => delivery switch
+    {
+        Delivery.Unreachable => new("no connection", NothingDone: true, IsPassing: true, EtcdMemberState.Away),
+        Delivery.Refused => new("no connection", NothingDone: true, IsPassing: true),
+        Delivery.Late => new(Late, NothingDone: false, IsPassing: false),
         _ => new("the connection broke", NothingDone: false, IsPassing: true, EtcdMemberState.Doubtful),
     };
 

@@ -1,7 +1,7 @@
-using System.Net.Sockets;
+using System.Net;
+using System.Net.Security;
 using Google.Protobuf;
-using Grpc.Core;
-using Grpc.Net.Client;
+using Testbed.Clients.Connections;
 using Testbed.Transport;
 
 namespace Testbed.Clients.Etcd;
@@ -24,8 +24,8 @@ internal enum EtcdMemberState
     Away,
 }
 
-/// <summary>The headers that calls need, or why a member did not give its token.</summary>
-internal sealed record EtcdLogin(Metadata? Headers = null, EtcdFault? Fault = null);
+/// <summary>The token that calls need, if any, or why a member did not give it.</summary>
+internal sealed record EtcdLogin(string? Token = null, EtcdFault? Fault = null);
 
 /// <summary>
 /// One member and the one connection to it. A member that failed is asked again and again, linearizably,
@@ -34,20 +34,23 @@ internal sealed record EtcdLogin(Metadata? Headers = null, EtcdFault? Fault = nu
 internal sealed class EtcdMember : IAsyncDisposable
 {
     private const long SilenceMillis = 500;
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(5);
+    private const long ProbeMillis = 1_000;
+    private const long LoginMillis = 5_000;
     private static readonly TimeSpan ProbePause = TimeSpan.FromMilliseconds(50);
 
     private static readonly RangeRequest Probe = new() { Key = ByteString.CopyFrom(0), CountOnly = true };
 
-    private readonly GrpcChannel _channel;
+    private readonly string _address;
+    private readonly DnsEndPoint _server;
+    private readonly ByteCounters _network;
     private readonly ClientSecurity _security;
     private readonly Lock _loginLock = new();
+    private readonly Lock _connectLock = new();
     private readonly Action _reachable;
     private readonly CancellationToken _stop;
     private volatile EtcdMemberState _state;
     private volatile Task<EtcdLogin>? _login;
+    private volatile GrpcConnection? _connection;
     private int _waiting;
     private long _heardMillis;
     private int _probing;
@@ -63,25 +66,26 @@ internal sealed class EtcdMember : IAsyncDisposable
         _security = security;
         _reachable = reachable;
         _stop = stop;
-        _channel = GrpcChannel.ForAddress((security.UsesTls ? "https://" : "http://") + address, new GrpcChannelOptions
-        {
-            DisposeHttpClient = true,
-            MaxReceiveMessageSize = null,
-            HttpHandler = new SocketsHttpHandler
-            {
-                UseProxy = false,
-                SslOptions = security.Tls(),
-                EnableMultipleHttp2Connections = false,
-
-                // With a callback of its own a channel does not back off: a member that comes back is seen
-                // at once.
-                ConnectCallback = (context, cancel) => ConnectAsync(context, network, cancel),
-            },
-        });
-        Store = new KV.KVClient(_channel);
+        (_address, _network) = (address, network);
+        _server = HostAndPort.Parse(address, security.UsesTls ? 443 : 80);
     }
 
-    public KV.KVClient Store { get; }
+    /// <summary>Makes one call; returns its answer, or why there is none. Never throws.</summary>
+    public async ValueTask<(IMessage? Answer, EtcdFault Fault)> CallAsync(
+        IMessage request, string? token, long deadline)
+    {
+        var (method, parser) = request switch
+        {
+            RangeRequest => ("/etcdserverpb.KV/Range", (MessageParser)RangeResponse.Parser),
+            PutRequest => ("/etcdserverpb.KV/Put", PutResponse.Parser),
+            DeleteRangeRequest => ("/etcdserverpb.KV/DeleteRange", DeleteRangeResponse.Parser),
+            TxnRequest => ("/etcdserverpb.KV/Txn", TxnResponse.Parser),
+            _ => ("/etcdserverpb.Auth/Authenticate", AuthenticateResponse.Parser),
+        };
+        var call = new GrpcCall(method, request, token, deadline);
+        (_connection is { TakesCalls: true } open ? open : Connect()).Send(call);
+        return call.Read(await call.Task.ConfigureAwait(false), parser);
+    }
 
     /// <summary>
     /// Logs in, once for all calls: the member takes a tenth of a second for it. Never throws.
@@ -152,31 +156,26 @@ internal sealed class EtcdMember : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _probe.ConfigureAwait(false);
-        _channel.Dispose();
-    }
+    public async ValueTask DisposeAsync() => await _probe.ConfigureAwait(false);
 
-    /// <summary>
-    /// Connects within a limit that counts as a refusal: the handler's own looks like a lost request.
-    /// </summary>
-    private async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context, ByteCounters network, CancellationToken cancel)
+    /// <summary>There is no backing off: a member that comes back is seen at once.</summary>
+    private GrpcConnection Connect()
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(ConnectTimeout);
-        try
+        GrpcConnection made;
+        lock (_connectLock)
         {
-            var stream = await CountingStream.ConnectAsync(context.DnsEndPoint, network, limit.Token)
-                .ConfigureAwait(false);
-            Connected();
-            return stream;
+            if (_connection is { TakesCalls: true } open)
+            {
+                return open;
+            }
+
+            _connection = made = new GrpcConnection(_address, _security.UsesTls);
         }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new SocketException((int)SocketError.TimedOut);
-        }
+
+        var tls = _security.UsesTls ? _security.Tls(_server.Host) : null;
+        tls?.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        _ = made.RunAsync(_server, tls, _network, Connected, _stop);
+        return made;
     }
 
     private void Connected()
@@ -233,35 +232,21 @@ internal sealed class EtcdMember : IAsyncDisposable
             return new EtcdLogin();
         }
 
-        try
-        {
-            var request = new AuthenticateRequest { Name = user, Password = _security.Password ?? "" };
-            var answer = await new Auth.AuthClient(_channel).AuthenticateAsync(request, Within(LoginTimeout))
-                .ConfigureAwait(false);
-            return new EtcdLogin(new Metadata { { "token", answer.Token } });
-        }
-        catch (RpcException refused)
-        {
-            return refused.Status.Detail == EtcdFault.AuthIsOff ? new EtcdLogin()
-                : new EtcdLogin(Fault: EtcdFault.Of(refused.Status) with { NothingDone = true });
-        }
+        var request = new AuthenticateRequest { Name = user, Password = _security.Password ?? "" };
+        var (answer, fault) = await CallAsync(request, null, PendingCall.After(LoginMillis)).ConfigureAwait(false);
+        return answer is AuthenticateResponse login ? new EtcdLogin(login.Token)
+            : fault.Reason == EtcdFault.AuthIsOff ? new EtcdLogin()
+            : new EtcdLogin(Fault: fault with { NothingDone = true });
     }
 
     private async Task AskAsync()
     {
         var login = LoginAsync();
-        var (headers, fault) = await login.ConfigureAwait(false);
-        try
+        var (token, fault) = await login.ConfigureAwait(false);
+        if (fault is null
+            && await CallAsync(Probe, token, PendingCall.After(ProbeMillis)).ConfigureAwait(false) is (null, var why))
         {
-            if (fault is null)
-            {
-                await Store.RangeAsync(Probe, Within(ProbeTimeout).WithHeaders(headers!))
-                    .ConfigureAwait(false);
-            }
-        }
-        catch (RpcException refused)
-        {
-            fault = EtcdFault.Of(refused.Status);
+            fault = why;
         }
 
         // A member looks at permissions only once the read is linearizable.
@@ -279,7 +264,4 @@ internal sealed class EtcdMember : IAsyncDisposable
 
         await Task.Delay(ProbePause, CancellationToken.None).ConfigureAwait(false);
     }
-
-    private CallOptions Within(TimeSpan timeout) =>
-        new(deadline: TimeProvider.System.GetUtcNow().UtcDateTime + timeout, cancellationToken: _stop);
 }

@@ -1,14 +1,10 @@
 using Google.Protobuf;
-using Grpc.Core;
 using Testbed.Client;
 using Testbed.Operations;
 
 namespace Testbed.Clients.Etcd;
 
-/// <summary>
-/// An operation in etcd's words. Holds copies: a call that was given up may still be written to its
-/// connection when the operation's buffers are used for the next one.
-/// </summary>
+/// <summary>An operation in etcd's words.</summary>
 internal sealed class EtcdRequest
 {
     // As the end of a range: everything from its beginning on. As a beginning: the first key there can be.
@@ -47,20 +43,13 @@ internal sealed class EtcdRequest
     public static EtcdRequest Of(TxnRequest txn, bool isRead, Func<TxnResponse, ClientAnswer> read) =>
         new(isRead ? RequestKind.Get : RequestKind.Transaction, txn) { _readTxn = read };
 
-    /// <summary>Makes the call; <see cref="Read"/> reads its answer.</summary>
-    public Task SendAsync(KV.KVClient store, CallOptions options) => _message switch
-    {
-        RangeRequest range => store.RangeAsync(range, options).ResponseAsync,
-        PutRequest put => store.PutAsync(put, options).ResponseAsync,
-        DeleteRangeRequest delete => store.DeleteRangeAsync(delete, options).ResponseAsync,
-        _ => store.TxnAsync((TxnRequest)_message, options).ResponseAsync,
-    };
+    public IMessage Message => _message;
 
-    public ClientAnswer Read(Task call) => call switch
+    public ClientAnswer Read(IMessage answer) => answer switch
     {
-        Task<RangeResponse> range => Found(range.Result),
-        Task<TxnResponse> txn when _readTxn is not null => _readTxn(txn.Result),
-        Task<TxnResponse> { Result.Succeeded: false } => new ClientAnswer(Outcome.PreconditionFailed),
+        RangeResponse range => Found(range),
+        TxnResponse txn when _readTxn is not null => _readTxn(txn),
+        TxnResponse { Succeeded: false } => new ClientAnswer(Outcome.PreconditionFailed),
         _ => new ClientAnswer(Outcome.Ok),
     };
 

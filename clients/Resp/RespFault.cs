@@ -1,4 +1,4 @@
-using StackExchange.Redis;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
@@ -9,9 +9,9 @@ namespace Testbed.Clients.Resp;
 internal readonly record struct RespFault(string Reason, bool NothingDone, bool IsPassing)
 {
     /// <summary>
-    /// Replies with which a server refuses a command before it runs it, by their first word; the library's
-    /// own documentation calls them "known not applied" (docs/Failover.md of StackExchange.Redis). True:
-    /// the state that they complain of passes. Every other reply proves nothing.
+    /// Replies with which a server refuses a command before it runs it, by their first word;
+    /// StackExchange.Redis calls them "known not applied" (its docs/Failover.md). True: the state that they complain
+    /// of passes. Every other reply proves nothing.
     /// </summary>
     private static readonly Dictionary<string, bool> Refusals = new(StringComparer.Ordinal)
     {
@@ -35,36 +35,18 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     /// <summary>The server does not let this user do it.</summary>
     public bool IsDenied { get; private init; }
 
-    /// <summary>
-    /// Reads an exception of the library; null for one that is none of its own. It says of each command
-    /// whether it had been written to the connection.
-    /// </summary>
-    public static RespFault? Of(Exception fault) => fault switch
+    /// <summary>Why a command has no reply.</summary>
+    public static RespFault Of(Delivery delivery) => delivery switch
     {
-        RedisServerException refused => Of(refused.Message),
-        RedisCommandException => new RespFault("no connection to a primary", true, true),
-
-        // The library names this failure, too, when the connection goes between writing and flushing.
-        RedisConnectionException { CommandStatus: CommandStatus.Sent } =>
-            new RespFault("the connection broke", false, true),
-        RedisConnectionException { FailureType: ConnectionFailureType.UnableToResolvePhysicalConnection } =>
-            new RespFault("no connection", true, true),
-        RedisConnectionException lost => Of(lost.CommandStatus, "the connection broke"),
-        RedisTimeoutException late => Of(late.Commandstatus, "no answer before the deadline"),
-        RedisException or ObjectDisposedException => new RespFault("the client library failed", false, true),
-        _ => null,
+        Delivery.Unreachable or Delivery.Refused => new RespFault("no connection", true, true),
+        Delivery.Late => new RespFault("no answer before the deadline", false, false),
+        _ => new RespFault("the connection broke", false, true),
     };
 
-    private static RespFault Of(CommandStatus status, string otherwise) =>
-        status is CommandStatus.WaitingToBeSent or CommandStatus.WaitingInBacklog
-            ? new RespFault("no connection", true, true)
-            : new RespFault(otherwise, false, true);
-
-    private static RespFault Of(string reply)
-    {
-        var word = reply.Split(' ', 2)[0];
-        return Refusals.TryGetValue(word, out var passes)
+    /// <summary>Reads a reply that is an error, or not of the type that its command has.</summary>
+    public static RespFault Of(in RespReply reply) =>
+        reply.Error is not { } word ? new RespFault("a reply of the wrong type", false, false)
+        : Refusals.TryGetValue(word, out var passes)
             ? new RespFault(word, true, passes) { IsDenied = word is "NOAUTH" or "NOPERM" }
-            : new RespFault("error of the server: " + word, false, false);
-    }
+        : new RespFault("error of the server: " + word, false, false);
 }

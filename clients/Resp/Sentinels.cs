@@ -1,135 +1,97 @@
-using System.Globalization;
 using System.Net;
-using System.Net.Security;
-using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Text;
-using StackExchange.Redis;
+using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Resp;
 
 /// <summary>
-/// Keeps asking Redis Sentinels who the primary is. It does without the library, which takes the first node
-/// that calls itself master, as a deposed primary does for some ten seconds, and whose connections to
-/// Sentinels block threads of the pool, and with them all operations, for seconds.
+/// Keeps asking Redis Sentinels who the primary is. The nodes cannot tell: a deposed primary calls itself master
+/// for some ten seconds.
 /// </summary>
 /// <param name="password">Theirs; null: they have none.</param>
 /// <param name="security">The TLS of the nodes, which is theirs, too.</param>
+/// <param name="named">Gets each new primary, one at a time.</param>
 /// <param name="denied">Gets the reply of a Sentinel that wants another password.</param>
 internal sealed class Sentinels(
-    string service, string? password, ClientSecurity security, Action<string> denied)
+    string service, string? password, ClientSecurity security, Action<DnsEndPoint> named, Action<string> denied)
 {
+    private const int AnswerMillis = 2_000;
+
     /// <summary>A failover looks up to this much longer than it was.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     private volatile Opinion? _current;
     private volatile string _whyNone = "no connection to a Sentinel";
 
-    /// <summary>Null while no Sentinel has named one.</summary>
-    public EndPoint? Primary => _current?.Primary;
-
-    /// <summary>Why there is no <see cref="Primary"/>.</summary>
-    public string WhyNone => _whyNone;
+    /// <summary>Why no Sentinel has named a primary; null once one has.</summary>
+    public string? WhyNone => _current is null ? _whyNone : null;
 
     /// <summary>A Sentinel that is cut off still names the former primary, with an older epoch.</summary>
     public static Opinion Newest(Opinion? current, Opinion heard) =>
         current is null || heard.Epoch > current.Epoch ? heard : current;
 
     /// <summary>Asks one Sentinel until the end, and connects again whenever that fails.</summary>
-    public async Task WatchAsync(EndPoint sentinel, CancellationToken stop)
+    public async Task WatchAsync(DnsEndPoint sentinel, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
-            try
+            using var connection = new RespConnection(sentinel, security, null, stop);
+            if (password is { Length: > 0 })
             {
-                await ListenAsync(sentinel, stop).ConfigureAwait(false);
+                await AskAsync(connection, "AUTH", password).ConfigureAwait(false);
             }
-            catch (Exception e) when (e is IOException or SocketException or AuthenticationException
-                or OperationCanceledException or FormatException or OverflowException)
+
+            do
             {
-                await Task.Delay(Pause, CancellationToken.None).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task ListenAsync(EndPoint sentinel, CancellationToken stop)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(AnswerTimeout);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(sentinel, timeout.Token).ConfigureAwait(false);
-        using Stream stream = security.UsesTls
-            ? new SslStream(new NetworkStream(socket)) : new NetworkStream(socket);
-        if (stream is SslStream tls)
-        {
-            var host = (sentinel as DnsEndPoint)?.Host ?? ((IPEndPoint)sentinel).Address.ToString();
-            await tls.AuthenticateAsClientAsync(security.Tls(host), timeout.Token).ConfigureAwait(false);
-        }
-
-        using var reader = new StreamReader(stream);
-        if (password is { Length: > 0 })
-        {
-            await AskAsync("AUTH", password).ConfigureAwait(false);
-        }
-
-        while (true)
-        {
-            // The epoch first: a failover between the two answers must not give it to the former address.
-            // The state has an address, too, but the former one until all replicas follow.
-            var state = await AskAsync("SENTINEL", "MASTER", service).ConfigureAwait(false);
-            var address = await AskAsync("SENTINEL", "GET-MASTER-ADDR-BY-NAME", service).ConfigureAwait(false);
-            if (state.Chunk(2).FirstOrDefault(field => field[0] == "config-epoch") is [_, var epoch]
-                && address is [var host, var port]
-                && EndPointCollection.TryParse(host.Contains(':') ? $"[{host}]:{port}" : $"{host}:{port}") is { } named)
-            {
-                lock (_lock)
+                // The epoch first: a failover between the two answers must not give it to the former address.
+                // The state has an address, too, but the former one until all replicas follow.
+                var state = await AskAsync(connection, "SENTINEL", "MASTER", service).ConfigureAwait(false);
+                var address = await AskAsync(connection, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", service)
+                    .ConfigureAwait(false);
+                if (state.Chunk(2).FirstOrDefault(field => field[0] == "config-epoch") is [_, var epoch]
+                    && address is [var host, var port] && HashSlots.Address($"{host}:{port}", sentinel) is { } primary)
                 {
-                    _current = Newest(_current, new Opinion(Number(epoch), named));
+                    Hear(new Opinion(HashSlots.Number(epoch), primary));
                 }
-            }
 
-            await Task.Delay(Pause, stop).ConfigureAwait(false);
-            timeout.CancelAfter(AnswerTimeout);
+                await Task.Delay(Pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            while (!connection.IsClosed);
         }
-
-        // The texts of a reply that is a list; none for any other.
-        async Task<List<string>> AskAsync(params string[] words)
-        {
-            var command = string.Concat(words.Select(word =>
-                FormattableString.Invariant($"${Encoding.UTF8.GetByteCount(word)}\r\n{word}\r\n")));
-            await stream.WriteAsync(
-                Encoding.UTF8.GetBytes(FormattableString.Invariant($"*{words.Length}\r\n{command}")), timeout.Token)
-                .ConfigureAwait(false);
-            var first = await LineAsync().ConfigureAwait(false);
-            if (first.Split(' ')[0] is "-NOAUTH" or "-WRONGPASS")
-            {
-                denied(first.Split(' ')[0][1..]);
-            }
-            else if (first.StartsWith('-'))
-            {
-                _whyNone = "a Sentinel says: " + Exec.LastWords.Plain(first[1..]);
-            }
-
-            List<string> texts = [];
-            for (var left = first.StartsWith('*') ? Number(first[1..]) : 0; left > 0; left--)
-            {
-                var item = await LineAsync().ConfigureAwait(false);
-                texts.Add(item is ['$', not '-', ..]
-                    ? await LineAsync().ConfigureAwait(false) : item.TrimStart(':'));
-            }
-
-            return texts;
-        }
-
-        async Task<string> LineAsync() =>
-            await reader.ReadLineAsync(timeout.Token)
-                .ConfigureAwait(false) ?? throw new EndOfStreamException();
     }
 
-    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+    private void Hear(Opinion heard)
+    {
+        lock (_lock)
+        {
+            (var former, _current) = (_current, Newest(_current, heard));
+            if (!_current.Primary.Equals(former?.Primary))
+            {
+                named(_current.Primary);
+            }
+        }
+    }
+
+    /// <summary>The texts of a reply that is a list; none for any other.</summary>
+    private async Task<string[]> AskAsync(RespConnection connection, params string[] words)
+    {
+        var reply = await connection.AskAsync(PendingCall.After(AnswerMillis), words).ConfigureAwait(false);
+        if (reply is null)
+        {
+            connection.Dispose();
+        }
+        else if (reply.Value.Error is "NOAUTH" or "WRONGPASS")
+        {
+            denied(reply.Value.Error);
+        }
+        else if (reply.Value.IsError)
+        {
+            _whyNone = "a Sentinel says: " + Exec.LastWords.Plain(reply.Value.Text);
+        }
+
+        return [.. (reply?.Items ?? []).Select(item => item.Text)];
+    }
 
     /// <summary>Whom one Sentinel takes for the primary, and since which failover.</summary>
-    internal sealed record Opinion(long Epoch, EndPoint Primary);
+    internal sealed record Opinion(long Epoch, DnsEndPoint Primary);
 }

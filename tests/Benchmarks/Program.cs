@@ -70,10 +70,11 @@ internal static class Program
 
         if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
             or "containers" or "idle" or "syncs" or "promises" or "transactions"
-            or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "machine")
+            or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
             || (command == "promises" && (args.Length < 2 || !TryNumber(args[1..], 1, MaxStoreKeys, out _)))
+            || (command == "clients" && !File.Exists(args.ElementAtOrDefault(1)))
             || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
             || (command == "stream" && !TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out _)))
         {
@@ -95,7 +96,7 @@ internal static class Program
         var limit = command switch
         {
             "containers" or "isal" or "recovery" or "checker" or "syncs" or "transactions" => ContainersTimeout,
-            "store" or "unary" or "promises" => LongTimeout,
+            "store" or "unary" or "promises" or "clients" => LongTimeout,
             _ => CommandTimeout,
         };
         cancel.CancelAfter(limit);
@@ -122,7 +123,7 @@ internal static class Program
         command switch
         {
             "store" or "isal" or "promises" => 3,
-            "containers" or "recovery" or "unary" or "stream" => 2,
+            "containers" or "recovery" or "unary" or "stream" or "clients" => 2,
             _ => 1,
         };
 
@@ -178,6 +179,9 @@ internal static class Program
             case "adapters":
                 await AdaptersCommand.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel)
                     .ConfigureAwait(false);
+                break;
+            case "clients":
+                await ClientsCommand.RunAsync(Console.Out, args[1], cancel).ConfigureAwait(false);
                 break;
             case "gateway":
                 await GatewayCommand.RunAsync(Console.Out, new GatewayOptions(), cancel).ConfigureAwait(false);
@@ -253,6 +257,8 @@ internal static class Program
               syncs           what the filter on syncs costs etcd, and for how long a power-off stops it
               gateway         unary calls to a node that carries operations out against the client's own streams
               adapters        what the clients of other stores cost, against a process that answers at once
+              clients HARNESS whole runs beside redis-benchmark, and CPU per call to etcd against HARNESS, the
+                              program of an earlier release
               containers      gets/s and start of containers against processes
               unary           unary calls to the leader of our Raft cluster and to etcd's (Debian's etcd-server), fsync
                               on both, five minutes

@@ -11,6 +11,7 @@ set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 pages=(docs/design/benchmarks.md tests/Benchmarks/README.md)
 kept=artifacts/bench # all that was printed, and the runs
+released=artifacts/releases/b8afb92/harness
 most_busy=10         # percent of CPU time that others may take
 export TESTBED_NODE_PROGRAM=$PWD/artifacts/node/testbed-node TESTBED_RESULTS=$PWD/$kept/runs
 trap 'exit 130' INT
@@ -123,6 +124,12 @@ echo "building ..."
   dotnet publish nodes/Node -c Release -r "$platform" -p:PublishAot=true -o artifacts/node &&
     dotnet build tests/Benchmarks -c Release
 } >"$kept/build.log" 2>&1 || fail "the build failed (Native AOT needs gcc or clang); all it said is in $kept/build.log"
+if [[ " ${chosen:-clients} " == *" clients "* && ! -x $released/harness ]]; then
+  source=$(mktemp -d)
+  { git archive b8afb92 | tar -x -C "$source" && dotnet build "$source/harness" -c Release &&
+    mkdir -p "$released" && cp -r "$source"/harness/bin/Release/net10.0/. "$released"; } >>"$kept/build.log" 2>&1
+  rm -rf "$source"
+fi
 dotnet build-server shutdown >>"$kept/build.log" 2>&1 # they go on working after the build
 
 commit=$(git rev-parse --short HEAD)
@@ -139,6 +146,7 @@ take load benchmark load
 take checker benchmark checker
 take transactions benchmark transactions
 take adapters benchmark adapters
+take clients benchmark clients "$released/harness"
 take containers benchmark containers
 take links benchmark links
 take syncs benchmark syncs

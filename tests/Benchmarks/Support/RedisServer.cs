@@ -23,8 +23,15 @@ internal static class RedisServer
         [Server, "--port", PortOf(address), "--bind", "127.0.0.1", "--save", ""];
 
     /// <summary>Our rate of gets beside that of Redis's own benchmark, pipelined on one connection.</summary>
-    public static async Task<InTurns> BesideAsync(
-        Func<Task<double>> ours, int records, int valueBytes, int inFlight, CancellationToken cancel)
+    public static Task<InTurns> BesideAsync(
+        Func<Task<double>> ours, int records, int valueBytes, int inFlight, CancellationToken cancel) =>
+        WithRecordsAsync(records, valueBytes, address => InTurns.MeasureAsync(ours, async () =>
+            (await BenchmarkAsync(address, $"-t get -n 1000000 -r {records} -P {inFlight}", cancel)
+                .ConfigureAwait(false)).PerSecond), cancel);
+
+    /// <summary>Has a server, which holds the records of its own benchmark, for as long as it is used.</summary>
+    public static async Task<T> WithRecordsAsync<T>(
+        int records, int valueBytes, Func<string, Task<T>> use, CancellationToken cancel)
     {
         var address = Ports.Loopback(Ports.Choose(1)[0]);
         var command = Command(address);
@@ -40,27 +47,29 @@ internal static class RedisServer
                 .ConfigureAwait(false);
 
             // Keys are drawn at random: after twenty times as many puts hardly one is missing.
-            await RunAsync("set", 20 * records).ConfigureAwait(false);
-            return await InTurns.MeasureAsync(ours, () => RunAsync("get", 1_000_000)).ConfigureAwait(false);
+            await BenchmarkAsync(address, $"-t set -n {20 * records} -r {records} -d {valueBytes} -P 64", cancel)
+                .ConfigureAwait(false);
+            return await use(address).ConfigureAwait(false);
         }
         finally
         {
             server.Kill();
         }
+    }
 
-        async Task<double> RunAsync(string test, int requests)
-        {
-            var load = $"-t {test} -n {requests} -r {records} -d {valueBytes} -P {inFlight} -c 1";
-            var result = await ProgramRun.RunAsync(
-                [Benchmark, "-p", PortOf(address), "--csv", .. load.Split(' ')], ".",
-                new Dictionary<string, string>(), cancel).ConfigureAwait(false);
+    /// <summary>Runs Redis's own benchmark on one connection.</summary>
+    public static async Task<(double PerSecond, double P50Micros)> BenchmarkAsync(
+        string address, string load, CancellationToken cancel)
+    {
+        var result = await ProgramRun.RunAsync(
+            [Benchmark, "-p", PortOf(address), "--csv", "-c", "1", .. load.Split(' ')], ".",
+            new Dictionary<string, string>(), cancel).ConfigureAwait(false);
 
-            // "GET","385000.00", and latencies.
-            var row = result.Output.Trim().Split('\n')[^1];
-            return result.ExitCode == 0
-                ? double.Parse(row.Split('"')[3], CultureInfo.InvariantCulture)
-                : throw new InvalidOperationException($"{Benchmark}: {result.LastLine}");
-        }
+        // "GET","385000.00", and in milliseconds the mean, the minimum, the median and more.
+        var row = result.Output.Trim().Split('\n')[^1].Split(',');
+        double Column(int index) => double.Parse(row[index].Trim('"'), CultureInfo.InvariantCulture);
+        return result.ExitCode == 0 ? (Column(1), 1000 * Column(4))
+            : throw new InvalidOperationException($"{Benchmark}: {result.LastLine}");
     }
 
     private static string PortOf(string address) => address.Split(':')[1];

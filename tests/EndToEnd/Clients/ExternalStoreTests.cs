@@ -129,6 +129,41 @@ public sealed class ExternalStoreTests
     }
 
     [Fact]
+    public async Task A_client_of_redis_cluster_follows_a_slot_while_it_moves_and_afterwards()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        var nodes = StartedNode.FreeAddresses(4);
+        var ports = Array.ConvertAll(nodes, node => node.Split(':')[1]);
+        RealStore Start(int node) => new("redis-server", "--port", ports[node], "--bind", "127.0.0.1", "--dir", "{data}",
+            "--save", "", "--cluster-enabled", "yes", "--cluster-port", ports[node + 2]);
+        using RealStore source = Start(0), target = Start(1);
+        foreach (var node in nodes[..2])
+        {
+            await using var probe = Connect(ClientKind.Resp, [node]);
+            for (var clock = Stopwatch.StartNew();
+                (await probe.GetAsync(Key, TimeSpan.FromSeconds(0.1))).Reason != "CLUSTERDOWN";)
+            {
+                Assert.True(clock.Elapsed < WaitTimeout, "the node did not start");
+            }
+        }
+
+        await SendAsync(nodes[0], "CLUSTER ADDSLOTSRANGE 0 16383");
+        await SendAsync(nodes[0], $"CLUSTER MEET 127.0.0.1 {ports[1]} {ports[3]}");
+        await using var client = Connect(ClientKind.Resp, nodes[..1]);
+        Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, Key, WaitTimeout)).Outcome);
+        var (from, to) = ((await AskAsync(nodes[0], "CLUSTER MYID"))[5..^2], (await AskAsync(nodes[1], "CLUSTER MYID"))[5..^2]);
+        var slot = (await AskAsync(nodes[0], "CLUSTER KEYSLOT k"))[1..^2];
+        await SendAsync(nodes[1], $"CLUSTER SETSLOT {slot} IMPORTING {from}");
+        await SendAsync(nodes[0], $"CLUSTER SETSLOT {slot} MIGRATING {to}");
+        Assert.Equal(":1\r\n", await AskAsync(nodes[0], "DEL k"));
+        Assert.Equal(Outcome.Ok, (await client.PutAsync(Key, "asked"u8.ToArray(), WaitTimeout)).Outcome);
+        await SendAsync(nodes[1], $"CLUSTER SETSLOT {slot} NODE {to}");
+        await SendAsync(nodes[0], $"CLUSTER SETSLOT {slot} NODE {to}");
+        Assert.Equal("asked"u8.ToArray(), (await client.GetAsync(Key, WaitTimeout)).Value.ToArray());
+        Assert.Equal("$5\r\nasked\r\n", await AskAsync(nodes[1], "GET k"));
+    }
+
+    [Fact]
     public async Task Operations_mean_in_nats_what_they_mean_in_our_stores_through_the_example_program()
     {
         RealStore.Require("nats-server", "nats-server");

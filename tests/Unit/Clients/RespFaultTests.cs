@@ -1,5 +1,6 @@
 using System.Net;
-using StackExchange.Redis;
+using System.Text;
+using Testbed.Clients.Connections;
 using Testbed.Clients.Resp;
 
 namespace Testbed.Tests.Unit.Clients;
@@ -22,41 +23,21 @@ public sealed class RespFaultTests
     public void A_reply_is_proof_only_if_it_is_given_before_the_command_runs(
         string reply, bool nothingDone, bool isPassing)
     {
-        var fault = RespFault.Of(new RedisServerException(reply));
-        Assert.Equal((nothingDone, isPassing), (fault!.Value.NothingDone, fault.Value.IsPassing));
+        var fault = RespFault.Of(new RespReply('-', Encoding.UTF8.GetBytes(reply)));
+        Assert.Equal((nothingDone, isPassing), (fault.NothingDone, fault.IsPassing));
     }
 
-    [Theory]
-    [InlineData(CommandStatus.WaitingToBeSent, true)]
-    [InlineData(CommandStatus.WaitingInBacklog, true)]
-    [InlineData(CommandStatus.Sent, false)]
-    [InlineData(CommandStatus.Unknown, false)]
-    public void A_lost_connection_or_answer_is_proof_only_for_what_was_never_sent(
-        CommandStatus status, bool nothingDone)
-    {
-        var lost = new RedisConnectionException(ConnectionFailureType.SocketFailure, "", null, status);
-        Assert.Equal(nothingDone, RespFault.Of(lost)!.Value.NothingDone);
-        Assert.Equal(nothingDone, RespFault.Of(new RedisTimeoutException("", status))!.Value.NothingDone);
-    }
-
-    [Theory]
-    [InlineData(CommandStatus.Sent, false)]
-    [InlineData(CommandStatus.WaitingToBeSent, true)]
-    public void That_there_is_no_connection_proves_nothing_of_a_command_that_was_written(
-        CommandStatus status, bool nothingDone) => Assert.Equal(nothingDone, RespFault.Of(
-            new RedisConnectionException(ConnectionFailureType.UnableToResolvePhysicalConnection, "", null, status))!
-            .Value.NothingDone);
+    [Fact]
+    public void A_lost_connection_or_answer_is_proof_only_for_what_was_never_sent() => Assert.Equal(
+        [Delivery.Unreachable, Delivery.Refused],
+        Enum.GetValues<Delivery>().Where(end => RespFault.Of(end).NothingDone));
 
     [Fact]
     public void The_sentinel_with_the_latest_failover_is_followed_however_many_disagree()
     {
         var (former, next) =
-            (new Sentinels.Opinion(0, new IPEndPoint(1, 1)), new Sentinels.Opinion(1, new IPEndPoint(1, 2)));
+            (new Sentinels.Opinion(0, new DnsEndPoint("a", 1)), new Sentinels.Opinion(1, new DnsEndPoint("a", 2)));
         Sentinels.Opinion[] heard = [former, next, former, former, former with { Epoch = 1 }];
         Assert.Equal(next, heard.Aggregate((Sentinels.Opinion?)null, Sentinels.Newest));
     }
-
-    [Fact]
-    public void What_the_library_did_not_throw_is_not_read() =>
-        Assert.Null(RespFault.Of(new TimeoutException()));
 }

@@ -1,0 +1,12 @@
+using System.Net;
+
+namespace Testbed.Clients.Connections;
+
+internal static class HostAndPort
+{
+    /// <summary>Reads host:port; throws <see cref="ExternalClientException"/>.</summary>
+    public static DnsEndPoint Parse(string address, int defaultPort) =>
+        Uri.TryCreate("tcp://" + address, UriKind.Absolute, out var uri) && uri.IdnHost.Length > 0
+            ? new DnsEndPoint(uri.IdnHost, uri.Port < 0 ? defaultPort : uri.Port)
+            : throw new ExternalClientException($"'{address}' is no address; write host:port");
+}

@@ -1,0 +1,110 @@
+using System.Buffers;
+using System.Text;
+
+namespace Testbed.Clients.Etcd;
+
+/// <summary>HPACK (RFC 7541): writes plain literals, and reads the header blocks of one connection.</summary>
+internal sealed class HeaderBlocks
+{
+    private const int StaticEntries = 61;
+
+    /// <summary>No more fit into the default table. Which older ones are gone only the sender needs to know.</summary>
+    private const int MaxEntries = 4096 / 32;
+
+    /// <summary>Entries 8 to 14 of the static table. Its others say nothing about a call.</summary>
+    private static readonly string[] Statuses = ["200", "204", "206", "304", "400", "404", "500"];
+
+    /// <summary>The Huffman code is canonical: these are its symbols by length, as far as they are printable.</summary>
+    private static readonly string[] Symbols =
+    [
+        "", "", "", "", "", "012aceiost", " %-./3456789=A_bdfghlmnpru", ":BCDEFGHIJKLMNOPQRSTUVWYjkqvwxyz", "&*,;XZ",
+        "", "!\"()?", "'+|", "#>", "\0$@[]~", "^}", "<`{", "", "", "", "\\",
+    ];
+
+    private readonly (string Name, string Value)[] _table = new (string, string)[MaxEntries];
+    private long _added;
+
+    /// <summary>Writes a field of ASCII that is not entered into the table.</summary>
+    public static void Write(IBufferWriter<byte> block, string name, string value)
+    {
+        block.Write<byte>([0]);
+        foreach (var text in (ReadOnlySpan<string>)[name, value])
+        {
+            block.Write([(byte)Math.Min(text.Length, 127)]);
+            for (var rest = text.Length - 127; rest >= 0; rest = rest < 128 ? -1 : rest >> 7)
+            {
+                block.Write([(byte)(rest < 128 ? rest : rest | 128)]);
+            }
+
+            Encoding.ASCII.GetBytes(text, block);
+        }
+    }
+
+    /// <summary>Reads the next field and goes past it. A change of the table's size has no name.</summary>
+    public (string Name, string Value) Read(ref ReadOnlySpan<byte> block)
+    {
+        var first = block[0];
+        var index = Integer(ref block, first switch { >= 128 => 127, >= 64 => 63, >= 32 => 31, _ => 15 });
+        if (first is >= 128 or (>= 32 and < 64))
+        {
+            return first >= 128 ? At(index) : ("", "");
+        }
+
+        var field = (index == 0 ? Text(ref block) : At(index).Name, Text(ref block));
+        if (first >= 64)
+        {
+            _table[_added++ % MaxEntries] = field;
+        }
+
+        return field;
+    }
+
+    private (string Name, string Value) At(int index) =>
+        index is >= 8 and <= 14 ? (":status", Statuses[index - 8])
+        : index <= StaticEntries ? ("", "")
+        : index - StaticEntries <= Math.Min(_added, MaxEntries) ? _table[(_added + StaticEntries - index) % MaxEntries]
+        : throw new InvalidDataException("a header that is not in the table");
+
+    private static int Integer(ref ReadOnlySpan<byte> block, int mask)
+    {
+        var (value, length) = (block[0] & mask, 1);
+        for (var hasMore = value == mask; hasMore; hasMore = block[length++] >= 128)
+        {
+            value = checked(value + (int)((long)(block[length] & 127) << (7 * (length - 1))));
+        }
+
+        block = block[length..];
+        return value;
+    }
+
+    private static string Text(ref ReadOnlySpan<byte> block)
+    {
+        var isCoded = block[0] >= 128;
+        var length = Integer(ref block, 127);
+        var bytes = block[..length];
+        block = block[length..];
+        if (!isCoded)
+        {
+            return Encoding.Latin1.GetString(bytes);
+        }
+
+        // Among the codes of one length, the bits so far are this many past the first.
+        var (text, offset, bits) = (new StringBuilder(), 0, 0);
+        for (var i = 0; i < 8 * bytes.Length; i++)
+        {
+            offset = (2 * (offset - Symbols[bits].Length)) + ((bytes[i / 8] >> (7 - (i % 8))) & 1);
+            if (++bits == Symbols.Length)
+            {
+                return text.Append('?').ToString();
+            }
+
+            if (offset < Symbols[bits].Length)
+            {
+                text.Append(Symbols[bits][offset]);
+                (offset, bits) = (0, 0);
+            }
+        }
+
+        return text.ToString();
+    }
+}

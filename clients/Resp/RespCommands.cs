@@ -1,0 +1,37 @@
+using Testbed.Client;
+using Testbed.Operations;
+
+namespace Testbed.Clients.Resp;
+
+/// <summary>Operations in Redis' words.</summary>
+internal static class RespCommands
+{
+    private static readonly byte[] Get = [.. "GET"u8], Set = [.. "SET"u8], Delete = [.. "DEL"u8];
+    private static readonly byte[] SetIfAbsent = [.. "SETNX"u8], Eval = [.. "EVAL"u8], OneKey = [.. "1"u8];
+
+    private static readonly byte[] Swap = """
+        if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
+        redis.call('SET', KEYS[1], ARGV[2]) return 1
+        """u8.ToArray();
+
+    public static bool Exist(RequestKind kind) =>
+        kind is RequestKind.Get or RequestKind.Put or RequestKind.Delete or RequestKind.CompareAndSet;
+
+    public static RespCall Send(RespConnection to, KvOperation it, long deadline, bool isAsked) => it.Kind switch
+    {
+        RequestKind.Get => to.Send(deadline, isAsked, Get, it.Key),
+        RequestKind.Put => to.Send(deadline, isAsked, Set, it.Key, it.Value),
+        RequestKind.Delete => to.Send(deadline, isAsked, Delete, it.Key),
+        _ when it.ExpectsValue => to.Send(deadline, isAsked, Eval, Swap, OneKey, it.Key, it.Expected, it.Value),
+        _ => to.Send(deadline, isAsked, SetIfAbsent, it.Key, it.Value),
+    };
+
+    /// <summary>Null: the reply is an error, or none that the command has.</summary>
+    public static Outcome? Read(RequestKind kind, in RespReply reply) => (kind, reply.Type) switch
+    {
+        (RequestKind.Get, '$') => reply.Bytes is null ? Outcome.NotFound : Outcome.Ok,
+        (RequestKind.Put, '+') or (RequestKind.Delete, ':') => Outcome.Ok,
+        (RequestKind.CompareAndSet, ':') => reply.Number == 0 ? Outcome.PreconditionFailed : Outcome.Ok,
+        _ => null,
+    };
+}

@@ -1,0 +1,99 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Net;
+using System.Text;
+using Testbed.Clients.Connections;
+using Testbed.Transport;
+
+namespace Testbed.Clients.Resp;
+
+internal sealed class RespCall(long deadline) : PendingCall(deadline)
+{
+    /// <summary>Set once it is <see cref="Delivery.Answered"/>.</summary>
+    public RespReply Reply { get; set; }
+}
+
+/// <summary>
+/// Commands and their replies, which only their order matches. So a command keeps its place after its deadline.
+/// </summary>
+internal sealed class RespConnection : PipelinedConnection
+{
+    private const int MaxHeadBytes = 16;
+
+    private readonly Queue<RespCall> _calls = new();
+
+    /// <param name="closed">Called when it has been closed, by either side.</param>
+    public RespConnection(DnsEndPoint server, ClientSecurity security, Action? closed, CancellationToken stop) =>
+        RunAsync(server, security.UsesTls ? security.Tls(server.Host) : null, new ByteCounters(), null, stop)
+            .ContinueWith(_ => closed?.Invoke(), TaskScheduler.Default);
+
+    protected override IEnumerable<PendingCall> Calls => _calls;
+
+    /// <summary>The words are copied before this returns.</summary>
+    /// <param name="isAsked">Follows a redirection by <c>ASK</c>.</param>
+    public RespCall Send(long deadline, bool isAsked, params ReadOnlySpan<ReadOnlyMemory<byte>> words)
+    {
+        var call = new RespCall(deadline);
+        lock (Gate)
+        {
+            if (Admit(call))
+            {
+                if (isAsked)
+                {
+                    Write(new RespCall(deadline), ["ASKING"u8.ToArray()]);
+                }
+
+                Write(call, words);
+            }
+        }
+
+        Flush();
+        return call;
+    }
+
+    /// <summary>The reply; null if none came.</summary>
+    public async Task<RespReply?> AskAsync(long deadline, params string[] words)
+    {
+        var call = Send(deadline, isAsked: false, [.. words.Select(Encoding.UTF8.GetBytes)]);
+        return await call.Task.ConfigureAwait(false) == Delivery.Answered ? call.Reply : null;
+    }
+
+    protected override int Take(ReadOnlySpan<byte> received)
+    {
+        var length = RespReply.Read(received, out var reply);
+        if (length > 0)
+        {
+            RespCall call;
+            lock (Gate)
+            {
+                call = _calls.Dequeue();
+            }
+
+            call.Reply = reply;
+            call.TrySetResult(Delivery.Answered);
+        }
+
+        return length;
+    }
+
+    private void Write(RespCall call, ReadOnlySpan<ReadOnlyMemory<byte>> words)
+    {
+        _calls.Enqueue(call);
+        WriteHead('*', words.Length);
+        foreach (var word in words)
+        {
+            WriteHead('$', word.Length);
+            Output.Write(word.Span);
+            Output.Write("\r\n"u8);
+        }
+    }
+
+    private void WriteHead(char type, int count)
+    {
+        var head = Output.GetSpan(MaxHeadBytes);
+        head[0] = (byte)type;
+        Utf8Formatter.TryFormat(count, head[1..], out var digits);
+        "\r\n"u8.CopyTo(head[(1 + digits)..]);
+        Output.Advance(digits + 3);
+    }
+}

@@ -1,0 +1,137 @@
+using System.Net;
+using Testbed.Clients.Connections;
+
+namespace Testbed.Clients.Resp;
+
+/// <summary>What a node says of itself, and the connection on which it does.</summary>
+/// <param name="Slots">Null: it is not in Redis Cluster.</param>
+internal sealed record RespRole(RespConnection Connection, bool IsReplica, HashSlots[]? Slots);
+
+/// <summary>Stays connected to one server, and asks for its role each second and whenever that is in doubt.</summary>
+internal sealed class RespNode : IDisposable
+{
+    private const int AnswerMillis = 1_000;
+
+    /// <summary>A connection that is silent for so long is replaced.</summary>
+    private const int MaxSilenceMillis = 30_000;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RolePeriod = TimeSpan.FromSeconds(1);
+
+    private readonly ClientSecurity _security;
+    private readonly CancellationTokenSource _stop;
+    private readonly Lock _lock = new();
+    private volatile TaskCompletionSource _doubted = NewSignal();
+    private volatile RespRole? _role;
+    private volatile bool _wasTried;
+    private ReplicatedWrites? _second;
+    private long _silentFrom = long.MaxValue;
+
+    /// <param name="number">See <see cref="ClientAnswer.Node"/>.</param>
+    /// <param name="heard">Gets each role before it counts, and says whether the node may be used.</param>
+    /// <param name="denied">Called when the server wants another password.</param>
+    public RespNode(
+        DnsEndPoint address, int number, ClientSecurity security, Func<RespRole, bool> heard, Action denied,
+        CancellationToken stop)
+    {
+        (Address, Number, _security) = (address, number, security);
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _ = Task.Run(() => WatchAsync(heard, denied), CancellationToken.None);
+    }
+
+    public DnsEndPoint Address { get; }
+
+    public int Number { get; }
+
+    /// <summary>Null: there is no connection.</summary>
+    public RespRole? Role => _role is { Connection.IsClosed: false } role ? role : null;
+
+    /// <summary>The first attempt to connect has ended.</summary>
+    public bool WasTried => _wasTried;
+
+    /// <summary>It says so, and has not been silent since an operation failed.</summary>
+    public bool IsPrimary => Role is { IsReplica: false } && Environment.TickCount64 < Volatile.Read(ref _silentFrom);
+
+    public void Doubt()
+    {
+        Interlocked.CompareExchange(ref _silentFrom, PendingCall.After(AnswerMillis), long.MaxValue);
+        _doubted.TrySetResult();
+    }
+
+    /// <summary>
+    /// Another connection, for what must not share the first: a WAIT holds up all that follows it, and after
+    /// READONLY a deposed primary of Redis Cluster would answer reads.
+    /// </summary>
+    public ReplicatedWrites Second(int replicas)
+    {
+        lock (_lock)
+        {
+            if (_second is not { Connection.IsClosed: false })
+            {
+                _second = new ReplicatedWrites(Connect(null).Connection, replicas);
+                if (replicas == 0)
+                {
+                    _ = _second.Connection.AskAsync(long.MaxValue, "READONLY");
+                }
+            }
+
+            return _second;
+        }
+    }
+
+    public void Dispose() => _stop.Cancel();
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private (RespConnection Connection, Task<RespReply?>? Login) Connect(Action? closed)
+    {
+        var connection = new RespConnection(Address, _security, closed, _stop.Token);
+        return (connection, (_security.User, _security.Password) switch
+        {
+            (null, null) => null,
+            (null, var password) => connection.AskAsync(long.MaxValue, "AUTH", password),
+            var (user, password) => connection.AskAsync(long.MaxValue, "AUTH", user, password ?? ""),
+        });
+    }
+
+    private async Task WatchAsync(Func<RespRole, bool> heard, Action denied)
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            var (connection, login) = Connect(Doubt);
+            for (var millis = AnswerMillis; ; millis = MaxSilenceMillis)
+            {
+                _doubted = NewSignal();
+                var asking = connection.AskAsync(PendingCall.After(millis), "INFO", "replication");
+                var cluster = await connection.AskAsync(PendingCall.After(millis), "CLUSTER", "NODES")
+                    .ConfigureAwait(false);
+                if (await asking.ConfigureAwait(false) is not { } info || cluster is not { } nodes)
+                {
+                    break;
+                }
+
+                if (info.Error == "NOAUTH"
+                    || (login is not null && await login.ConfigureAwait(false) is { Error: "WRONGPASS" }))
+                {
+                    denied();
+                    break;
+                }
+
+                // A server that does not tell, or does not tell this user, counts as a primary on its own.
+                var role = new RespRole(
+                    connection, info.Text.Split("\r\n").Any(line => line is "role:slave" or "role:replica"),
+                    nodes.IsError ? null : HashSlots.Parse(nodes.Text, Address));
+                (_role, _wasTried) = (heard(role) ? role : null, true);
+                Volatile.Write(ref _silentFrom, long.MaxValue);
+                await _doubted.Task.WaitAsync(RolePeriod, _stop.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            _wasTried = true;
+            connection.Dispose();
+            Volatile.Read(ref _second)?.Connection.Dispose();
+            await Task.Delay(Pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Globalization;
+using System.Text;
+
+namespace Testbed.Clients.Resp;
+
+/// <summary>A reply in version 2 of the protocol.</summary>
+/// <param name="Type">Its first byte.</param>
+/// <param name="Bytes">Of a string or an error; null for the null string and for other types.</param>
+internal readonly record struct RespReply(char Type, byte[]? Bytes = null, long Number = 0, RespReply[]? Items = null)
+{
+    private const int MaxDepth = 8;
+
+    public bool IsError => Type == '-';
+
+    public string Text => Encoding.UTF8.GetString(Bytes ?? []);
+
+    /// <summary>The first word of an error; null for other replies.</summary>
+    public string? Error => IsError ? Text.Split(' ', 2)[0] : null;
+
+    /// <summary>Reads the first reply and returns its length; 0 if it is not whole. Throws if it is none.</summary>
+    public static int Read(ReadOnlySpan<byte> bytes, out RespReply reply, int depth = 0)
+    {
+        reply = default;
+        var end = bytes.IndexOf("\r\n"u8);
+        if (end < 0)
+        {
+            return 0;
+        }
+
+        var (type, length) = ((char)bytes[0], end + 2);
+        var number = type is ':' or '$' or '*'
+            ? long.Parse(bytes[1..end], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture) : 0;
+        switch (type)
+        {
+            case '+' or '-':
+                reply = new RespReply(type, bytes[1..end].ToArray());
+                return length;
+            case ':':
+            case '$' or '*' when number == -1:
+                reply = new RespReply(type, Number: number);
+                return length;
+            case '$' or '*' when number > bytes.Length - length - (type == '$' ? 2 : 0):
+                return 0;
+            case '$' when number >= 0 && bytes[(length + (int)number)..].StartsWith("\r\n"u8):
+                reply = new RespReply(type, bytes.Slice(length, (int)number).ToArray());
+                return length + (int)number + 2;
+            case '*' when number >= 0 && depth < MaxDepth:
+                var items = new RespReply[number];
+                foreach (ref var item in items.AsSpan())
+                {
+                    var taken = Read(bytes[length..], out item, depth + 1);
+                    if (taken == 0)
+                    {
+                        return 0;
+                    }
+
+                    length += taken;
+                }
+
+                reply = new RespReply(type, Items: items);
+                return length;
+            default:
+                throw new InvalidDataException("no reply of Redis' protocol");
+        }
+    }
+}
