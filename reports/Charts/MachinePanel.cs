@@ -28,7 +28,7 @@ internal static class MachinePanel
 
         double all = rows.Max(row => row.Cpus);
         LegendEntry[] shading = findings.Disturbed.Count == 0 ? []
-            : [new LegendEntry(TimeFrame.Disturbed, Tone.Yellow, LegendShape.Box)];
+            : [new LegendEntry(TimeFrame.Disturbed, Tone.Muted, LegendShape.Box)];
         yield return new Panel
         {
             Title = "CPUs of the machine" + (rows.All(row => row.OtherCpus is null) ? " (other programs not measured)" : ""),

@@ -47,9 +47,9 @@ internal sealed class TimeFrame
         List<Mark> marks =
         [
             .. findings.Disturbed.Select(span =>
-                new BoxMark(span.Start, span.End, double.NegativeInfinity, double.PositiveInfinity, Tone.Yellow)
+                new BoxMark(span.Start, span.End, double.NegativeInfinity, double.PositiveInfinity, Tone.Muted)
                 {
-                    Opacity = 0.25, Name = Disturbed,
+                    Opacity = 0.16, Name = Disturbed,
                 }),
         ];
         foreach (FaultSpan fault in findings.Faults.Take(MaxShaded))

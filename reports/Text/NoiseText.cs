@@ -8,6 +8,8 @@ public static class NoiseText
 {
     private const int MaxSpans = 3;
 
+    public static string Cpus(double cpus) => cpus.ToString("0.00", CultureInfo.InvariantCulture);
+
     /// <summary>When and by whom, as a clause; null: the run was not disturbed.</summary>
     public static string? Disturbed(Summary summary)
     {
@@ -70,8 +72,6 @@ public static class NoiseText
         { } machine => [$"other programs were not measured; the host stole {OfAll(machine.StolenCpus, machine)}"],
         null => summary.Instrument is null ? [] : ["other programs and the host were not measured"],
     };
-
-    private static string Cpus(double cpus) => cpus.ToString("0.00", CultureInfo.InvariantCulture);
 
     private static string OfAll(double cpus, DisturbanceMetrics machine) =>
         $"{Cpus(cpus)} of {Units.Three(machine.Cpus)} CPUs";

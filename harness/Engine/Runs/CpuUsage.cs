@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
@@ -57,17 +58,17 @@ internal sealed record CpuUsage(int All, double? Nodes, double Generator)
         // Each client of a closed loop is either worked for or waits.
         var isMost = Instrument > Nodes
             && (isSaturated || FillsMachine || (isClosed && Instrument > options.Clients / 2.0));
-        if (!(isClosed || isLate) || options.Nodes == 0 || BusiestNode >= Saturated || !(isMost || isSaturated))
+        var isMostOfRest = isClosed && Instrument > Nodes && Disturbance?.OtherCpus >= All / 2.0;
+        if (!(isClosed || isLate) || options.Nodes == 0 || BusiestNode >= Saturated
+            || !(isMost || isSaturated || isMostOfRest))
         {
             return null;
         }
 
         return $"the load generator, not {options.System.Facts.Title}, {(isMost ? "was" : "may have been")} the limit: "
-            + $"{(Proxy is null ? "it" : "with the link proxy it")} took {Text(Instrument)} CPUs"
-            + (Nodes is { } nodes ? $", the nodes {Text(nodes)}" : "");
+            + $"{(Proxy is null ? "it" : "with the link proxy it")} took {NoiseText.Cpus(Instrument)} CPUs"
+            + (Nodes is { } nodes ? $", the nodes {NoiseText.Cpus(nodes)}" : "");
     }
 
-    private static string Text(double cpus) => cpus.ToString("F1", CultureInfo.InvariantCulture);
-
-    private string OfAll(double cpus) => string.Create(CultureInfo.InvariantCulture, $"{Text(cpus)} of {All} CPUs");
+    private string OfAll(double cpus) => string.Create(CultureInfo.InvariantCulture, $"{cpus:F1} of {All} CPUs");
 }

@@ -36,6 +36,7 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         }
 
         var seconds = (end.Nanos - begin.Nanos) / 1e9;
+        var from = found.MeasuredFromNanos ?? begin.Nanos;
         var unseen = isHere && OperatingSystem.IsLinux() ? 0 : found.GeneratorCpuSeconds;
         var nodes = found.Usage.Select(usage => usage.Known(NodeMetric.Cpu) / seconds).ToList();
         return found with
@@ -49,7 +50,7 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
                 Proxy = (end.Cpu.Proxy - begin.Cpu.Proxy) / seconds,
                 AreNodesHere = options.Kind == ClusterKind.Process
                     || (options.Kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere),
-                Disturbance = DisturbanceRule.Of(found.CpuRows, begin.Nanos, end.Nanos),
+                Disturbance = DisturbanceRule.Of(found.CpuRows, from, Math.Min(end.Nanos, from + options.DurationNanos)),
             },
         };
     }

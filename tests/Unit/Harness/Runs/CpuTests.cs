@@ -147,6 +147,16 @@ public sealed class CpuTests
         Assert.Equal(certainty, warning?.Split(", ")[2].Split(" the limit")[0]);
     }
 
+    [Fact]
+    public void On_a_busy_machine_a_generator_that_takes_most_of_the_rest_may_be_the_limit_of_a_closed_loop()
+    {
+        var usage = new CpuUsage(2, 0.03, 0.34) { Disturbance = new(2, 1.6, 0, [new(0, Second, 1.6, 0)]) };
+
+        Assert.NotNull(usage.Warning(new RunOptions { RatePerSecond = null, Clients = 64 }, null));
+        Assert.Null(usage.Warning(new RunOptions(), Second));
+        Assert.Equal("the load came late while the machine was disturbed", usage.WhyLate("ECC"));
+    }
+
     private static CpuRow Window(double? run, MachineCpu machine) => CpuWatch.Between(
         new CpuReading(0, null, 0, new MachineCpu(machine.Cpus, 0, 0, 0, 0) { Quota = (2, 0) }),
         new CpuReading(0, null, run, machine), Second, Second)!;
