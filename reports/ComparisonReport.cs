@@ -70,7 +70,7 @@ public static class ComparisonReport
 
         ComparisonResult result = ResultsException.Guard(outDirectory, () =>
             isSweep
-                ? SweepReport.Write(baseline, candidate, outDirectory, force, painter)
+                ? SweepReport.OfSizes(baseline, candidate, outDirectory, force, painter)
                 : Write(baseline, candidate, outDirectory, force, rules, painter));
         return result.Refused ? result
             : result with { Runs = [.. baseline.Concat(candidate).Select(r => r.Summary)] };

@@ -2,17 +2,29 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// Compares runs over several sizes of values: each size by itself, and all together against what the design
-/// predicts.
-/// </summary>
-internal static class SweepReport
+/// <summary>Compares sides over the values of options: all together, and each pair in a directory below.</summary>
+public static class SweepReport
 {
     /// <summary>
-    /// The sizes of a sweep, ascending; empty when the runs are none: both sides must have the same sizes,
+    /// Writes the report of runs that were made for a plan; two sides alone get a plain comparison. Null: no
+    /// two runs can be compared.
+    /// </summary>
+    /// <param name="painter">Draws the PNG files; null: there are none.</param>
+    public static ComparisonResult? Write(
+        SweepPlan plan, IReadOnlyList<SweepRun> runs, string outDirectory, ComparisonRules rules,
+        ChartPainter? painter = null)
+    {
+        SweepModel model = new(plan, runs, rules);
+        return !runs.Any(run => run.Counts) || (plan.Axes.Count == 0 && model.Pairs.Count == 0) ? null
+            : ResultsException.Guard(outDirectory, () => plan is { Axes: [], Sides.Count: 2 }
+                ? ComparisonReport.Write(model.Pairs[0], outDirectory, painter) : Write(model, outDirectory, painter));
+    }
+
+    /// <summary>
+    /// The sizes of finished runs, ascending; empty when they are no sweep: both sides must have the same sizes,
     /// two or more.
     /// </summary>
-    public static IReadOnlyList<int> Sizes(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
+    internal static IReadOnlyList<int> Sizes(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
     {
         int?[] left = Of(baseline);
         int?[] right = Of(candidate);
@@ -23,31 +35,40 @@ internal static class SweepReport
             [.. runs.Select(r => BytePrediction.ValueBytes(r.Manifest)).Distinct().Order()];
     }
 
-    /// <summary>
-    /// Writes the sweep, and the comparison of each size into a directory below. Refused like a comparison.
-    /// </summary>
-    public static ComparisonResult Write(
+    /// <summary>Writes the sweep of finished runs of several sizes. Refused like a comparison.</summary>
+    internal static ComparisonResult OfSizes(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outDirectory, bool force,
-        ChartPainter? painter = null)
-    {
-        Comparability together = Comparability.Of(baseline, candidate);
-        if (together.Refusals.Count > 0 && !force)
-        {
-            return ComparisonReport.RefuseFor(together);
-        }
+        ChartPainter? painter = null) =>
+        Comparability.Of(baseline, candidate) is { Refusals.Count: > 0 } together && !force
+            ? ComparisonReport.RefuseFor(together) : Write(ModelOf(baseline, candidate), outDirectory, painter);
 
-        SweepModel model = new(Sizes(baseline, candidate).Select(size => new SweepCell(
-            size, new ComparisonModel(Of(baseline, size), Of(candidate, size), new ComparisonRules()))));
-        ComparisonResult result = new(SweepDocument.Of(model), outDirectory, "sweep", painter);
+    internal static SweepModel ModelOf(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
+    {
+        long[] sizes = [.. Sizes(baseline, candidate).Select(size => (long)size)];
+        (string left, string right) = ComparisonModel.Labels(baseline, candidate);
+        SweepAxis axis = new("value-size", [.. sizes.Select(Units.Size)]) { Sizes = sizes };
+        IEnumerable<SweepRun> runs =
+            from side in new[] { baseline, candidate }.Index()
+            from size in sizes.Index()
+            from run in side.Item.Where(run => BytePrediction.ValueBytes(run.Manifest) == size.Item).Index()
+            select new SweepRun(size.Index, side.Index, run.Index, run.Item, Counts: true);
+        return new SweepModel(new SweepPlan([left, right], [axis]), [.. runs], new ComparisonRules(), areChosen: false);
+    }
+
+    private static ComparisonResult Write(SweepModel model, string outDirectory, ChartPainter? painter)
+    {
+        bool isVaried = model.Plan.Axes.Count > 0;
+        ComparisonResult result = new(SweepDocument.Of(model), outDirectory, isVaried ? "sweep" : "compare", painter);
         string csv = Path.Combine(outDirectory, "sweep.csv");
         CsvRows.Write(csv, SweepDocument.Rows(model));
+
+        // Drawing takes about a second for each pair, and their pages have the charts anyway.
+        ChartPainter? ofPairs =
+            model.Plan is { Axes: [] } or { Sides.Count: 2, Axes: [{ Sizes.Count: > 0 }] } ? painter : null;
         return result with
         {
-            Files = [.. result.Files, csv, .. model.Cells.SelectMany(cell =>
-                ComparisonReport.Write(cell.Model, Path.Combine(outDirectory, cell.DirectoryPath), painter).Files)],
+            Files = [.. result.Files, csv, .. model.Links.SelectMany(link =>
+                ComparisonReport.Write(link.Pair, Path.Combine(outDirectory, link.DirectoryPath), ofPairs).Files)],
         };
-
-        static RunData[] Of(IReadOnlyList<RunData> runs, int size) =>
-            [.. runs.Where(run => BytePrediction.ValueBytes(run.Manifest) == size)];
     }
 }

@@ -11,15 +11,17 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
     /// <summary>
     /// Judges all runs together: a difference inside one side is as bad as one between the sides.
     /// </summary>
-    public static Comparability Of(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
+    /// <param name="areChosen">The runs were made to be compared: options differ because somebody said so.</param>
+    public static Comparability Of(
+        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, bool areChosen = false)
     {
         List<string> refusals = [];
         List<string> cautions = [];
         RunData[] all = [.. baseline, .. candidate];
-        Differ(refusals, all, "durability level", r => r.Manifest.Durability);
+        Differ(areChosen ? cautions : refusals, all, "durability level", r => r.Manifest.Durability);
         RunData[] own = [.. all.Where(r => !r.Manifest.SystemFacts.HidesStored)];
         Differ(refusals, own, "node build", r => BuildWords.Of(r.Manifest.NodeBuild));
-        Differ(refusals, all, "workload", r => r.Manifest.Workload);
+        Differ(areChosen ? cautions : refusals, all, "workload", r => r.Manifest.Workload);
         Differ(cautions, all, "offered rate", r =>
             r.Manifest.OfferedRate is double d ? Units.Rate(d) : "closed loop");
         Differ(cautions, all, "number of connections", r => RunWords.Connections(r.Manifest));
@@ -44,17 +46,14 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(cautions, all, "workload properties", r => string.Join(", ", r.Manifest.WorkloadProperties
             .OrderBy(p => p.Key, StringComparer.Ordinal).Select(p => $"{p.Key}={p.Value}")), name: false);
         Seeds(cautions, baseline, candidate);
-        foreach (RunData run in all)
-        {
-            Standing standing = Standing.Of(run.Summary);
-            if (standing.Look != Look.Good)
-            {
-                cautions.Add($"{run.Manifest.RunId} is {standing.Word}: {run.Summary.VerdictReason}");
-            }
-        }
-
-        return new Comparability(refusals, cautions);
+        return new Comparability(refusals, [.. cautions, .. NotGood(all)]);
     }
+
+    public static IEnumerable<string> NotGood(IEnumerable<RunData> runs) =>
+        from run in runs
+        let standing = Standing.Of(run.Summary)
+        where standing.Look != Look.Good
+        select $"{run.Manifest.RunId} is {standing.Word}: {run.Summary.VerdictReason}";
 
     private static void Differ(
         List<string> into, RunData[] runs, string what, Func<RunData, string> value, bool name = true)

@@ -265,7 +265,8 @@ internal static class ComparisonCharts
         static string One(string label, Findings f)
         {
             string stalls = string.Join(", ", FaultSentences.Stalls(f));
-            return label + " " + (stalls.Length == 0 ? $"{Units.Rate(f.Goodput)} of goodput" : stalls);
+            return label + " " + (stalls.Length == 0 ? $"{Units.Rate(f.Goodput)} of goodput" : stalls)
+                + FaultSentences.Doubt(f.AreFaultsDisturbed);
         }
 
         string what = model.Baseline[0].Deepest is null ? "" : "Longest stall: ";

@@ -7,13 +7,17 @@ internal static class ComparisonDocument
 {
     public static Document Of(ComparisonModel model)
     {
-        ILookup<bool, MetricOutcome> isFirst =
-            model.Outcomes.ToLookup(o => o.Metric.IsPrimary || o.Verdict != MetricVerdict.Inconclusive);
+        ILookup<bool, MetricOutcome> isFirst = model.Outcomes.ToLookup(o => o.Metric.IsPrimary
+            || o.Metric.Key == Reports.Metrics.GeneratorCpu || o.Verdict != MetricVerdict.Inconclusive);
         return new Document(
             $"{model.CandidateLabel} against {model.BaselineLabel}", CompareText.Headline(model))
         {
             Subtitle = ComparisonCharts.Subtitle(model), Word = model.Banner.Word, Look = model.Banner.Look,
-            Remarks = [.. model.Fails.Select(rule => rule.Sentence)],
+            Remarks =
+            [
+                .. model.Fails.Select(rule => rule.Sentence),
+                .. NoiseText.Cautions(model.Runs.Select(run => run.Run.Summary)),
+            ],
             Blocks =
             [
                 new Paragraphs(

@@ -7,17 +7,18 @@ namespace Testbed.Reports;
 /// </summary>
 internal sealed class ComparisonModel
 {
+    /// <param name="labels">Of sides that were made to be compared; null: the runs tell.</param>
     public ComparisonModel(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate,
-        ComparisonRules rules)
+        ComparisonRules rules, (string Baseline, string Candidate)? labels = null)
     {
         Baseline = [.. baseline.Select(r => new Findings(r))];
         Candidate = [.. candidate.Select(r => new Findings(r))];
-        Comparability = Comparability.Of(baseline, candidate);
+        Comparability = Comparability.Of(baseline, candidate, areChosen: labels is not null);
         Rules = rules;
         Pairs = Math.Min(baseline.Count, candidate.Count);
-        (BaselineLabel, CandidateLabel) = Labels(baseline, candidate);
+        (BaselineLabel, CandidateLabel) = labels ?? Labels(baseline, candidate);
         Metrics = Testbed.Reports.Metrics.For([.. Baseline, .. Candidate]);
-        Outcomes = PairedComparison.Compare([.. Metrics.Select(Paired)], rules);
+        Outcomes = Compare(Metrics);
         Fails = [.. rules.FailOn.Select(rule => new FailFinding(rule, OutcomeOf(rule), PairsNeeded))];
     }
 
@@ -50,6 +51,9 @@ internal sealed class ComparisonModel
 
     public IReadOnlyList<FailFinding> Fails { get; }
 
+    public IReadOnlyList<MetricOutcome> Compare(IEnumerable<Metric> metrics) =>
+        PairedComparison.Compare([.. metrics.Select(Paired)], Rules);
+
     public Metric MetricOf(MetricOutcome outcome) => Metrics.First(m => m.Key == outcome.Metric.Key);
 
     /// <summary>
@@ -57,16 +61,16 @@ internal sealed class ComparisonModel
     /// made has no colour: its rows have.
     /// </summary>
     public (string Word, Look? Look) Banner =>
-        Spoiled([this])
+        Spoiled([this], Runs)
         ?? (Fails.Any(f => f.State == FailState.Failed) ? ("FAILED", Look.Bad)
             : Fails.Any(f => f.State == FailState.Open)
                 || Outcomes.All(o => o.Verdict == MetricVerdict.Inconclusive) ? ("INCONCLUSIVE", Look.Open)
             : ("COMPARED", null));
 
     /// <summary>The banner of runs that should not be compared, or not be trusted; else null.</summary>
-    public static (string Word, Look? Look)? Spoiled(IReadOnlyList<ComparisonModel> models)
+    public static (string Word, Look? Look)? Spoiled(IEnumerable<ComparisonModel> models, IEnumerable<Findings> runs)
     {
-        Look[] looks = [.. models.SelectMany(m => m.Runs).Select(r => r.Standing.Look)];
+        Look[] looks = [.. runs.Select(r => r.Standing.Look)];
         return models.Any(m => m.Comparability.Refusals.Count > 0) ? ("FORCED", Look.Bad)
             : looks.Contains(Look.Bad) ? ("A RUN IS INVALID", Look.Bad)
             : looks.Any(l => l != Look.Good) ? ("NOT ALL RUNS ARE GOOD", Look.Open)
@@ -121,7 +125,7 @@ internal sealed class ComparisonModel
     private static string[] Titles(IReadOnlyList<RunData> runs) =>
         [.. runs.Select(r => r.Manifest.SystemFacts.Title).Distinct(StringComparer.Ordinal)];
 
-    private static (string Baseline, string Candidate) Labels(
+    public static (string Baseline, string Candidate) Labels(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
     {
         string[] left = Titles(baseline);

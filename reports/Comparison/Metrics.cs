@@ -21,6 +21,9 @@ internal sealed record Metric(
 
     /// <summary>One of the few that decide, see <see cref="PairedMetric.IsPrimary"/>.</summary>
     public bool IsPrimary { get; init; }
+
+    /// <summary>It tells what faults did.</summary>
+    public bool IsOfFaults { get; init; }
 }
 
 /// <summary>
@@ -29,6 +32,9 @@ internal sealed record Metric(
 /// </summary>
 internal static class Metrics
 {
+    /// <summary>It decides nothing, but always stands beside the nodes' CPU time.</summary>
+    public const string GeneratorCpu = "generator_cpu_us_per_op";
+
     /// <summary>CPU time is the steadiest: half of the allowed false alarms are its.</summary>
     private const double StakeOfCpu = 5;
 
@@ -39,6 +45,8 @@ internal static class Metrics
     [
         Lower("cpu_us_per_op", "CPU per operation", f =>
             f.Run.Summary.Bytes.CpuMicrosPerOperation, Units.Micros) with { HasOutliers = true },
+        Lower(GeneratorCpu, "generator CPU per operation", f =>
+            f.Run.Summary.Instrument?.CpuMicrosPerOperation, Units.Micros),
         Lower("sent_bytes_per_op", "bytes sent per operation", f =>
             f.Run.Summary.Bytes.SentPerOperation, Units.Bytes),
         Lower("stored_payload_per_logical", "stored / logical, payload", f =>
@@ -57,8 +65,10 @@ internal static class Metrics
             f.Total.Count == 0 ? null : f.Goodput, Units.Rate),
         .. OperationWords.Sorted(Enum.GetValues<OperationType>().Select(OperationNames.Of))
             .SelectMany(Latencies),
-        Lower("read_stall_us", "longest read stall", f => f.ReadStallNs / 1e3, Units.Micros),
-        Lower("write_stall_us", "longest write stall", f => f.WriteStallNs / 1e3, Units.Micros),
+        Lower("read_stall_us", "longest read stall", f => f.ReadStallNs / 1e3, Units.Micros)
+            with { IsOfFaults = true },
+        Lower("write_stall_us", "longest write stall", f => f.WriteStallNs / 1e3, Units.Micros)
+            with { IsOfFaults = true },
         Lower("not_ok_share", "operations not ok", NotOkShare, Units.Percent),
         Lower("abort_rate", "transactions aborted", f => f.Run.Summary.AbortRate, Units.Percent),
     ];
@@ -80,7 +90,8 @@ internal static class Metrics
         [
             .. All.Where(m => runs.Any(r => m.Value(r) is not null))
                 .Select(m => (Metric: m, Place: Array.IndexOf(keys, m.Key)))
-                .OrderBy(m => m.Place >= 0 ? m.Place : m.Metric.IsCounted ? keys.Length : keys.Length + 1)
+                .OrderBy(m => m.Place >= 0 ? m.Place : m.Metric.Key == GeneratorCpu ? 0
+                    : m.Metric.IsCounted ? keys.Length : keys.Length + 1)
                 .Select(m => m.Place < 0 ? m.Metric : m.Metric with
                 {
                     IsPrimary = true, Name = Deciding[m.Place], Stake = m.Place == 0 ? StakeOfCpu : 1,
@@ -107,7 +118,7 @@ internal static class Metrics
         yield return Lower(
             $"{key}_latency_p99_down_us", $"{plural} p99, nodes down",
             f => f.Run.Summary.WhileDown?.Operations.FirstOrDefault(o => o.Operation == operation) is { } down
-                ? down.OfferedP99Us ?? double.PositiveInfinity : null, Units.Micros);
+                ? down.OfferedP99Us ?? double.PositiveInfinity : null, Units.Micros) with { IsOfFaults = true };
     }
 
     private static Metric Lower(

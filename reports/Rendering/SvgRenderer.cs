@@ -24,7 +24,9 @@ internal sealed class SvgRenderer
     public static string Render(Chart chart)
     {
         SvgRenderer renderer = new(chart);
-        renderer.html.Append(chart.Columns > 1 ? "<div class=\"panels two\">" : "<div class=\"panels\">");
+        renderer.html.Append(chart.Columns > 2 ? "<div class=\"panels\" style=\"grid-template-columns:"
+                + $"repeat(auto-fit,minmax(max(220px,{100 / (chart.Columns + 1)}%),1fr))\">"
+            : chart.Columns > 1 ? "<div class=\"panels two\">" : "<div class=\"panels\">");
         for (int i = 0; i < chart.Panels.Count; i++)
         {
             renderer.Panel(chart.Panels[i], HasXLabels(chart, i));

@@ -31,7 +31,7 @@ internal static class Provenance
         [
             .. more,
             Table.Of(runs).Text("run", r => r.Run.Run.Manifest.RunId).Text("side", r => r.Side)
-                .Text("verdict", r => r.Run.Standing.Word)
+                .Text("verdict", r => r.Run.Standing.Word + FaultSentences.Doubt(r.Run.Run.Summary.IsDisturbed))
                     .Number("load", r => RunWords.Load(r.Run.Run.Manifest))
                 .Number("goodput", r => Units.Rate(r.Run.Goodput))
                     .Number("lost writes", r => LossText.Count(r.Run))

@@ -1,274 +1,166 @@
-using Testbed.Operations;
-using Testbed.Results;
-
 namespace Testbed.Reports;
 
 /// <summary>
-/// The charts of a sweep, value sizes on a log axis: measured dots, predictions dashed beside them, two
-/// dashed lines where a prediction has bounds. Dots are joined only where nothing is predicted: between two
-/// sizes a prediction is no straight line. The baseline is orange, the candidate blue, as in comparisons.
+/// The charts of a sweep: a small panel for each metric, with the first axis across and a colour for each side.
+/// The values of a second axis stand side by side, on one scale. Dots are medians, and whiskers reach from the
+/// lowest run to the highest. Over sizes predictions are dashed, twice where they have bounds.
 /// </summary>
 internal static class SweepCharts
 {
-    private const Tone BaselineTone = Tone.Orange;
-    private const Tone CandidateTone = Tone.Blue;
-    private const double DotRadius = 4.5;
     private const int PredictedPoints = 48;
+    private const int MaxColumns = 4;
 
-    /// <summary>
-    /// Between these sizes the design expects the strategies to need the same CPU time.
-    /// </summary>
-    private const double CpuCrossoverLeast = 6 * 1024;
-    private const double CpuCrossoverMax = 40 * 1024;
+    /// <summary>Values that differ by more get a log axis.</summary>
+    private const double LinearSpan = 6;
 
-    private static readonly (SweepMetric Metric, string Label, Tone Tone)[] Memories =
-    [
-        (SweepMetrics.StoredTotal, "stores", Tone.Blue), (SweepMetrics.StoredAndLog, "and log", Tone.Green),
-        (SweepMetrics.Heap, "heap", Tone.Purple), (SweepMetrics.Rss, "RSS", Tone.Vermilion),
-    ];
+    /// <summary>Characters of ticks that fit across the chart.</summary>
+    private const int TickChars = 140;
 
-    public static IReadOnlyList<Chart> All(SweepModel model) => [Bytes(model), Cost(model)];
+    private static readonly SweepMetric[] OverSizes =
+        [SweepMetrics.StoredTotal, SweepMetrics.Rss, SweepMetrics.SentPerPut, SweepMetrics.SentPerGet];
 
-    /// <summary>Stored and sent bytes, and memory.</summary>
-    public static Chart Bytes(SweepModel model) => new(
-        "sweep-bytes", BytesFinding(model), Subtitle(model),
-        [
-            Against(model, SweepMetrics.StoredTotal, "Stored bytes per byte of the values",
-                "stored / logical", false),
-            Memory(model),
-            Against(model, SweepMetrics.SentPerPut, "Sent bytes per put, per byte of the value",
-                "sent / value", true),
-            Against(model, SweepMetrics.SentPerGet, "Sent bytes per get, per byte of the value",
-                "sent / value", true),
-        ], 2);
-
-    /// <summary>CPU time, goodput and latency: measured only.</summary>
-    public static Chart Cost(SweepModel model) => new(
-        "sweep-cost", CostFinding(model), Subtitle(model),
-        [Cpu(model), Goodput(model), Latency(model, OperationNames.IsRead, "reads"),
-            Latency(model, OperationNames.IsWrite, "writes")], 2);
-
-    /// <summary>Measured and predicted, both sides.</summary>
-    private static Panel Against(SweepModel model, SweepMetric metric, string title, string axis, bool log)
+    public static IReadOnlyList<Chart> All(SweepModel model)
     {
-        (Curve Curve, Tone Tone)[] predicted =
+        IEnumerable<string> bytes = model.Plan.HasSizes ? OverSizes.Select(metric => metric.Key) : SweepMetrics.Totals;
+        Chart[] charts =
         [
-            .. Curves(model, c => c.Model.Baseline[0], metric).Select(c => (c, BaselineTone)),
-            .. Curves(model, c => c.Model.Candidate[0], metric).Select(c => (c, CandidateTone)),
+            Of(model, "sweep-cost", "Latency and cost", model.Metrics.Where(m => m.Metric.IsPrimary)
+                .OrderBy(m => m.Metric.Name is "node-cpu" or "goodput")),
+            Of(model, "sweep-bytes", model.Plan.HasSizes ? "Bytes per byte of the values" : "Bytes",
+                bytes.Select(model.Find).OfType<SweepMetric>()),
+            Of(model, "sweep-faults", "During faults", model.Metrics.Where(m => m.Metric.IsOfFaults)),
         ];
-        Curve baseline = Measured(model, metric, r => r.Baseline.Measured);
-        Curve candidate = Measured(model, metric, r => r.Candidate.Measured);
-        double[] all = [.. predicted.SelectMany(p => p.Curve.Ys), .. baseline.Ys, .. candidate.Ys];
-        Axis y = log ? AxisScales.Log(axis, all, v => Units.Three(v) + "x")
-            : AxisScales.FromZero(axis, Largest(all));
-        List<Mark> marks =
-        [
-            .. predicted.Select(p => p.Curve.ToMark(p.Tone, log) with { Dashed = true, Width = 1.5 }),
-            baseline.ToDots(BaselineTone, log), candidate.ToDots(CandidateTone, log),
-        ];
-        return new Panel
-        {
-            Title = title, X = Sizes(model), Y = y, Height = 270, Marks = marks, Legend = Legend(model),
-            Empty = baseline.IsEmpty && candidate.IsEmpty ? "not measured" : null,
-        };
+        return [.. charts.Where(chart => chart.Panels.Count > 0)];
     }
 
-    /// <summary>
-    /// Candidate over baseline by four ways to count, and the predicted ratio of the stores.
-    /// </summary>
-    private static Panel Memory(SweepModel model)
+    private static Chart Of(SweepModel model, string name, string title, IEnumerable<SweepMetric> metrics)
     {
-        Findings left = model.Cells[0].Model.Baseline[0];
-        Findings right = model.Cells[0].Model.Candidate[0];
-        SweepMetric stores = SweepMetrics.StoredTotal;
-        Curve predicted = new([.. Grid(model).Select(v =>
-            ((double)v, (stores.Predicted(right, v) / stores.Predicted(left, v))?.Min ?? double.NaN))]);
-        (string Label, Tone Tone, Curve Curve)[] measured =
-            [.. Memories.Select(m => (m.Label, m.Tone, Measured(model, m.Metric, r => r.Ratio)))];
-        double[] all = [.. predicted.Ys, .. measured.SelectMany(m => m.Curve.Ys)];
-        return new Panel
-        {
-            Title = $"Node memory, {model.CandidateLabel} / {model.BaselineLabel}", X = Sizes(model),
-            Y = AxisScales.Linear("ratio", 0, Math.Max(1, Largest(all) * 1.08), 8), Height = 270,
-            Marks =
-            [
-                predicted.ToMark(Tone.Ink, false) with { Dashed = true, Width = 1.5 },
-                .. measured.Select(m => m.Curve.ToDots(m.Tone, false)),
-            ],
-            Legend =
-            [
-                .. measured.Select(m => new LegendEntry(m.Label, m.Tone, LegendShape.Dot)),
-                new LegendEntry("predicted", Tone.Ink, LegendShape.Dashed),
-            ],
-            Empty = measured.All(m => m.Curve.IsEmpty) ? "not measured" : null,
-        };
+        SweepPlan plan = model.Plan;
+        int columns = Math.Clamp(plan.Facets, 2, MaxColumns);
+        Axis x = Across(plan, TickChars / columns / plan.Width);
+        Panel[] panels = [.. metrics.SelectMany(metric => Row(model, metric, x))];
+
+        // One legend, at the top right, speaks for all.
+        LegendEntry[] legend = [.. panels.SelectMany(panel => panel.Legend).Distinct()];
+        return new Chart(name, $"{title}: {SweepText.Title(model)}",
+            SweepText.Conditions(model) + (model.Points.Max(point => point.Counted.Count()) is > 1 and int runs
+                ? $" · median and range of {runs} runs" : " · one run each"),
+            [.. panels.Select((p, i) => p with { Legend = i == Math.Min(columns, panels.Length) - 1 ? legend : [] })],
+            columns);
     }
 
-    private static Panel Cpu(SweepModel model)
+    /// <summary>One metric, in a panel for each value of the second axis.</summary>
+    private static IEnumerable<Panel> Row(SweepModel model, SweepMetric metric, Axis x)
     {
-        Panel panel = Only(model, "CPU time of all nodes per operation", "time",
-            [(SweepMetrics.Cpu, "")], Units.LatencyTick);
-        double from = Math.Log10(CpuCrossoverLeast);
-        double to = Math.Log10(CpuCrossoverMax);
-        if (!model.ComparesStrategies || panel.Empty is not null || to < panel.X.Min || from > panel.X.Max)
+        SweepPlan plan = model.Plan;
+        Series[][] facets = [.. model.Points.Chunk(plan.Width * plan.Sides.Count).Select(points =>
+            model.Sides.Select(side => new Series(model, metric, x, [.. points.Where(p => p.Side == side)]))
+                .ToArray())];
+        double[] all = [.. facets.SelectMany(facet => facet).SelectMany(s => s.Values).Where(double.IsFinite)];
+        bool isLog = all.Length > 0 && all.Min() > 0 && all.Max() > LinearSpan * all.Min();
+        Axis y = isLog ? AxisScales.Log("", all, Tick) : AxisScales.FromZero("", all.DefaultIfEmpty().Max());
+        y = isLog ? y : y with { Ticks = [.. y.Ticks.Select(tick => tick with { Label = Tick(tick.Position) })] };
+        y = metric.Metric.Format == Units.Micros && isLog ? y with { Reading = Reading.Latency } : y;
+        return facets.Select((facet, i) => new Panel
         {
-            return panel;
+            Title = ChartNames.Sentence(metric.Label)
+                + (plan.Axes is [_, var second] ? $", {second.Option} {second.Values[i]}" : ""),
+            X = x, Y = y, Height = plan.Facets > 1 ? 130 : 180,
+            Marks = [.. facet.SelectMany(series => series.Marks(y, isLog))],
+            Legend = [.. facet.SelectMany(series => series.Legend).OrderBy(entry => entry.Shape == LegendShape.Dashed)],
+        });
+
+        string Tick(double value) => value == 0 ? "0" : metric.Metric.Format == Units.Micros ? Units.LatencyTick(value)
+            : metric.Metric.Format == Units.Times ? Units.Three(value) + "x" : metric.Metric.Format(value);
+    }
+
+    /// <summary>Sizes on a log axis; other values in their order, each shortened to so many characters.</summary>
+    private static Axis Across(SweepPlan plan, int chars)
+    {
+        SweepAxis axis = plan.Axes.Count > 0 ? plan.Axes[0] : new SweepAxis("", [""]);
+        if (axis.Sizes.Count == 0)
+        {
+            int half = Math.Max(2, chars / 2);
+            return new Axis(axis.Option, -0.5, plan.Width - 0.5, [.. axis.Values.Select((value, i) => new Tick(
+                i, value.Length <= 2 * half ? value : $"{value[..(half - 1)]}…{value[^half..]}"))]) { Grid = false };
         }
 
-        return panel with
-        {
-            Marks = [new BoxMark(from, to, double.NegativeInfinity, double.PositiveInfinity, Tone.Muted)
-                { Opacity = 0.16, Hint = "expectation: Raft needs less left of here, ECC right of here" },
-                .. panel.Marks],
-            Legend = [.. panel.Legend, new LegendEntry("expected crossing", Tone.Muted, LegendShape.Box)],
-        };
-    }
-
-    private static Panel Goodput(SweepModel model)
-    {
-        Curve offered = new([.. model.Cells.Select(c =>
-            ((double)c.ValueBytes, c.Model.Baseline[0].Run.Manifest.OfferedRate ?? double.NaN))]);
-        Panel panel = Only(
-            model, "Goodput", "ok per second", [(SweepMetrics.Goodput, "")], Units.Three, offered);
-        return offered.IsEmpty ? panel : panel with
-        {
-            Marks = [offered.ToMark(Tone.Ink, true) with { Dashed = true, Width = 1.3 }, .. panel.Marks],
-            Legend = [.. panel.Legend, new LegendEntry("offered", Tone.Ink, LegendShape.Dashed)],
-        };
-    }
-
-    /// <summary>p50 in full colour, p99 pale, of the first operation of a kind.</summary>
-    private static Panel Latency(SweepModel model, Func<string, bool> isWanted, string kind)
-    {
-        string? operation = OperationWords.Sorted(
-            model.Runs.SelectMany(r => r.Total).Select(o => o.Operation))
-            .FirstOrDefault(isWanted);
-        string key = operation is null ? "" : OperationWords.Key(operation);
-        (SweepMetric, string)[] metrics =
-        [
-            .. model.Metrics.Where(m => operation is not null)
-                .Where(m => m.Key.StartsWith(key + "_latency_", StringComparison.Ordinal))
-                .Select(m => (m, m.Key.Contains("p99", StringComparison.Ordinal) ? " p99" : " p50")),
-        ];
-        string name = operation is null ? kind : OperationWords.Plural(operation);
-        return Only(
-            model, $"Latency of {name}", "latency", metrics, Units.LatencyTick)
-            with { Empty = metrics.Length == 0 ? $"no {kind} in this workload" : null };
-    }
-
-    /// <summary>Measured only, both sides, on a log axis; what is called p99 is pale.</summary>
-    private static Panel Only(SweepModel model, string title, string axis,
-        (SweepMetric Metric, string Suffix)[] metrics, Func<double, string> format, Curve? beside = null)
-    {
-        (Curve Curve, LegendEntry Entry)[] curves =
-        [
-            .. metrics.Select(m => (Measured(model, m.Metric, r => r.Baseline.Measured),
-                Entry(model.BaselineLabel + m.Suffix, BaselineTone))),
-            .. metrics.Select(m => (Measured(model, m.Metric, r => r.Candidate.Measured),
-                Entry(model.CandidateLabel + m.Suffix, CandidateTone))),
-        ];
-        return new Panel
-        {
-            Title = title, X = Sizes(model), Height = 230,
-            Y = AxisScales.Log(axis, curves.SelectMany(c => c.Curve.Ys).Concat(beside?.Ys ?? []), format),
-            Marks =
-            [
-                .. curves.Select(c => c.Curve.ToMark(c.Entry.Tone, true) with
-                {
-                    DotRadius = DotRadius, Opacity = c.Entry.Shape == LegendShape.Pale ? 0.45 : 1,
-                    Name = c.Entry.Label,
-                }),
-            ],
-            Legend = [.. curves.Select(c => c.Entry)],
-            Empty = curves.All(c => c.Curve.IsEmpty) ? "not measured" : null,
-        };
-
-        static LegendEntry Entry(string label, Tone tone) => new(
-            label, tone, label.EndsWith(" p99", StringComparison.Ordinal) ? LegendShape.Pale : LegendShape.Line);
-    }
-
-    private static Curve Measured(SweepModel model, SweepMetric metric, Func<SweepRow, double?> value) =>
-        new([.. model.Of(metric).Select(r => ((double)r.ValueBytes, value(r) ?? double.NaN))]);
-
-    /// <summary>Lower and upper end of what is predicted; one line where they are the same.</summary>
-    private static IEnumerable<Curve> Curves(
-        SweepModel model, Func<SweepCell, Findings> side, SweepMetric metric)
-    {
-        Findings run = side(model.Cells[0]);
-        (int Size, Bounds? Bounds)[] points = [.. Grid(model).Select(v => (v, metric.Predicted(run, v)))];
-        yield return new Curve([.. points.Select(p => ((double)p.Size, p.Bounds?.Min ?? double.NaN))]);
-        if (points.Any(p => p.Bounds is Bounds b && b.Max > b.Min))
-        {
-            yield return new Curve([.. points.Select(p => ((double)p.Size, p.Bounds?.Max ?? double.NaN))]);
-        }
-    }
-
-    private static IEnumerable<int> Grid(SweepModel model)
-    {
-        double first = Math.Log(model.Cells[0].ValueBytes);
-        double last = Math.Log(model.Cells[^1].ValueBytes);
-        return Enumerable.Range(0, PredictedPoints).Select(i =>
-            (int)Math.Round(Math.Exp(first + ((last - first) * i / (PredictedPoints - 1)))));
-    }
-
-    private static Axis Sizes(SweepModel model)
-    {
-        double first = Math.Log10(model.Cells[0].ValueBytes);
-        double last = Math.Log10(model.Cells[^1].ValueBytes);
-        double margin = (last - first) * 0.06;
-        return new Axis("size of values", first - margin, last + margin,
-            [.. model.Cells.Select(c => new Tick(Math.Log10(c.ValueBytes), Units.Size(c.ValueBytes)))])
+        Tick[] ticks = [.. axis.Sizes.Zip(axis.Values, (size, value) => new Tick(Math.Log10(size), value))];
+        double margin = (ticks[^1].Position - ticks[0].Position) * 0.08;
+        return new Axis("size of values", ticks[0].Position - margin, ticks[^1].Position + margin, ticks)
         {
             Reading = Reading.Size,
         };
     }
 
-    private static double Largest(double[] values) => values.Where(double.IsFinite).DefaultIfEmpty(0).Max();
-
-    private static LegendEntry[] Legend(SweepModel model) =>
-    [
-        new(model.BaselineLabel, BaselineTone, LegendShape.Dot),
-        new(model.CandidateLabel, CandidateTone, LegendShape.Dot),
-        new("predicted", Tone.Muted, LegendShape.Dashed),
-    ];
-
-    private static string BytesFinding(SweepModel model)
+    /// <summary>One side in one panel.</summary>
+    private sealed class Series(SweepModel model, SweepMetric metric, Axis x, SweepPoint[] points)
     {
-        string facts = SweepText.Facts(model, [(SweepMetrics.StoredTotal, "stored bytes"),
-            (SweepMetrics.SentPerPut, "bytes sent per put"), (SweepMetrics.SentPerGet, "per get")]);
-        return facts.Length == 0 ? "Bytes over value sizes" : facts;
-    }
+        private const string Predicted = "predicted";
 
-    private static string CostFinding(SweepModel model)
-    {
-        string facts = SweepText.Facts(model, [(SweepMetrics.Cpu, "CPU per operation")]);
-        return facts.Length == 0 ? "Cost over value sizes" : facts;
-    }
+        private static readonly Func<Bounds, double>[] Ends = [bounds => bounds.Min, bounds => bounds.Max];
 
-    private static string Subtitle(SweepModel model) => $"{SweepText.Sides(model)} · {Conditions(model)}";
+        private readonly (double X, Bounds Bounds)[] predictions = x.Reading != Reading.Size ? [] :
+        [
+            .. from run in points.SelectMany(point => point.Counted).Take(1)
+               from i in Enumerable.Range(0, PredictedPoints)
+               let at = double.Lerp(x.Ticks[0].Position, x.Ticks[^1].Position, i / (PredictedPoints - 1.0))
+               let bounds = metric.Predicted(run, (int)Math.Round(Math.Pow(10, at)))
+               where bounds is not null
+               select (at, bounds.Value),
+        ];
 
-    internal static string Conditions(SweepModel model)
-    {
-        Manifest m = model.Typical.Model.Baseline[0].Run.Manifest;
-        int pairs = model.Cells.Max(c => c.Model.Pairs);
-        return $"{RunWords.Workload(m)} · durability {m.Durability} · {m.Cluster} cluster · "
-            + (m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)} · " : "")
-            + (pairs == 1 ? "one pair of runs per size" : $"{pairs} pairs of runs per size, medians");
-    }
+        private int Side => points[0].Side;
 
-    /// <summary>Points by value size; NaN where there is none.</summary>
-    private sealed record Curve((double Size, double Value)[] Points)
-    {
-        public IEnumerable<double> Ys => Points.Select(p => p.Value);
+        /// <summary>The baseline is orange and the next side blue, as in comparisons.</summary>
+        private Tone Tone => Palette.Of(Side < 2 && model.Plan.Sides.Count > 1 ? 1 - Side : Side);
 
-        public bool IsEmpty => !Ys.Any(double.IsFinite);
+        private string Label => model.Plan.Sides.Count > 1 ? model.Plan.Sides[Side] : "measured";
 
-        public LineMark ToDots(Tone tone, bool log) =>
-            ToMark(tone, log) with { Width = 0, DotRadius = DotRadius };
+        public IEnumerable<double> Values => points.SelectMany(point => point.Values(metric))
+            .Concat(predictions.SelectMany(each => new[] { each.Bounds.Min, each.Bounds.Max }));
 
-        public LineMark ToMark(Tone tone, bool log) => new(
-            [.. Points.Select(p => Math.Log10(p.Size))],
-            [.. Points.Select(p => !log ? p.Value : p.Value > 0 ? Math.Log10(p.Value) : double.NaN)],
-            tone) { Width = 1.8 };
+        public IEnumerable<LegendEntry> Legend => predictions.Length == 0 ? [new(Label, Tone, LegendShape.Dot)]
+            : [new(Label, Tone, LegendShape.Dot), new(Predicted, Tone.Muted, LegendShape.Dashed)];
+
+        public IEnumerable<Mark> Marks(Axis y, bool isLog)
+        {
+            // Sides stand a little apart, so that no whisker hides another.
+            int sides = model.Plan.Sides.Count;
+            double shift = x.Reading == Reading.Size ? 0 : (Side - ((sides - 1) / 2.0)) * 0.5 / sides;
+            double[] xs = [.. x.Ticks.Select(tick => tick.Position + shift)];
+            foreach (Func<Bounds, double> end in predictions.Length == 0 ? [] : Ends)
+            {
+                yield return new LineMark(
+                    [.. predictions.Select(p => p.X)], [.. predictions.Select(p => Y(end(p.Bounds)))], Tone)
+                {
+                    Dashed = true, Width = 1.3, Name = Predicted,
+                };
+            }
+
+            foreach ((double at, double[] values) in xs.Zip(points.Select(point => point.Values(metric))))
+            {
+                if (values.Length > 1)
+                {
+                    yield return new LineMark([at, at], [Y(values.Min()), Y(values.Max())], Tone)
+                    {
+                        Width = 3, Opacity = 0.45, Name = Label,
+                    };
+                }
+
+                if (Quantiles.Median(values) is double.PositiveInfinity)
+                {
+                    double below = (y.Max - y.Min) * 0.11 * (Side + 1);
+                    yield return new TextMark(at, y.Max - below, Units.NoAnswer, Tone, Anchor.Above);
+                }
+            }
+
+            // Between words there is nothing, and between two sizes a prediction is no straight line.
+            bool isJoined = predictions.Length == 0 && x.Ticks.All(tick => tick.Label is [>= '0' and <= '9', ..]);
+            double[] ys = [.. points.Select(point => Y(Units.Finite(point.Median(metric)) ?? double.NaN))];
+            yield return new LineMark(xs, ys, Tone) { Width = isJoined ? 1.6 : 0, DotRadius = 4, Name = Label };
+
+            double Y(double value) => Math.Min(y.Max, isLog ? Math.Log10(value) : value);
+        }
     }
 }

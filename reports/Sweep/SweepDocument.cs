@@ -8,91 +8,126 @@ internal static class SweepDocument
     private static readonly (string Key, string Label)[] Efforts =
     [
         ("hedges", "hedges"), ("width_steps", "width steps"), ("retags", "retags"),
-        ("restarts", "read restarts"),
-        ("resends", "resends"),
+        ("restarts", "read restarts"), ("resends", "resends"),
     ];
 
     public static Document Of(SweepModel model)
     {
-        (string word, Look? look) = ComparisonModel.Spoiled([.. model.Cells.Select(c => c.Model)])
-            ?? ("MEASURED", null);
-        string values = $"values of {Units.Size(model.Typical.ValueBytes)}";
-        return new Document(SweepText.Sides(model), SweepText.Headline(model))
+        SweepPlan plan = model.Plan;
+        (string Word, Look? Look)? spoiled =
+            ComparisonModel.Spoiled(model.Pairs, model.AllRuns.Select(run => run.Findings));
+        ILookup<bool, SweepMetric> isFirst = model.Metrics.ToLookup(metric => IsFirst(model, metric));
+        return new Document(SweepText.Title(model), SweepText.Headline(model))
         {
-            Subtitle = SweepCharts.Conditions(model), Word = word, Look = look,
+            Subtitle = SweepText.Conditions(model), Look = spoiled?.Look, NeedsWord = spoiled is not null,
+            Word = spoiled?.Word ?? (plan.Axes.Count > 0 ? "MEASURED" : "COMPARED"),
+            Remarks =
+            [
+                .. SweepText.Crossovers(model, model.Metrics.Where(metric => metric.Metric.IsPrimary)),
+                .. NoiseText.Cautions(model.AllRuns.Select(run => run.Run.Summary)),
+            ],
             Blocks =
             [
-                .. SweepCharts.All(model).Select(chart => new ChartBlock(chart) { HasTitle = false }),
-                new Section("Measured and predicted",
-                    Metrics(model, model.Rows.Where(row => !row.Metric.IsPart)) with { In = Media.Brief },
-                    Metrics(model, model.Rows) with { In = Media.Page },
-                    new Paragraphs([.. SweepText.Notes(model)], ParagraphStyle.Notes)),
-                Section.Appendix("Where the predictions come from",
-                    new Paragraphs([.. SweepFormulas.Lines(model)], ParagraphStyle.Bullets)),
-                new Section(
-                    "What clients did beyond the healthy path, which no prediction counts", Effort(model))
+                new Paragraphs([SweepText.Conditions(model).Replace(" · ", "; ", StringComparison.Ordinal)])
                 {
-                    In = Media.Page,
+                    In = Media.Brief,
                 },
-                Provenance.Runs(
-                    model.Cells.SelectMany(
-                        c => c.Model.Sides.Select(s => ($"{s.Side}, {Units.Size(c.ValueBytes)}", s.Run))),
-                    new LinkList([.. model.Cells.Select(
-                        c => ($"Values of {Units.Size(c.ValueBytes)} by themselves",
-                        c.DirectoryPath + "/index.html"))])),
+                .. SweepCharts.All(model).Select(chart => new ChartBlock(chart)),
+                new Section("Metrics", Metrics(model, [null, .. isFirst[true]]),
+                    new Paragraphs([.. SweepText.Notes(model)], ParagraphStyle.Notes)),
+                Section.Appendix("More metrics", Metrics(model, isFirst[false])),
+                Section.Appendix("Where the predictions come from",
+                    new Paragraphs(plan.HasSizes ? [.. SweepFormulas.Lines(model)] : [], ParagraphStyle.Bullets)),
+                Section.Appendix("What clients did beyond the healthy path", Effort(model)),
+                Section.Appendix("Two by two, with charts", new LinkList([.. model.Links.Select(link => (
+                    $"{plan.NameOf(link.Point.Cell, link.Point.Side)} against {link.Pair.BaselineLabel}",
+                    link.DirectoryPath + "/index.html"))])),
+                Provenance.Runs(model.AllRuns.Select(run => (plan.NameOf(run.Cell, run.Side), run.Findings))),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
                 [
-                    .. model.Metrics.DistinctBy(m => m.Meaning)
+                    "Every run is a fresh cluster. Each round goes through all cells, and its runs are paired.",
+                    .. model.Metrics.Where(m => m.Meaning.Length > 0).DistinctBy(m => m.Meaning)
                         .Select(m => $"{ChartNames.Sentence(m.Label.TrimStart('-', ' '))}: {m.Meaning}"),
                     "Off by: how far a measured value lies outside of its prediction, 0 % within the bounds.",
-                    "Bytes are counted on sockets by those who send them, HTTP/2 and gRPC included, TCP and IP not.",
-                    "Every run is a fresh cluster, pairs stand next to each other in time. Goodput and latency of "
-                        + "single runs on a shared machine decide little. Bytes decide more, but where nodes seem "
-                        + "slow ECC asks and stores more.",
+                    "Bytes are counted on sockets by those who send them, HTTP/2 and gRPC included, TCP and IP not. "
+                        + "Where nodes seem slow ECC asks and stores more.",
                 ]),
-                Provenance.Of(
-                    model.Typical.Model.Baseline[0].Run.Manifest, $"Provenance of the baseline, {values}"),
-                Provenance.Of(
-                    model.Typical.Model.Candidate[0].Run.Manifest, $"Provenance of the candidate, {values}"),
+                Provenance.Of(model.Runs[0].Run.Manifest, "Provenance of the first run"),
             ],
         };
     }
 
-    /// <summary>One row per metric and run, in base units, with what was predicted for it.</summary>
-    public static IEnumerable<PredictionRow> Rows(SweepModel model) =>
+    /// <summary>One row per metric and run, in base units; a run that proves nothing has no values.</summary>
+    public static IEnumerable<SweepCsvRow> Rows(SweepModel model) =>
         from metric in model.Metrics
-        from cell in model.Cells
-        from side in new[] { (Name: "baseline", Runs: cell.Model.Baseline),
-            (Name: "candidate", Runs: cell.Model.Candidate) }
-        from run in side.Runs
-        let value = new SweepSide(metric.Measured(run), metric.Predicted(run, cell.ValueBytes))
-        select new PredictionRow(
-            metric.Key, cell.ValueBytes, side.Name, run.Run.Manifest.Strategy, run.Run.Manifest.RunId,
-            value.Measured, value.Predicted?.Min, value.Predicted?.Max, value.Deviation);
+        from point in model.Points
+        from run in point.Runs
+        let plan = model.Plan
+        let manifest = run.Run.Manifest
+        let measured = run.Counts ? Units.Finite(metric.Metric.Value(run.Findings)) : null
+        let predicted = metric.Predicted(run.Findings)
+        let outcome = point.Outcome(metric)
+        select new SweepCsvRow(
+            metric.Key, BytePrediction.ValueBytes(manifest), run.Side == 0 ? "baseline" : "candidate",
+            manifest.Strategy, manifest.RunId, measured, predicted?.Min, predicted?.Max,
+            measured is null ? null : predicted?.Deviation(measured.Value),
+            plan.Sides.Count > 1 ? plan.Sides[run.Side] : manifest.SystemFacts.Title,
+            plan.Axes.ElementAtOrDefault(0)?.Option, plan.ValueOf(run.Cell, 0),
+            plan.Axes.ElementAtOrDefault(1)?.Option, plan.ValueOf(run.Cell, 1), run.Round + 1,
+            run.Findings.Standing.Word, run.Run.Summary.IsDisturbed, Units.Finite(point.Median(metric)), outcome?.Ratio,
+            outcome?.RatioInterval?.Low, outcome?.RatioInterval?.High,
+            outcome is null ? null : CompareText.Word(outcome.Verdict));
 
-    private static Table Metrics(SweepModel model, IEnumerable<SweepRow> rows)
+    /// <summary>What the terminal shows. Each metric takes a row for each cell, so with cells there are few.</summary>
+    private static bool IsFirst(SweepModel model, SweepMetric metric) =>
+        model.Plan.Axes.Count == 0 ? metric.Formula is null
+            : metric.Metric.IsPrimary || metric.Metric.IsOfFaults || metric.Key == Reports.Metrics.GeneratorCpu
+                || (model.Plan.HasSizes ? metric is { Formula: not null, IsPart: false }
+                    : SweepMetrics.Totals.Contains(metric.Key))
+                || (metric.Key == "not_ok_share" && model.Runs.Any(run => metric.Metric.Value(run) > 0));
+
+    /// <param name="metrics">Null stands for the verdicts of the runs.</param>
+    private static Table Metrics(SweepModel model, IEnumerable<SweepMetric?> metrics)
     {
-        (string Label, Func<SweepRow, SweepSide> Of)[] sides =
-            [(model.BaselineLabel, row => row.Baseline), (model.CandidateLabel, row => row.Candidate)];
-        return Table.Of(rows)
-            .Text("metric", r => r.ValueBytes == model.Cells[0].ValueBytes ? r.Metric.Label : "")
-            .Number("values", r => Units.Size(r.ValueBytes))
-            .Each(sides, (table, side) => table.Number(side.Label, r => r.Metric.Format(side.Of(r).Measured))
-                .Number("predicted", r => SweepText.Range(side.Of(r).Predicted))
-                .Number("off by", r => side.Of(r).Deviation is not double off ? ""
-                    : (off >= 0.0005 ? "+" : "") + Units.Percent(Math.Round(off, 3) + 0.0), Media.Page))
-            .Number("ratio", r => Units.Times(r.Ratio))
-                .Number("predicted", r => SweepText.Range(r.PredictedRatio));
+        SweepPlan plan = model.Plan;
+        int pairs = model.Pairs.Select(pair => pair.Pairs).DefaultIfEmpty().Max();
+
+        // A terminal has no room for all of them.
+        Media predictions = !plan.HasSizes ? Media.None : plan.Sides.Count > 2 ? Media.Page : Media.All;
+        Media ofRatios = pairs > 1 ? predictions & Media.Page : predictions;
+        return Table.Of(from metric in metrics from cell in model.Cells select (Metric: metric, Cell: cell))
+            .Text("metric", row => row.Cell > 0 ? "" : row.Metric?.Label ?? "runs")
+            .Each(plan.Axes.Index().Reverse(), (table, axis) => table.Number(axis.Item.Option, row =>
+                axis.Index == 0 || row.Cell % plan.Width == 0 ? plan.ValueOf(row.Cell, axis.Index)! : ""))
+            .Each(model.Sides, (table, side) =>
+            {
+                Func<(SweepMetric? Metric, int Cell), string> Of(Func<SweepPoint, SweepMetric, string> text) =>
+                    row => row.Metric is null ? "" : text(model[row.Cell, side], row.Metric);
+                return table
+                    .Number(plan.Sides.Count > 1 ? plan.Sides[side] : "median", row => row.Metric is { } metric
+                        ? metric.Metric.Format(model[row.Cell, side].Median(metric))
+                        : SweepText.Verdicts(model[row.Cell, side].Runs))
+                    .Number("predicted", Of((point, m) => SweepText.Range(point.Predicted(m))), predictions)
+                    .Number("off by", Of((point, m) => Signed(point.Deviation(m))), predictions & Media.Page)
+                    .Number("ratio", Of((point, m) => point.Outcome(m) is { } o ? Units.Times(o.Ratio) + Mark(o) : ""))
+                    .Number(pairs >= PairedComparison.MinPairs ? "95 %" : "range", Of((point, m) =>
+                        SweepText.Range(point.Outcome(m)?.RatioInterval is { } i ? new Bounds(i.Low, i.High) : null)))
+                    .Number("predicted", Of((point, m) => SweepText.Range(model.PredictedRatio(point, m))), ofRatios);
+            });
     }
 
+    private static string Signed(double? share) =>
+        share is double off ? (off >= 0.0005 ? "+" : "") + Units.Percent(Math.Round(off, 3) + 0.0) : "";
+
+    /// <summary>Space for those without, so that the numbers stand below each other.</summary>
+    private static string Mark(MetricOutcome outcome) =>
+        outcome.Verdict is MetricVerdict.Better or MetricVerdict.Worse ? "*" : " ";
+
     private static Table Effort(SweepModel model) =>
-        Table.Of(model.Runs.Select(f => f.Run)
-            .Where(r => Efforts.Any(e => r.Summary.ClientCounters.ContainsKey(e.Key))))
-            .Text("run", r => r.Manifest.RunId)
-                .Number("values", r => Units.Size(BytePrediction.ValueBytes(r.Manifest) ?? 0))
-            .Number("operations", r => Units.Count(r.Summary.Check.Operations))
+        Table.Of(model.AllRuns.Where(r => Efforts.Any(e => r.Run.Summary.ClientCounters.ContainsKey(e.Key))))
+            .Text("run", r => r.Run.Manifest.RunId).Text("side", r => model.Plan.NameOf(r.Cell, r.Side))
+            .Number("operations", r => Units.Count(r.Run.Summary.Check.Operations))
             .Each(Efforts, (table, effort) => table.Number(effort.Label,
-                r => r.Summary.ClientCounters.TryGetValue(effort.Key, out long count) ? Units.Count(count)
-                    : ""));
+                r => r.Run.Summary.ClientCounters.TryGetValue(effort.Key, out long count) ? Units.Count(count) : ""));
 }

@@ -9,15 +9,12 @@ internal static class SweepFormulas
     /// <summary>One line per strategy and kind of bytes.</summary>
     public static IEnumerable<string> Lines(SweepModel model)
     {
-        Findings[] runs = [model.Cells[0].Model.Baseline[0], model.Cells[0].Model.Candidate[0]];
         IEnumerable<BytePrediction> sides =
-            runs.Where(r => r.Run.Manifest.SystemFacts.IsPredicted).Select(SweepMetrics.Prediction);
-        foreach (BytePrediction side in sides.Distinct())
+            model.Runs.Where(r => r.Run.Manifest.SystemFacts.IsPredicted).Select(SweepMetrics.Prediction);
+        foreach (string line in sides
+            .SelectMany(side => side.Redundancy == Redundancy.ErasureCoding ? Ecc(side) : Raft(side)).Distinct())
         {
-            foreach (string line in side.Redundancy == Redundancy.ErasureCoding ? Ecc(side) : Raft(side))
-            {
-                yield return line;
-            }
+            yield return line;
         }
 
         yield return $"Every message has {WireBytes.LengthPrefix} bytes of length before it, and so has "
@@ -29,9 +26,7 @@ internal static class SweepFormulas
         yield return "Not counted: hellos, heartbeats while nothing is read, digests, flow control, and the "
             + "nodes' answers to the sampler (some 10 kB per node and second), which weigh most where rates "
             + "are low and values small.";
-        yield return "No prediction for goodput and latency. Of CPU time the design only expects that "
-            + "Raft needs less up to values of 6 to 40 KiB (grey in the chart): that is an estimate, "
-            + "not a formula.";
+        yield return "Nothing is predicted for CPU time, goodput and latency.";
     }
 
     private static IEnumerable<string> Ecc(BytePrediction p)

@@ -3,22 +3,32 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A metric that a sweep follows over value sizes.</summary>
-/// <param name="Label">Name in tables; short.</param>
-/// <param name="Measured">Of a run; null when it has none.</param>
+/// <summary>A metric that a sweep follows over its cells.</summary>
 /// <param name="Formula">
-/// What the design says for a run like this one with values of another size; null where it says nothing.
+/// What the design says for a run like this one with values of some size; null for a metric of comparisons.
 /// </param>
-internal sealed record SweepMetric(
-    string Key, string Label, string Meaning, Func<Findings, double?> Measured,
-    Func<Findings, int, Bounds?> Formula, Func<double?, string> Format)
+internal sealed record SweepMetric(Metric Metric, string Meaning = "", Func<Findings, int, Bounds?>? Formula = null)
 {
+    /// <summary>Bytes per byte of the values.</summary>
+    public SweepMetric(
+        string key, string label, string meaning, Func<Findings, double?> measured,
+        Func<Findings, int, Bounds?> formula)
+        : this(new Metric(key, label, Direction.LowerIsBetter, measured, Units.Times), meaning, formula)
+    {
+    }
+
+    public string Key => Metric.Key;
+
+    public string Label => Metric.Label;
+
     /// <summary>A part of the metric before it: left out of the terminal's table.</summary>
     public bool IsPart => Label[0] == '-';
 
-    /// <summary>The same, and null for a system whose design is not known here.</summary>
-    public Bounds? Predicted(Findings run, int valueBytes) =>
-        run.Run.Manifest.SystemFacts.IsPredicted ? Formula(run, valueBytes) : null;
+    /// <summary>For the run's own size unless one is given; null for a system whose design is not known here.</summary>
+    public Bounds? Predicted(Findings run, int? valueBytes = null) =>
+        run.Run.Manifest.SystemFacts.IsPredicted
+        && (valueBytes ?? BytePrediction.ValueBytes(run.Run.Manifest)) is int size
+            ? Formula?.Invoke(run, size) : null;
 }
 
 /// <summary>The metrics of a sweep, in the order of its tables.</summary>
@@ -27,7 +37,7 @@ internal static class SweepMetrics
     /// <summary>All that the stores hold.</summary>
     public static readonly SweepMetric StoredTotal = new(
         "stored_total", "stored, total", "All that the stores of all nodes hold, per byte of the values.",
-        f => PerLogical(f, f.Run.Summary.Bytes.StoredTotalBytes), Stored, Units.Times);
+        f => PerLogical(f, f.Run.Summary.Bytes.StoredTotalBytes), Stored);
 
     /// <summary>Stores and the log in memory.</summary>
     public static readonly SweepMetric StoredAndLog = new(
@@ -35,20 +45,20 @@ internal static class SweepMetrics
         "The same, and the memory that Raft's nodes hold for their log, free room in it included.",
         f => f.Run.Summary.Memory is { StoreTotalBytes: long store } m
             ? PerLogical(f, store + (m.LogAllocatedBytes ?? 0)) : null,
-        Stored, Units.Times);
+        Stored);
 
     /// <summary>Managed heap above that of an empty node.</summary>
     public static readonly SweepMetric Heap = new(
         "heap_over_empty", "heap over empty",
         "Managed memory of all nodes after a collection, less that of the same nodes "
             + "before the first record, per byte of the values.",
-        f => Over(f, m => m.GcHeapBytes, m => m.EmptyGcHeapBytes), Stored, Units.Times);
+        f => Over(f, m => m.GcHeapBytes, m => m.EmptyGcHeapBytes), Stored);
 
     /// <summary>Resident memory above that of an empty node.</summary>
     public static readonly SweepMetric Rss = new(
         "rss_over_empty", "RSS over empty",
         "Resident memory likewise: compiled code and buffers of all that ran are in it.",
-        f => Over(f, m => m.RssBytes, m => m.EmptyRssBytes), Stored, Units.Times);
+        f => Over(f, m => m.RssBytes, m => m.EmptyRssBytes), Stored);
 
     public static readonly SweepMetric SentPerPut = Sent(
         "sent_per_put", "sent per put",
@@ -59,13 +69,8 @@ internal static class SweepMetrics
         "sent_per_get", "sent per get", "The same per get; while every key was read once more in the end.",
         "get", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
-    public static readonly SweepMetric Cpu = Plain(
-        "cpu_us_per_op", "node CPU per op", "CPU time of all nodes per operation of the measured time.",
-        f => f.Run.Summary.Bytes.CpuMicrosPerOperation, Units.Micros);
-
-    public static readonly SweepMetric Goodput = Plain(
-        "goodput_per_s", "goodput", "Operations answered per second of the measured time.",
-        f => f.Total.Count == 0 ? null : f.Goodput, Units.Rate);
+    /// <summary>What stands for the bytes where sizes do not vary.</summary>
+    public static readonly string[] Totals = [StoredTotal.Key, "sent_bytes_per_op"];
 
     /// <summary>All, those without a value anywhere left out.</summary>
     public static IReadOnlyList<SweepMetric> For(IReadOnlyList<Findings> runs)
@@ -74,7 +79,7 @@ internal static class SweepMetrics
         [
             new("stored_payload", "stored, payload", "Values or elements alone, per byte of the values.",
                 f => PerLogical(f, f.Run.Summary.Bytes.StoredPayloadBytes),
-                (f, v) => Bounds.Of(Prediction(f).StoredPayload(v) / v), Units.Times),
+                (f, v) => Bounds.Of(Prediction(f).StoredPayload(v) / v)),
             StoredTotal, StoredAndLog, Heap, Rss,
             SentPerPut,
             Sent("sent_per_put_clients", "- by clients", "Of that, what clients sent.", "put",
@@ -90,12 +95,10 @@ internal static class SweepMetrics
             new("sent_per_op", "sent per op, mixed",
                 "Bytes sent per operation of the measured time, over the value's bytes.",
                 f => f.Run.Summary.Bytes.SentPerOperation / BytePrediction.ValueBytes(f.Run.Manifest),
-                Mixed, Units.Times),
-            Cpu, Goodput,
-            .. OperationWords.Sorted(runs.SelectMany(r => r.Total).Select(o => o.Operation))
-                .SelectMany(o => new[] { Latency(o, LatencyPoint.P50), Latency(o, LatencyPoint.P99) }),
+                Mixed),
+            .. Metrics.For(runs).Select(metric => new SweepMetric(metric)),
         ];
-        return [.. all.Where(m => runs.Any(r => m.Measured(r) is not null))];
+        return [.. all.Where(m => runs.Any(r => m.Metric.Value(r) is not null))];
     }
 
     /// <summary>What the design says about the cluster of a run.</summary>
@@ -104,26 +107,13 @@ internal static class SweepMetrics
     private static Bounds? Stored(Findings f, int valueBytes) =>
         Bounds.Of(Prediction(f).StoredTotal(valueBytes) / valueBytes);
 
-    private static SweepMetric Plain(
-        string key, string label, string meaning, Func<Findings, double?> measured,
-        Func<double?, string> format) =>
-        new(key, label, meaning, measured, (_, _) => null, format);
-
-    private static SweepMetric Latency(string operation, LatencyPoint point) => Plain(
-        $"{OperationWords.Key(operation)}_latency_{point.Name}_us",
-        $"{OperationWords.Plural(operation)} {point.Name}",
-        $"Latency of {OperationWords.Plural(operation)} from the intended start.",
-        f => f.Of(PhaseNames.Measured, operation) is OperationSummary o ? Units.Finite(point.Of(o)) : null,
-        Units.Micros);
-
     private static SweepMetric Sent(
         string key, string label, string meaning, string operation, Func<TrafficMetrics, long> measured,
         Func<SentBounds, Bounds> part) => new(
         key, label, meaning,
         f => f.Run.Summary.Traffic?.FirstOrDefault(t => t.Operation == operation) is { Operations: > 0 } t
             ? (double)measured(t) / t.Operations / BytePrediction.ValueBytes(f.Run.Manifest) : null,
-        (f, v) => part(operation == "put" ? Prediction(f).Put(v) : Prediction(f).Get(v)) * (1.0 / v),
-        Units.Times);
+        (f, v) => part(operation == "put" ? Prediction(f).Put(v) : Prediction(f).Get(v)) * (1.0 / v));
 
     /// <summary>By the run's own shares of reads and writes; a read-modify-write is one of each.</summary>
     private static Bounds? Mixed(Findings f, int valueBytes)

@@ -1,81 +1,101 @@
 namespace Testbed.Reports;
 
-internal sealed record SweepCell(int ValueBytes, ComparisonModel Model)
+/// <summary>One side in one cell.</summary>
+/// <param name="Pair">Beside its baseline; null for that itself, and where no round has both.</param>
+internal sealed record SweepPoint(
+    int Cell, int Side, IReadOnlyList<SweepRun> Runs, ComparisonModel? Pair, IReadOnlyList<MetricOutcome> Outcomes)
 {
-    /// <summary>Where they are compared by themselves.</summary>
-    public string DirectoryPath => Units.Size(ValueBytes).Replace(" ", "", StringComparison.Ordinal);
+    public IEnumerable<Findings> Counted => Runs.Where(run => run.Counts).Select(run => run.Findings);
+
+    public double[] Values(SweepMetric metric) => [.. Counted.Select(metric.Metric.Value).OfType<double>()];
+
+    public double? Median(SweepMetric metric) =>
+        Values(metric) is { Length: > 0 } values ? Quantiles.Median(values) : null;
+
+    public Bounds? Predicted(SweepMetric metric) => Counted.Select(run => metric.Predicted(run)).FirstOrDefault();
+
+    /// <summary>How far the median lies outside of the prediction, as a share; null without one.</summary>
+    public double? Deviation(SweepMetric metric) =>
+        Median(metric) is double measured ? Predicted(metric)?.Deviation(measured) : null;
+
+    public MetricOutcome? Outcome(SweepMetric metric) => Outcomes.FirstOrDefault(o => o.Metric.Key == metric.Key);
 }
 
-/// <summary>One strategy's side of a row: the median of its runs, and what was predicted for them.</summary>
-internal readonly record struct SweepSide(double? Measured, Bounds? Predicted)
-{
-    /// <summary>
-    /// How far the measured value lies outside of the prediction, as a share; null without one.
-    /// </summary>
-    public double? Deviation => Measured is double m && Predicted is Bounds p ? p.Deviation(m) : null;
-}
-
-internal sealed record SweepRow(SweepMetric Metric, int ValueBytes, SweepSide Baseline, SweepSide Candidate)
-{
-    /// <summary>Candidate over baseline; null unless both are above zero.</summary>
-    public double? Ratio =>
-        Baseline.Measured is > 0 and double b && Candidate.Measured is > 0 and double c ? c / b : null;
-
-    /// <summary>The same of the predictions.</summary>
-    public Bounds? PredictedRatio =>
-        Baseline.Predicted is Bounds b && Candidate.Predicted is Bounds c ? c / b : null;
-}
-
-/// <summary>
-/// Everything a sweep's text, charts and page state; computed once so that they agree.
-/// </summary>
+/// <summary>Everything a sweep's text, charts and page state; computed once so that they agree.</summary>
 internal sealed class SweepModel
 {
-    // The size people ask for first.
-    private const int DefaultValueBytes = 1024;
+    private const int MaxDirectoryChars = 60;
 
-    /// <summary>Follows metrics over cells; at least one, each of another size.</summary>
-    public SweepModel(IEnumerable<SweepCell> cells)
+    /// <param name="areChosen">See <see cref="Comparability.Of"/>.</param>
+    public SweepModel(SweepPlan plan, IReadOnlyList<SweepRun> runs, ComparisonRules rules, bool areChosen = true)
     {
-        Cells = [.. cells.OrderBy(c => c.ValueBytes)];
-        Runs = [.. Cells.SelectMany(c => c.Model.Baseline.Concat(c.Model.Candidate))];
+        Plan = plan;
+        Runs = [.. runs.Where(run => run.Counts).Select(run => run.Findings)];
         Metrics = SweepMetrics.For(Runs);
-        Rows = [.. Metrics.SelectMany(m => Cells.Select(c => Row(m, c)))];
+        ILookup<(int Cell, int Side), SweepRun> places = runs.ToLookup(run => (run.Cell, run.Side));
+        Points = [.. from cell in Cells from side in Sides select PointOf(cell, side)];
+        Pairs = [.. Points.Select(point => point.Pair).OfType<ComparisonModel>()];
+
+        SweepPoint PointOf(int cell, int side)
+        {
+            int first = BaselineCell(cell);
+            (RunData Baseline, RunData Own)[] rounds = (first, 0) == (cell, side) ? [] :
+            [
+                .. from own in places[(cell, side)]
+                   join baseline in places[(first, 0)] on own.Round equals baseline.Round
+                   where own.Counts && baseline.Counts
+                   select (baseline.Run, own.Run),
+            ];
+            ComparisonModel? pair = rounds.Length == 0 ? null : new(
+                [.. rounds.Select(round => round.Baseline)], [.. rounds.Select(round => round.Own)], rules,
+                !areChosen ? null : plan.Sides.Count > 1 ? (plan.Sides[0], plan.Sides[side])
+                    : (plan.NameOf(first, 0), plan.NameOf(cell, 0)));
+            return new SweepPoint(cell, side, [.. places[(cell, side)]], pair, pair is null ? [] :
+                [.. pair.Outcomes, .. pair.Compare(Metrics.Where(m => m.Formula is not null).Select(m => m.Metric))]);
+        }
     }
 
-    public IReadOnlyList<SweepCell> Cells { get; }
+    public SweepPlan Plan { get; }
 
+    /// <summary>Those that count.</summary>
     public IReadOnlyList<Findings> Runs { get; }
+
     public IReadOnlyList<SweepMetric> Metrics { get; }
 
-    /// <summary>Metric by metric, sizes within.</summary>
-    public IReadOnlyList<SweepRow> Rows { get; }
+    /// <summary>Cell by cell, sides within.</summary>
+    public IReadOnlyList<SweepPoint> Points { get; }
 
-    public string BaselineLabel => Cells[0].Model.BaselineLabel;
+    public IReadOnlyList<ComparisonModel> Pairs { get; }
 
-    public string CandidateLabel => Cells[0].Model.CandidateLabel;
+    public IEnumerable<SweepRun> AllRuns => Points.SelectMany(point => point.Runs);
 
-    /// <summary>True when one side is ECC and the other Raft.</summary>
-    public bool ComparesStrategies =>
-        Cells[0].Model.Baseline[0].Run.Manifest.Strategy != Cells[0].Model.Candidate[0].Run.Manifest.Strategy;
+    public IEnumerable<int> Cells => Enumerable.Range(0, Plan.Width * Plan.Facets);
 
-    /// <summary>The cell nearest to values of 1 KiB, for headlines.</summary>
-    public SweepCell Typical => Cells.MinBy(c => Math.Abs(Math.Log((double)c.ValueBytes / DefaultValueBytes)))!;
+    public IEnumerable<int> Sides => Enumerable.Range(0, Plan.Sides.Count);
 
-    /// <summary>One row; null when the metric has no value anywhere.</summary>
-    public SweepRow? Find(SweepMetric metric, int valueBytes) =>
-        Rows.FirstOrDefault(r => r.Metric.Key == metric.Key && r.ValueBytes == valueBytes);
+    /// <summary>The pairs, each with the directory where it is compared by itself.</summary>
+    public IEnumerable<(SweepPoint Point, ComparisonModel Pair, string DirectoryPath)> Links =>
+        Points.Where(point => point.Pair is not null).GroupBy(DirectoryOf, StringComparer.OrdinalIgnoreCase)
+            .SelectMany(same => same.Select((point, i) => (point, point.Pair!, i == 0 ? same.Key : $"{same.Key}+{i}")));
 
-    public IEnumerable<SweepRow> Of(SweepMetric metric) => Rows.Where(r => r.Metric.Key == metric.Key);
+    public SweepPoint this[int cell, int side] => Points[(cell * Plan.Sides.Count) + side];
 
-    private static SweepRow Row(SweepMetric metric, SweepCell cell) =>
-        new(metric, cell.ValueBytes, Side(metric, cell.Model.Baseline), Side(metric, cell.Model.Candidate));
+    public SweepMetric? Find(string key) => Metrics.FirstOrDefault(metric => metric.Key == key);
 
-    private static SweepSide Side(SweepMetric metric, IReadOnlyList<Findings> runs)
+    /// <summary>The prediction of a point over that of its baseline.</summary>
+    public Bounds? PredictedRatio(SweepPoint point, SweepMetric metric) =>
+        point.Pair is null ? null : point.Predicted(metric) / this[BaselineCell(point.Cell), 0].Predicted(metric);
+
+    /// <summary>Sides are held against the first; a side alone against itself at the first value.</summary>
+    private int BaselineCell(int cell) => Plan.Sides.Count > 1 ? cell : cell - (cell % Plan.Width);
+
+    private string DirectoryOf(SweepPoint point)
     {
-        double[] measured = [.. runs.Select(metric.Measured).OfType<double>()];
-        Bounds? predicted = BytePrediction.ValueBytes(runs[0].Run.Manifest) is int bytes
-            ? metric.Predicted(runs[0], bytes) : null;
-        return new SweepSide(measured.Length == 0 ? null : Quantiles.Median(measured), predicted);
+        IEnumerable<string> stores = Plan.Sides.Count <= 2 ? []
+            : [point.Pair!.Baseline[0].Run.Manifest.Strategy, point.Pair.Candidate[0].Run.Manifest.Strategy];
+        return string.Join('-', Plan.Axes.Select((_, i) => Plan.ValueOf(point.Cell, i)!).Concat(stores).Select(Word));
+
+        static string Word(string text) => string.Concat(text.Where(c => c != ' ').TakeLast(MaxDirectoryChars)
+            .Select((c, i) => char.IsAsciiLetterOrDigit(c) || (i > 0 && c is '.' or '-') ? c : '_')).PadRight(1, '_');
     }
 }

@@ -1,60 +1,111 @@
+using Testbed.Results;
+
 namespace Testbed.Reports;
 
 internal static class SweepText
 {
-    /// <summary>Who against whom, and the ratios people ask for first.</summary>
+    // The size people ask for first.
+    private const double TypicalValueBytes = 1024;
+
+    /// <summary>ECC (5,1) and ECC (5,3) against Raft, by workload.</summary>
+    public static string Title(SweepModel model)
+    {
+        SweepPlan plan = model.Plan;
+        string[] stores = [.. model.Runs.Select(run => RunWords.Store(run.Run.Manifest)).Distinct()];
+        return (plan.Sides.Count > 1 ? $"{List([.. plan.Sides.Skip(1)])} against {plan.Sides[0]}" : List(stores))
+            + (plan.Axes.Count == 0 ? "" : $", by {List([.. plan.Axes.Select(axis => axis.Option)])}");
+    }
+
+    /// <summary>Who against whom, how the runs ended, and the ratios people ask for first.</summary>
     public static string Headline(SweepModel model)
     {
         string facts = Facts(model,
-            [(SweepMetrics.StoredAndLog, "node memory (stores and log)"),
-                (SweepMetrics.SentPerPut, "bytes sent per put"),
-                (SweepMetrics.SentPerGet, "per get"), (SweepMetrics.Cpu, "CPU per operation")]);
-        return $"{Sides(model)}, values "
-            + $"of {string.Join(", ", model.Cells.Select(c => Units.Size(c.ValueBytes)))}"
+            (SweepMetrics.StoredAndLog.Key, "node memory (stores and log)"),
+            (SweepMetrics.SentPerPut.Key, "bytes sent per put"), (SweepMetrics.SentPerGet.Key, "per get"),
+            ("cpu_us_per_op", "CPU per operation"));
+        return $"{Title(model)}, {Units.Count(model.AllRuns.Count(), "run")}: {Verdicts(model.AllRuns)}"
             + (facts.Length == 0 ? "" : ". " + facts);
     }
 
-    /// <summary>ECC (5,3) against Raft (5 nodes).</summary>
-    public static string Sides(SweepModel model)
-    {
-        ComparisonModel cell = model.Cells[0].Model;
-        return $"{RunWords.Store(cell.Candidate[0].Run.Manifest, model.CandidateLabel)} against "
-            + RunWords.Store(cell.Baseline[0].Run.Manifest, model.BaselineLabel);
-    }
+    /// <summary>3 VALID, 1 VOID.</summary>
+    public static string Verdicts(IEnumerable<SweepRun> runs) =>
+        string.Join(", ", runs.CountBy(run => run.Findings.Standing.Word).Select(word => $"{word.Value} {word.Key}"));
+
+    /// <summary>What all runs have in common.</summary>
+    public static string Conditions(SweepModel model) => string.Join(" · ", model.Runs
+        .Select(run => run.Run.Manifest)
+        .Select(m => (IEnumerable<string>)
+        [
+            m.Nodes == 0 ? "" : Units.Count(m.Nodes, "node"), RunWords.Workload(m),
+            BytePrediction.ValueBytes(m) is int bytes ? $"values of {Units.Size(bytes)}" : "",
+            .. RunWords.Conditions(m).Split(" · "),
+            m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : "",
+        ])
+        .Aggregate((common, next) => common.Intersect(next)).Where(part => part.Length > 0));
 
     /// <summary>
-    /// "At 1 KiB ECC has 0.39x of Raft's stored bytes (predicted 0.39x), ..."; empty without any ratio.
+    /// "At 1 KiB, ECC / Raft: 0.39x stored bytes (predicted 0.39x), ...", of the last side; empty unless sizes alone
+    /// vary.
     /// </summary>
-    public static string Facts(SweepModel model, IEnumerable<(SweepMetric Metric, string Name)> wanted)
+    public static string Facts(SweepModel model, params (string Key, string Name)[] wanted)
     {
+        if (model.Plan is not { Axes: [{ Sizes.Count: > 0 } axis], Sides: [var baseline, .., var last] })
+        {
+            return "";
+        }
+
+        SweepPoint point = model[
+            model.Cells.MinBy(cell => Math.Abs(Math.Log(axis.Sizes[cell] / TypicalValueBytes))), model.Sides.Last()];
         string[] parts =
         [
-            .. wanted.Select(w => (w.Name, Row: model.Find(w.Metric, model.Typical.ValueBytes)))
-                .Where(w => w.Row?.Ratio is not null)
-                .Select(w => $"{Units.Times(w.Row!.Ratio)} {w.Name}"
-                    + (w.Row.PredictedRatio is Bounds p ? $" (predicted {Range(p)})" : "")),
+            .. from fact in wanted
+               let metric = model.Find(fact.Key)
+               where metric is not null && point.Outcome(metric)?.Ratio is not null
+               select $"{Units.Times(point.Outcome(metric)!.Ratio)} {fact.Name}"
+                   + (model.PredictedRatio(point, metric) is Bounds p ? $" (predicted {Range(p)})" : ""),
         ];
-        return parts.Length == 0 ? "" : $"At {Units.Size(model.Typical.ValueBytes)}, {model.CandidateLabel} / "
-            + $"{model.BaselineLabel}: {string.Join(", ", parts)}";
+        return parts.Length == 0 ? ""
+            : $"At {axis.Values[point.Cell]}, {last} / {baseline}: {string.Join(", ", parts)}";
     }
+
+    /// <summary>Where a side is certainly better at one value of the first axis, and worse at a later one.</summary>
+    public static IEnumerable<string> Crossovers(SweepModel model, IEnumerable<SweepMetric> metrics) =>
+        from metric in model.Plan.Sides.Count > 1 ? metrics : []
+        from line in model.Points.GroupBy(point => (point.Side, point.Cell / model.Plan.Width))
+        let decided = line.Select(point => (point.Cell, point.Outcome(metric)?.Verdict))
+            .Where(each => each.Verdict is MetricVerdict.Better or MetricVerdict.Worse).ToArray()
+        from step in decided.Zip(decided.Skip(1))
+        where step.First.Verdict != step.Second.Verdict
+        select $"crossover in {metric.Label}: {model.Plan.NameOf(step.First.Cell, line.Key.Side)} is "
+            + $"{CompareText.Word(step.First.Verdict!.Value)} than {model.Plan.Sides[0]}, and at "
+            + $"{model.Plan.ValueOf(step.Second.Cell, 0)} {CompareText.Word(step.Second.Verdict!.Value)}.";
 
     public static IEnumerable<string> Notes(SweepModel model)
     {
-        yield return $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; stored, sent and memory are "
-            + "per byte of the values. predicted: from the design alone, not fitted; its bounds are messages "
-            + "that share frames and rounds without end, and messages that share nothing.";
-        if (Crossover(model) is string crossover)
-        {
-            yield return crossover;
-        }
+        SweepPlan plan = model.Plan;
+        string?[] notes =
+        [
+            (plan.Sides.Count > 1 ? $"ratio = a side / {plan.Sides[0]}"
+                : $"ratio = a row / that of {plan.Axes[0].Option} {plan.Axes[0].Values[0]}")
+            + "; * is certainly better or worse. Values are medians, without runs that prove nothing.",
+            model.Pairs.MaxBy(pair => pair.Pairs)?.IntervalNote,
+            model.Pairs.Max(pair => pair.PairsNeeded) is int needed
+                ? $"some ratios without * look like changes, too; {needed} pairs would decide "
+                    + $"(compare --repeat {needed})." : null,
+            plan.HasSizes ? "stored, sent and memory are per byte of the values. predicted: from the design alone, not "
+                + "fitted; its bounds are messages that share frames and rounds without end, and messages that share "
+                + "nothing." : null,
+            .. plan.HasSizes ? model.Pairs.Select(PredictedCrossover) : [],
 
-        foreach (string caution in CompareText.Cautions([.. model.Cells.Select(cell => cell.Model)]))
-        {
-            yield return caution;
-        }
+            // The pairs of a side alone differ in what is varied, which is no news.
+            .. CompareText.Cautions(
+                [.. model.Pairs.Where(p => plan.Sides.Count > 1 || p.Comparability.Refusals.Count > 0)]),
+            .. Comparability.NotGood(model.AllRuns.Select(run => run.Run)).Select(why => $"caution: {why}"),
+        ];
+        return notes.OfType<string>().Distinct();
     }
 
-    /// <summary>Bounds as people read them: 1.67x, or 6.61x-9.90x.</summary>
+    /// <summary>Bounds as people read them: 1.67x, or 6.61-9.90x.</summary>
     public static string Range(Bounds? bounds)
     {
         if (bounds is not Bounds b)
@@ -67,16 +118,18 @@ internal static class SweepText
         return min == max ? min : $"{min[..^1]}-{max}";
     }
 
-    private static string? Crossover(SweepModel model)
+    private static string List(string[] names) =>
+        names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";
+
+    private static string? PredictedCrossover(ComparisonModel pair)
     {
-        BytePrediction baseline = SweepMetrics.Prediction(model.Cells[0].Model.Baseline[0]);
-        BytePrediction candidate = SweepMetrics.Prediction(model.Cells[0].Model.Candidate[0]);
+        BytePrediction baseline = SweepMetrics.Prediction(pair.Baseline[0]);
+        BytePrediction candidate = SweepMetrics.Prediction(pair.Candidate[0]);
         int?[] from =
-            [candidate.SendsLessPerPutFrom(baseline, b => b.Min),
-                candidate.SendsLessPerPutFrom(baseline, b => b.Max)];
-        return model.ComparesStrategies && model.Runs.All(r => r.Run.Manifest.SystemFacts.IsPredicted)
+            [candidate.SendsLessPerPutFrom(baseline, b => b.Min), candidate.SendsLessPerPutFrom(baseline, b => b.Max)];
+        return baseline.Redundancy != candidate.Redundancy && pair.Runs.All(r => r.Run.Manifest.SystemFacts.IsPredicted)
             && from.Min() is int low && from.Max() is int high
-            ? $"predicted: {model.CandidateLabel} sends less per put from values of {Units.Size(low)} to "
+            ? $"predicted: {pair.CandidateLabel} sends less per put from values of {Units.Size(low)} to "
                 + $"{Units.Size(high)} on, by how much messages share frames."
             : null;
     }

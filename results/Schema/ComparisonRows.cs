@@ -14,14 +14,28 @@ public sealed partial record ComparisonRow(
     [CsvColumn("baseline")] double? Baseline,
     [CsvColumn("candidate")] double? Candidate);
 
+/// <summary>A row of <c>sweep.csv</c>: one metric of one run, and what all runs of its cell and side say.</summary>
 [CsvRecord]
-public sealed partial record PredictionRow(
+public sealed partial record SweepCsvRow(
     [CsvColumn("metric")] string Metric,
-    [CsvColumn("value_bytes")] int ValueBytes,
+    [CsvColumn("value_bytes")] int? ValueBytes,
     [CsvColumn("side")] string Side,
     [CsvColumn("strategy")] string Strategy,
     [CsvColumn("run")] string Run,
     [CsvColumn("measured")] double? Measured,
     [CsvColumn("predicted_least")] double? PredictedMin,
     [CsvColumn("predicted_most")] double? PredictedMax,
-    [CsvColumn("deviation")] double? Deviation);
+    [CsvColumn("deviation")] double? Deviation,
+    [CsvColumn("label")] string Label,
+    [CsvColumn("option_1")] string? FirstOption,
+    [CsvColumn("value_1")] string? FirstValue,
+    [CsvColumn("option_2")] string? SecondOption,
+    [CsvColumn("value_2")] string? SecondValue,
+    [CsvColumn("repeat")] int Repeat,
+    [CsvColumn("verdict")] string Verdict,
+    [CsvColumn("disturbed")] bool IsDisturbed,
+    [CsvColumn("median")] double? Median,
+    [CsvColumn("ratio")] double? Ratio,
+    [CsvColumn("ratio_low")] double? RatioLow,
+    [CsvColumn("ratio_high")] double? RatioHigh,
+    [CsvColumn("change")] string? Change);

@@ -25,7 +25,8 @@ internal static class CompareCommand
             "harness compare results/runs/20261123T101500Z-raft-workloadb-kill2-1a2b "
                 + "results/runs/20261123T101700Z-ecc-workloadb-kill2-3c4d",
             "harness compare --strategies raft,ecc --workload b --kill 2 --repeat 4",
-            "harness compare --strategies raft,ecc --value-size 128,1KiB,16KiB,256KiB",
+            "harness compare --strategies raft,ecc --vary value-size=128,16KiB --vary workload=a,b",
+            "harness compare --side raft --side \"ecc code=5,1\" --vary kill=0,1,2",
             "harness compare --systems raft,ecc,etcd --durability fsync --workload a --kill 1 --repeat 4",
             "harness compare --node-programs old/testbed-node,new/testbed-node --repeat 4 "
                 + "--fail-on \"node-cpu>+10%\"");

@@ -24,7 +24,7 @@ internal static class NodeBuild
     /// Throws <see cref="UsageException"/> when two programs were not compiled alike: that would be most of
     /// what a comparison shows.
     /// </summary>
-    public static void RequireSameKind(string baseline, string candidate)
+    public static void RequireSameKind(string? baseline, string? candidate)
     {
         if (Kind(baseline) is var one && Kind(candidate) is var other && one != other)
         {

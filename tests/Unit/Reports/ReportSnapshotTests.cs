@@ -111,16 +111,14 @@ public sealed partial class ReportSnapshotTests : IDisposable
     [Fact]
     public Task Several_systems()
     {
-        SeveralReport.Write(
-            new SeveralModel([Side("raft", 1)[..1], Side("ecc", 1)[..1], [External(1)]]), _temporary.FullPath,
-            null);
+        SweepTests.Several(_temporary.FullPath, Side("raft", 1)[..1], Side("ecc", 1)[..1], [External(1)]);
         return Files("compare.txt", "index.html");
     }
 
     [Fact]
     public Task Sweep()
     {
-        SweepReport.Write(
+        SweepReport.OfSizes(
             SweepTests.Side("raft")[..2], SweepTests.Side("ecc")[..2], _temporary.FullPath, false);
         return Files("sweep.txt", "sweep.csv", "index.html");
     }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -7,39 +6,64 @@ namespace Testbed.Harness.Runs.Comparing;
 /// <summary>Carries out <c>harness compare</c>.</summary>
 internal static class CompareExecutor
 {
-    private static readonly string[] Sides = ["baseline", "candidate"];
+    /// <summary>After so many runs that prove nothing, a side makes no more in its cell.</summary>
+    private const int MaxVoid = 2;
 
     /// <summary>Compares finished runs, or makes the runs first; returns the exit code.</summary>
-    public static async Task<int> ExecuteAsync(
-        CompareOptions options, IRunView view, CancellationToken cancel)
+    public static Task<int> ExecuteAsync(CompareOptions options, IRunView view, CancellationToken cancel)
     {
-        var (sides, worst) = options.Cells.Count == 0 ? ([options.Baseline, options.Candidate], ExitCodes.Ok)
-            : await MakeCellsAsync(options, view, cancel).ConfigureAwait(false);
-        if (options.Cells.Count > 0 && sides[0].Count == 0)
+        var reruns = new Reruns(view);
+        return ExecuteAsync(
+            options, view, run => reruns.MakeAsync(run, () => RunExecutor.MakeAsync(run, view, cancel)));
+    }
+
+    /// <summary>The same with another way to make a run, for tests.</summary>
+    internal static async Task<int> ExecuteAsync(
+        CompareOptions options, IRunView view, Func<RunOptions, Task<FinishedRun>> make)
+    {
+        var rules = new ComparisonRules { FailOn = options.FailOn };
+        if (options.Plan is not { } plan)
+        {
+            view.Phase("report");
+            var directory = CompareProgress.NewDirectory(options.Run.ResultsRoot);
+            return Say(view, directory, ExitCodes.Ok, ComparisonReport.Write(
+                options.Baseline, options.Candidate, directory, options.Force,
+                summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
+        }
+
+        using var progress = CompareProgress.Open(options);
+        var runs = await MakeRunsAsync(options, plan, progress, view, make).ConfigureAwait(false);
+        var worst = runs.Select(run => run.Run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
+        var goesOn = runs.RemoveAll(run => IsInterrupted(run.Run)) > 0 && progress.Count > 0
+            && CompareProgress.CanGoOn(options);
+        if (goesOn)
+        {
+            view.Note("interrupted; the same command goes on from here");
+        }
+
+        view.Phase("report");
+        if (SweepReport.Write(plan, runs, progress.DirectoryPath, rules, view.Painter) is { } result)
+        {
+            worst = Say(view, progress.DirectoryPath, worst, result);
+        }
+        else
         {
             view.Done("nothing to compare: the runs did not come to their end\n", null);
-            return worst;
         }
 
-        var name = string.Create(
-            CultureInfo.InvariantCulture, $"compare-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}");
-        var directory = Path.Combine(options.Run.ResultsRoot, name);
-        view.Phase("report");
-        if (sides.Count > 2)
+        if (!goesOn)
         {
-            var several = SeveralReport.Write(sides, directory, options.Force, view.Painter);
-            view.Done(several.TextFor(view.Width), several.Refused ? null : directory);
-            return several.Refused ? ExitCodes.Usage : worst;
+            progress.Finish();
         }
 
-        var limits = options.Run.Thresholds;
-        var result = ComparisonReport.Write(sides[0], sides[1], directory, options.Force,
-            options.Strategies.Count > 0 ? null : summary => Held(summary, limits),
-            new ComparisonRules { FailOn = options.FailOn }, view.Painter);
+        return worst;
+    }
+
+    private static int Say(IRunView view, string directory, int worst, ComparisonResult result)
+    {
         view.Done(result.TextFor(view.Width), result.Refused ? null : directory, result.Line);
         return result.Refused ? ExitCodes.Usage
-            : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails))
-                .Aggregate(worst, ExitCodes.Worse);
+            : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails)).Aggregate(worst, ExitCodes.Worse);
     }
 
     /// <summary>A rule that failed decides, whatever the others say.</summary>
@@ -62,47 +86,55 @@ internal static class CompareExecutor
         return ThresholdCheck.Judge(summary, limits.All);
     }
 
+    private static bool IsInterrupted(RunData run) => run.Summary.ExitCode == ExitCodes.Interrupted;
+
     /// <summary>
-    /// Makes the runs of every cell in <see cref="Turns"/>, and returns those of whole rounds by side. One
-    /// that is void ends its cell; one that is invalid or interrupted ends all.
+    /// Makes the runs that are missing, round by round through all cells and there in <see cref="Turns"/>.
+    /// One that is invalid or interrupted ends all; so does one that is void, unless something is varied.
     /// </summary>
-    private static async Task<(IReadOnlyList<IReadOnlyList<string>> Sides, int Worst)> MakeCellsAsync(
-        CompareOptions options, IRunView view, CancellationToken cancel)
+    private static async Task<List<SweepRun>> MakeRunsAsync(
+        CompareOptions options, SweepPlan plan, CompareProgress progress, IRunView view,
+        Func<RunOptions, Task<FinishedRun>> make)
     {
-        List<string>[] sides = [.. options.Strategies.Select(_ => new List<string>())];
-        var (count, worst) = (options.Repeat * sides.Length, ExitCodes.Ok);
-        foreach (var cell in options.Cells)
+        var (cells, sides, runs) = (options.Cells.Count, plan.Sides.Count, new List<SweepRun>());
+        var count = options.Repeat * cells * sides;
+        if (progress.Count > 0)
         {
-            if (options.Cells.Count > 1)
+            view.Note($"goes on with {progress.DirectoryPath}, which has {progress.Count} of {count} runs; "
+                + "remove it to begin anew");
+        }
+
+        for (var i = 0; i < count; i++)
+        {
+            var (round, place) = Math.DivRem(i / sides, cells);
+            var cell = round % 2 == 0 ? place : cells - 1 - place;
+            var side = Turns.SideOf((round * sides) + (i % sides), sides);
+            if (runs.Count(run => (run.Cell, run.Side, run.Counts) == (cell, side, false)) == MaxVoid)
             {
-                view.Note($"values of {cell[0].ValueBytes} bytes");
+                continue;
             }
 
-            for (var i = 0; i < count; i++)
+            var data = progress.Find(cell, side, round) is { } kept ? RunData.Load(kept) : null;
+            if (data is null)
             {
-                var side = Turns.SideOf(i, sides.Length);
-                var run = cell[side] with { Seed = Turns.SeedOfPair(cell[side].Seed, i / sides.Length) };
-                view.Note($"run {i + 1} of {count}: {(sides.Length == 2 ? Sides[side] + ", " : "")}"
-                    + $"{run.ClusterName}, seed {run.Seed}");
-                var result = await RunExecutor.MakeAsync(run, view, cancel).ConfigureAwait(false);
-                view.Note(Standing.Of(result.Summary).Word + ": " + result.Summary.VerdictReason);
-                worst = ExitCodes.Worse(worst, result.Summary.ExitCode);
-                if (result.Summary.ExitCode is not (ExitCodes.Ok or ExitCodes.Missed))
+                var run = options.RunOf(cell, side, Turns.SeedOfPair(
+                    options.Cells[cell][side].SeedGiven ? options.Cells[cell][side].Seed : progress.Seed, round));
+                view.Note($"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.ClusterName}, seed {run.Seed}");
+                var made = await make(run).ConfigureAwait(false);
+                view.Note(Standing.Of(made.Summary).Word + ": " + made.Summary.VerdictReason);
+                if (!IsInterrupted(data = made.Run))
                 {
-                    break;
+                    progress.Add(cell, side, round, made.DirectoryPath);
                 }
-
-                sides[side].Add(result.DirectoryPath);
             }
 
-            var rounds = sides.Min(side => side.Count);
-            sides = [.. sides.Select(side => side[..rounds])];
-            if (worst is ExitCodes.Invalid or ExitCodes.Interrupted)
+            runs.Add(new SweepRun(cell, side, round, data, data.Summary.ExitCode is ExitCodes.Ok or ExitCodes.Missed));
+            if (data.Summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted || (!runs[^1].Counts && cells == 1))
             {
                 break;
             }
         }
 
-        return (sides, worst);
+        return runs;
     }
 }

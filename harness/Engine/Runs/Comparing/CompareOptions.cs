@@ -17,9 +17,15 @@ internal sealed record CompareOptions
     public IReadOnlyList<string> Candidate { get; init; } = [];
 
     /// <summary>
-    /// For each size of values the run of each side, the baseline first; empty: finished runs.
+    /// For each cell of <see cref="Plan"/> the first run of each side, the baseline first; empty: finished runs.
     /// </summary>
     public IReadOnlyList<IReadOnlyList<RunOptions>> Cells { get; init; } = [];
+
+    /// <summary>Null: finished runs.</summary>
+    public SweepPlan? Plan { get; private init; }
+
+    /// <summary>The run of a cell and a side under a seed, which also decides its random faults.</summary>
+    public Func<int, int, ulong, RunOptions> RunOf { get; private init; } = null!;
 
     /// <summary>Says what all runs share, such as thresholds and the results directory.</summary>
     public required RunOptions Run { get; init; }
@@ -36,7 +42,7 @@ internal sealed record CompareOptions
 
     /// <summary>True where the spec asks for runs to be made.</summary>
     public static bool MakesRuns(RunSpec spec) =>
-        spec.Has(CompareFlags.Systems) || spec.Has(CompareFlags.Programs);
+        new Flag[] { CompareFlags.Systems, CompareFlags.Sides, CompareFlags.Programs, CompareFlags.Vary }.Any(spec.Has);
 
     /// <summary>
     /// Of finished runs. The first release took --label, --fail-fast and --no-report beside them, where they
@@ -67,47 +73,126 @@ internal sealed record CompareOptions
     /// </summary>
     public static CompareOptions Of(RunSpec spec, RunContext context)
     {
-        var (programs, sizes) = (spec.Get(CompareFlags.Programs), spec.Get(CompareFlags.Sizes));
-        var systems = spec.Get(CompareFlags.Systems);
-        systems = programs.Count > 0 && systems is [var one] ? [one, one] : systems;
-        ThrowIf(systems.Count < 2,
-            $"--strategies: '{systems[0].Name}' is not two systems such as raft,ecc; see: harness systems",
-            CompareFlags.Systems);
-        ThrowIf(spec.Get(Flags.Cluster) == ClusterKind.Attach,
-            "compare starts fresh clusters; --cluster attach is for run", Flags.Cluster);
-        ThrowIf(systems.Count > 2 && sizes.Count > 1,
-            "several sizes of --value-size are for two systems", CompareFlags.Sizes);
-        ThrowIf(sizes.Count > 1 && spec.Has(CompareFlags.FailOn),
-            "--fail-on is for runs of one --value-size", CompareFlags.FailOn, CompareFlags.Sizes);
-        ThrowIf(systems.Count > 2 && (spec.Has(CompareFlags.FailOn) || programs.Count > 0),
-            "--fail-on and --node-programs are for two sides", CompareFlags.FailOn, CompareFlags.Programs);
-        ThrowIf(programs.Count > 0 && spec.Has(Flags.NodeProgram),
-            "--node-programs names both builds; leave out --node-program", Flags.NodeProgram);
+        var (programs, sides, variations) = (spec.Get(CompareFlags.Programs), SidesOf(spec), VariationsOf(spec));
+        Check(spec, sides, variations);
+        spec = spec.Get(CompareFlags.Sizes) is [var size] ? spec.With(Flags.ValueSize, size, null)
+            : spec.Without(Flags.ValueSize);
+
+        // The first variation changes fastest.
+        var cells = variations.Aggregate<Variation, Variant[][]>([[]], (before, variation) =>
+            [.. from value in variation.Values from cell in before select (Variant[])[.. cell, value]]);
+        SystemDescription SystemOf(Variant[] cell, Variant side) =>
+            cell.Append(side).First(each => each.Spec.Has(Flags.Strategy)).Spec.Get(Flags.Strategy);
+        List<SystemDescription> systems = [.. from cell in cells from side in sides select SystemOf(cell, side)];
         ThrowIf(spec.Has(Flags.NodeProgram) && !systems.Any(system => system.UsesBundledNode)
             && systems.DistinctBy(system => system.Program).Count() > 1,
             "--node-program names one program, and these stores have different ones; name both with "
             + "--node-programs", Flags.NodeProgram);
 
-        List<RunSpec> cells = sizes.Count == 0 ? [spec] : [.. sizes.Select(bytes => spec
-            .With(Flags.ValueSize, bytes).Over(sizes.Count > 1 ? Sweep.DefaultsOf(bytes) : RunSpec.Empty))];
-        List<IReadOnlyList<RunOptions>> runs = [.. cells.Select(cell => systems.Select((system, side) =>
-            RunResolver.Resolve(SideOf(cell, systems, system, programs.ElementAtOrDefault(side)), context))
-            .ToList())];
-        if (programs.Count > 0 && systems.All(system => system.UsesBundledNode)
-            && !spec.Get(CompareFlags.Force))
+        var plan = new SweepPlan(LabelsOf(sides), [.. variations.Select(variation => variation.Axis)]);
+        RunOptions RunOf(int cell, int side, ulong? seed)
         {
-            NodeBuild.RequireSameKind(programs[0], programs[1]);
+            Variant[] variants = [sides[side], .. cells[cell]];
+            var own = variants.Aggregate(spec, (lower, variant) => variant.Over(lower));
+            bool IsSaid(Flag flag) => variants.Any(variant => variant.Spec.Has(flag));
+            ThrowIf(new Flag[] { Flags.Code, Flags.Nodes }.Any(flag => IsSaid(flag) && !own.Has(flag)),
+                $"{plan.NameOf(cell, side)}: the code is for another number of nodes", CompareFlags.Vary);
+            own = variations.Any(each => each.IsOfSizes) ? own.Over(Sweep.DefaultsOf(own.Get(Flags.ValueSize))) : own;
+            own = SideOf(own, systems, SystemOf(cells[cell], sides[side]), flag => sides[side].Spec.Has(flag)
+                || (IsSaid(flag) && systems.All(system => Overrides.Lacked(system).Contains(flag))));
+            own = programs.Count > 0 ? own.With(Flags.NodeProgram, programs[side]) : own;
+            ThrowIf(own.Get(Flags.Cluster) == ClusterKind.Attach,
+                "compare starts fresh clusters; --cluster attach is for run", Flags.Cluster);
+            try
+            {
+                return RunResolver.Resolve(
+                    own.Has(Flags.Seed) && seed is not null ? own.With(Flags.Seed, seed) : own,
+                    context with { Seed = seed ?? context.Seed });
+            }
+            catch (UsageException e) when (spec.Has(CompareFlags.Vary) || spec.Has(CompareFlags.Sides))
+            {
+                throw new UsageException(Origin.Locate([plan.NameOf(cell, side)], e.Message), [.. e.About]);
+            }
         }
 
-        return new CompareOptions { Cells = runs, Run = runs[0][0] };
+        List<IReadOnlyList<RunOptions>> runs =
+            [.. cells.Select((_, cell) => sides.Select((_, side) => RunOf(cell, side, null)).ToList())];
+        var builds = runs.SelectMany(cell => cell).Where(run => run.System.UsesBundledNode)
+            .Select(run => run.NodeProgram).Distinct().ToList();
+        foreach (var build in builds.Skip(1).Where(_ => !spec.Get(CompareFlags.Force)))
+        {
+            NodeBuild.RequireSameKind(builds[0], build);
+        }
+
+        return new CompareOptions
+        {
+            Cells = runs, Run = runs[0][0], Plan = plan, RunOf = (cell, side, seed) => RunOf(cell, side, seed),
+        };
+    }
+
+    private static List<Variant> SidesOf(RunSpec spec)
+    {
+        var systems = spec.Has(CompareFlags.Sides) && !spec.Has(CompareFlags.Systems) ? []
+            : spec.Get(CompareFlags.Systems);
+        List<Variant> sides =
+            [.. systems.Select(system => Variant.Of(Flags.Strategy, system)), .. spec.Get(CompareFlags.Sides)];
+        return spec.Has(CompareFlags.Programs) && sides is [var one] ? [one, one] : sides;
+    }
+
+    private static List<Variation> VariationsOf(RunSpec spec) => spec.Get(CompareFlags.Sizes) is { Count: > 1 } sizes
+        ? [
+            new Variation(new VariedOption(Flags.ValueSize), [.. sizes.Select(b => Variant.Of(Flags.ValueSize, b))]),
+            .. spec.Get(CompareFlags.Vary),
+        ]
+        : [.. spec.Get(CompareFlags.Vary)];
+
+    private static void Check(RunSpec spec, List<Variant> sides, List<Variation> variations)
+    {
+        var hasPrograms = spec.Has(CompareFlags.Programs);
+        ThrowIf(sides.Count < 2 && variations.Count == 0, spec.Has(CompareFlags.Sides)
+            ? "--side is one side; give another, or --vary"
+            : $"--strategies: '{sides[0].Spec.Get(Flags.Strategy).Name}' is not two systems such as raft,ecc; see: "
+                + "harness systems", CompareFlags.Systems, CompareFlags.Sides);
+        ThrowIf(variations.Count > 2,
+            "at most two options can vary, a list of --value-size included", CompareFlags.Vary);
+        ThrowIf(variations.Count > 0 && spec.Has(CompareFlags.FailOn), spec.Has(CompareFlags.Vary)
+            ? "--fail-on is for two sides without --vary" : "--fail-on is for runs of one --value-size",
+            CompareFlags.FailOn, CompareFlags.Sizes);
+        ThrowIf(sides.Count > 2 && (spec.Has(CompareFlags.FailOn) || hasPrograms),
+            "--fail-on and --node-programs are for two sides", CompareFlags.FailOn, CompareFlags.Programs);
+        ThrowIf(hasPrograms && spec.Has(Flags.NodeProgram),
+            "--node-programs names both builds; leave out --node-program", Flags.NodeProgram);
+
+        // Of two that set an option one would win in silence, and the labels would lie.
+        var hasSides = spec.Has(CompareFlags.Systems) || spec.Has(CompareFlags.Sides);
+        IEnumerable<VariedOption> OptionsOf(IEnumerable<Variant> all) =>
+            all.SelectMany(variant => variant.Settings).Select(setting => setting.Option).Distinct();
+        var twice = variations.SelectMany(variation => OptionsOf(variation.Values))
+            .Concat(hasSides ? OptionsOf(sides) : []).Concat(hasPrograms ? [new VariedOption(Flags.NodeProgram)] : [])
+            .CountBy(option => option).Where(option => option.Value > 1).Select(option => option.Key)
+            .Concat(spec.Get(CompareFlags.Vary).Select(variation => variation.Option)
+                .Where(option => !option.Flag.AddsUp && spec.OriginOf(option.Flag)?.Kind == OriginKind.Given))
+            .FirstOrDefault();
+        ThrowIf(twice is not null, $"{twice?.Name} is set in two places; keep one of them", CompareFlags.Vary);
+    }
+
+    /// <summary>The shortest names that tell the sides apart.</summary>
+    private static string[] LabelsOf(List<Variant> sides)
+    {
+        string[] Labels(Func<SystemDescription, string> name) =>
+            [.. sides.Select(side => side.Label(name(side.Spec.Get(Flags.Strategy))))];
+        var titles = Labels(system => system.Facts.Title);
+        return Array.Find([titles, Labels(system => system.Name)], labels => labels.Distinct().Count() == sides.Count)
+            ?? (sides.Count == 2 ? ["baseline", "candidate"] : [.. titles.Select((title, i) => $"{title} {i + 1}")]);
     }
 
     /// <summary>
     /// One side: it gets the options that are its own. Where durability or size were left open, it gets what
     /// all sides can do, or the metrics would compare something else.
     /// </summary>
+    /// <param name="stays">True for an option that can be meant for no other side, and is refused if need be.</param>
     private static RunSpec SideOf(
-        RunSpec spec, IReadOnlyList<SystemDescription> all, SystemDescription system, string? program)
+        RunSpec spec, IReadOnlyList<SystemDescription> all, SystemDescription system, Func<Flag, bool> stays)
     {
         var started = all.Where(each => each.MaxNodes > 0).DefaultIfEmpty(system);
         var nodes = spec.Find(Flags.Code)?.Nodes ?? Math.Max(
@@ -123,15 +208,15 @@ internal sealed record CompareOptions
                 Enum.GetValues<Durability>(),
                 level => all.All(each => each.DurabilityLevels.Contains(level)));
             ThrowIf(levels.Length == 0, "there is no level of durability that all of them know: "
-                + string.Join("; ", all.Select(each => $"{each.Name} knows {RunRules.LevelsOf(each)}")));
+                + string.Join("; ", all.Select(each => $"{each.Name} knows {RunRules.LevelsOf(each)}").Distinct()));
             spec = levels[0] == system.DefaultDurability ? spec : spec.With(Flags.Level, levels[0]);
         }
 
         // Between external stores nothing is dropped, so that what neither has is refused.
         if (all.Any(each => each.UsesBundledNode))
         {
-            spec = spec.Without(
-                [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]]);
+            Flag[] lacked = [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]];
+            spec = spec.Without([.. lacked.Where(flag => !stays(flag))]);
         }
 
         if (system.MaxNodes == 0 && all.Any(each => each.MaxNodes > 0))
@@ -139,73 +224,6 @@ internal sealed record CompareOptions
             spec = spec.Without(Flags.Nodes, Flags.BasePort);
         }
 
-        spec = spec.With(Flags.Strategy, system);
-        return program is null ? spec : spec.With(Flags.NodeProgram, program);
+        return spec.With(Flags.Strategy, system);
     }
-}
-
-/// <summary>The options that only <c>compare</c> has.</summary>
-internal static class CompareFlags
-{
-    public static readonly Flag<IReadOnlyList<SystemDescription>> Systems = new(
-        "--strategies",
-        Forms.Store.List("A,B,...") with
-        {
-            Words =
-            [
-                .. from one in Forms.StoreNames
-                   from other in Forms.StoreNames
-                   orderby one == other
-                   select $"{one},{other}",
-            ],
-        },
-        "Makes the runs now, with these systems in turn; more than two give one table against the first. With "
-        + "--node-programs one is enough.")
-    { Alias = "--systems", Default = [KnownSystems.Default] };
-
-    public static readonly Flag<IReadOnlyList<string>> Programs = new(
-        "--node-programs",
-        Forms.ExistingFile("").List("A,B") with
-        {
-            Read = (text, directory) => text.Split(',').Length == 2
-                ? Forms.ExistingFile("").List("").Read(text, directory)
-                : throw Forms.Wrong(text, "is not two paths with a comma between"),
-        },
-        "Makes the runs now, with these two builds of the nodes' program, interleaved.")
-    { Default = [] };
-
-    public static readonly Flag<int> Repeat = new(
-        "--repeat", Forms.Number(1, 100), "Runs per side when they are made now; take 4 for verdicts.")
-    { Default = 1 };
-
-    public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
-        "--fail-on", Forms.Of("RULE", Rule).Many(),
-        "Exit code 1 when a metric changed so much, 3 when that is not certain, such as \"read-p99>+20%\" or "
-        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)} and those of "
-        + "compare.csv; repeatable.")
-    { AddsUp = true, Default = [] };
-
-    public static readonly Flag<bool> Force =
-        new("--force", Forms.Switch, "Compares even across durability levels, node builds or workloads.");
-
-    public static readonly Flag<IReadOnlyList<long>> Sizes = new(
-        Flags.ValueSize.Name, Forms.Sizes(Flags.MaxValueBytes, Sweep.MaxSizes),
-        "Size of a record's value [default: 1KiB]. Several make a sweep: a pair of runs for each, charted "
-        + $"against what the design predicts; with {Sweep.Defaults} by default.")
-    { Default = [], Section = Flags.OfWorkload };
-
-    /// <summary>Stands in place of <see cref="Flags.Cluster"/>, whose attach is refused.</summary>
-    public static readonly Flag Cluster = Flags.Cluster with
-    {
-        Help = "What the nodes run in: child processes, containers, or Pods of a Kubernetes.",
-        Typed = Flags.Cluster.Typed with { Placeholder = "process|docker|kubernetes", Words = [] },
-    };
-
-    public static Flag[] All => [Systems, Programs, Repeat, FailOn, Force];
-
-    private static FailRule Rule(string text) => FailRule.Parse(text) is not { } rule
-        ? throw Forms.Wrong(text, "is not a metric with a change such as read-p99>+20% or goodput<-5%")
-        : ComparisonReport.HasMetric(rule) ? rule
-        : throw new FormatException($"there is no metric '{rule.Metric}'; the deciding ones are "
-            + string.Join(", ", ComparisonReport.MetricNames));
 }

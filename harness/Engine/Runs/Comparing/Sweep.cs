@@ -9,8 +9,6 @@ namespace Testbed.Harness.Runs.Comparing;
 /// </summary>
 internal static class Sweep
 {
-    public const int MaxSizes = 16;
-
     public const string Defaults =
         "workload a, 10s measured after 3s, as many records as make 256MiB (64 to 300000), and "
         + "2000 operations/s or as many as move 32MiB/s";

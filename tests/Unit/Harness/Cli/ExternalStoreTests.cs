@@ -39,6 +39,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--results"] = ("there", ""),
         ["--label"] = ("l", ""), ["--limit"] = ("failed<1%", ""), ["--limits"] = ("limits", ""),
         ["--max-read-p99"] = ("1s", ""), ["--max-write-p99"] = ("1s", ""), ["--min-goodput"] = ("1", ""),
+        ["--side"] = ("etcd", ""), ["--vary"] = ("rate=5,6", ""),
         ["--junit"] = ("j.xml", ""), ["--options"] = ("options", ""), ["--plant"] = ("FollowerRead", ""),
         ["--test-lying-node"] = ("1", ""), ["--node-programs"] = ("new,new", ""), ["--repeat"] = ("2", ""),
         ["--fail-on"] = ("goodput<-5%", ""), ["--promises"] = ("converges", ""), ["--tries"] = ("9", ""), ["--budget"] = ("9m", ""),
@@ -168,7 +169,8 @@ public sealed class ExternalStoreTests : IDisposable
                 .Where(p => p.Name is not ("Spec" or "Argv" or "Arguments" or "Notes" or "Settings"))
                 .Select(property => property.GetValue(run)),
             run.System.Program, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
-            subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count)
+            subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
+                _cli.Comparison.Strategies.Count)
                 : null,
             subcommand == "shrink" ? (_cli.Shrunk!.Tries, _cli.Shrunk.BudgetNanos) : null,
         ];

@@ -1,5 +1,6 @@
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Reports;
 
@@ -11,10 +12,9 @@ public sealed class SeveralTextTests
     [Fact]
     public void A_run_with_wrong_answers_is_named_above_the_metrics()
     {
-        SeveralModel model = new([Runs("raft"), Runs("ecc"), Runs("store", VerdictKind.Invalid)]);
-
         Assert.StartsWith(
-            "A RUN IS INVALID  ", PlainWriter.Write(SeveralDocument.Of(model)), StringComparison.Ordinal);
+            "A RUN IS INVALID  ", Text(Runs("raft"), Runs("ecc"), Runs("store", VerdictKind.Invalid)),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -25,8 +25,14 @@ public sealed class SeveralTextTests
 
         Assert.Contains(
             "\ncaution: the number of nodes differs: 5 / 7\n",
-            PlainWriter.Write(SeveralDocument.Of(new SeveralModel([Runs("raft"), larger, Runs("store")]))),
+            Text(Runs("raft"), larger, Runs("store")),
             StringComparison.Ordinal);
+    }
+
+    private static string Text(params RunData[][] sides)
+    {
+        using ScratchDirectory directory = new();
+        return SweepTests.Several(directory.FullPath, sides);
     }
 
     private static RunData[] Runs(string system, VerdictKind verdict = VerdictKind.Valid)

@@ -17,7 +17,7 @@ public sealed class SweepTests : IDisposable
     public void A_sweep_gives_two_pictures_its_tables_one_page_and_a_comparison_of_each_size()
     {
         ComparisonResult result =
-            SweepReport.Write(Side("raft"), Side("ecc"), directory, false, new PngRenderer());
+            SweepReport.OfSizes(Side("raft"), Side("ecc"), directory, false, new PngRenderer());
 
         Assert.False(result.Refused);
         Assert.Equal(["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep.csv", "sweep.txt"],
@@ -56,43 +56,41 @@ public sealed class SweepTests : IDisposable
     public void Measured_values_stand_beside_what_the_design_predicts_for_their_cluster_and_size()
     {
         SweepModel model = Model(Side("raft"), Side("ecc"));
-        SweepRow stored = model.Find(SweepMetrics.StoredTotal, 1024)!;
-        Assert.Equal(5.5, stored.Baseline.Measured!.Value, 9);
-        Assert.Equal(Prediction("raft").StoredTotal(1024) / 1024, stored.Baseline.Predicted!.Value.Min, 9);
-        Assert.Equal(5.5 / stored.Baseline.Predicted.Value.Min - 1, stored.Baseline.Deviation!.Value, 9);
-        Assert.Equal(2.2 / 5.5, stored.Ratio!.Value, 9);
+        (SweepPoint raft, SweepPoint ecc) = (model[1, 0], model[1, 1]);
+        SweepMetric stored = SweepMetrics.StoredTotal;
+        Assert.Equal(5.5, raft.Median(stored)!.Value, 9);
+        Assert.Equal(Prediction("raft").StoredTotal(1024) / 1024, raft.Predicted(stored)!.Value.Min, 9);
+        Assert.Equal((5.5 / raft.Predicted(stored)!.Value.Min) - 1, raft.Deviation(stored)!.Value, 9);
+        Assert.Equal(2.2 / 5.5, ecc.Outcome(stored)!.Ratio!.Value, 9);
 
         // Halfway between the bounds: no deviation.
-        SweepRow put = model.Find(SweepMetrics.SentPerPut, 128)!;
         Bounds bounds = Prediction("ecc").Put(128).Total * (1 / 128.0);
-        Assert.Equal((bounds.Min + bounds.Max) / 2, put.Candidate.Measured!.Value, 3);
-        Assert.Equal(0.0, put.Candidate.Deviation!.Value);
+        Assert.Equal((bounds.Min + bounds.Max) / 2, model[0, 1].Median(SweepMetrics.SentPerPut)!.Value, 3);
+        Assert.Equal(0.0, model[0, 1].Deviation(SweepMetrics.SentPerPut)!.Value);
 
         // 100 MB of stores and 7 MB of log over 20 MB of values; ECC has no log.
-        SweepRow charged = model.Find(SweepMetrics.StoredAndLog, 1024)!;
-        Assert.Equal(5.5 + 0.35, charged.Baseline.Measured!.Value, 9);
-        Assert.Equal(2.2, charged.Candidate.Measured!.Value, 9);
-        Assert.Equal(5.75, model.Find(SweepMetrics.Heap, 1024)!.Baseline.Measured!.Value, 9);
-        Assert.Equal(7, model.Find(SweepMetrics.Rss, 1024)!.Baseline.Measured!.Value, 9);
+        Assert.Equal(5.5 + 0.35, raft.Median(SweepMetrics.StoredAndLog)!.Value, 9);
+        Assert.Equal(2.2, ecc.Median(SweepMetrics.StoredAndLog)!.Value, 9);
+        Assert.Equal(5.75, raft.Median(SweepMetrics.Heap)!.Value, 9);
+        Assert.Equal(7, raft.Median(SweepMetrics.Rss)!.Value, 9);
 
         // Nothing is predicted for CPU time.
-        Assert.All(model.Of(SweepMetrics.Cpu),
-            r => Assert.True(r.Baseline is { Measured: not null, Predicted: null }));
+        SweepMetric cpu = model.Find("cpu_us_per_op")!;
+        Assert.All(model.Points, point => Assert.True(point.Median(cpu) is not null && point.Predicted(cpu) is null));
     }
 
     [Fact]
     public void The_mixed_prediction_follows_the_operations_that_were_made()
     {
         SweepModel model = Model(Side("raft"), Side("ecc"));
-        SweepRow row = model.Rows.Single(r => r.Metric.Key == "sent_per_op" && r.ValueBytes == 1024);
         BytePrediction ecc = Prediction("ecc");
-        double puts = model.Cells[1].Model.Candidate[0].Total.Where(o => o.Operation == "update")
+        double puts = model[1, 1].Counted.First().Total.Where(o => o.Operation == "update")
             .Sum(o => o.Ok + o.Unknown);
-        double gets = model.Cells[1].Model.Candidate[0].Total.Where(o => o.Operation == "read")
+        double gets = model[1, 1].Counted.First().Total.Where(o => o.Operation == "read")
             .Sum(o => o.Ok + o.Unknown);
         double wanted = ((puts * ecc.Put(1024).Total.Min) + (gets * ecc.Get(1024).Total.Min))
             / (puts + gets) / 1024;
-        Assert.Equal(wanted, row.Candidate.Predicted!.Value.Min, 9);
+        Assert.Equal(wanted, model[1, 1].Predicted(model.Find("sent_per_op")!)!.Value.Min, 9);
     }
 
     [Fact]
@@ -102,10 +100,11 @@ public sealed class SweepTests : IDisposable
         CsvRows.Write(Path.Combine(directory, "sweep.csv"), SweepDocument.Rows(model));
         string[] lines = File.ReadAllLines(Path.Combine(directory, "sweep.csv"));
         Assert.Equal(
-            "metric,value_bytes,side,strategy,run,measured,predicted_least,predicted_most,deviation",
+            "metric,value_bytes,side,strategy,run,measured,predicted_least,predicted_most,deviation,"
+            + "label,option_1,value_1,option_2,value_2,repeat,verdict,disturbed,median,ratio,ratio_low,ratio_high,change",
             lines[0]);
         Assert.Equal(model.Metrics.Count * Sizes.Length * 4, lines.Length - 1);
-        Assert.All(lines, l => Assert.Equal(8, l.Count(c => c == ',')));
+        Assert.All(lines, l => Assert.Equal(21, l.Count(c => c == ',')));
         string[] put = lines.First(
             l => l.StartsWith("sent_per_put,1024,candidate,ecc", StringComparison.Ordinal)).Split(',');
         Assert.Equal(Prediction("ecc").Put(1024).Total.Min
@@ -121,7 +120,7 @@ public sealed class SweepTests : IDisposable
             Assert.Equal("div", XElement.Parse(svg).Name.LocalName);
             Assert.DoesNotContain("NaN", svg, StringComparison.Ordinal);
             Assert.DoesNotContain("Infinity", svg, StringComparison.Ordinal);
-            Assert.Contains("stroke-dasharray", svg, StringComparison.Ordinal);
+            Assert.Equal(chart.Name == "sweep-bytes", svg.Contains("stroke-dasharray", StringComparison.Ordinal));
             Assert.All(chart.Panels, p => Assert.True(p.Empty is null, $"{p.Title}: {p.Empty}"));
             Assert.True(chart.Panels.Sum(p => p.Marks.OfType<LineMark>().Count(m => m.DotRadius > 0)) >= 8);
             Assert.True(PngRenderer.Render(chart).Length > 10_000);
@@ -140,7 +139,7 @@ public sealed class SweepTests : IDisposable
     }
 
     [Fact]
-    public void Runs_that_measured_nothing_are_drawn_as_such()
+    public void What_no_run_measured_has_no_panel()
     {
         RunData[] nothing = [.. Sizes.Select(s => Sized(FakeRun.Nothing(), s))];
         SweepModel model = Model(nothing, nothing);
@@ -148,7 +147,7 @@ public sealed class SweepTests : IDisposable
         foreach (Chart chart in SweepCharts.All(model))
         {
             Assert.DoesNotContain("NaN", SvgRenderer.Render(chart), StringComparison.Ordinal);
-            Assert.Contains(chart.Panels, p => p.Empty is not null);
+            Assert.All(chart.Panels, p => Assert.Contains(p.Marks.OfType<LineMark>(), m => m.Ys.Any(double.IsFinite)));
         }
     }
 
@@ -177,12 +176,12 @@ public sealed class SweepTests : IDisposable
     {
         RunData[] fsync =
             [.. Side("ecc").Select(r => r with { Manifest = r.Manifest with { Durability = "fsync" } })];
-        ComparisonResult refused = SweepReport.Write(
+        ComparisonResult refused = SweepReport.OfSizes(
             Side("raft"), fsync, Path.Combine(directory, "r"), force: false);
         Assert.True(refused.Refused);
         Assert.Contains("durability level", refused.Text, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(directory, "r")));
-        Assert.False(SweepReport.Write(Side("raft"), fsync, Path.Combine(directory, "f"), force: true).Refused);
+        Assert.False(SweepReport.OfSizes(Side("raft"), fsync, Path.Combine(directory, "f"), force: true).Refused);
     }
 
     [Theory]
@@ -244,11 +243,12 @@ public sealed class SweepTests : IDisposable
         new() { Redundancy = strategy == "ecc" ? Redundancy.ErasureCoding : Redundancy.Replication, Nodes = 5,
             DataElements = strategy == "ecc" ? 3 : 1 };
 
-    internal static SweepModel Model(
-        IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate) => new(
-        SweepReport.Sizes(baseline, candidate).Select(s => new SweepCell(s, new ComparisonModel(
-            Of(baseline, s), Of(candidate, s), new ComparisonRules()))));
+    internal static SweepModel Model(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate) =>
+        SweepReport.ModelOf(baseline, candidate);
 
-    private static RunData[] Of(IReadOnlyList<RunData> runs, int size) =>
-        [.. runs.Where(r => BytePrediction.ValueBytes(r.Manifest) == size)];
+    /// <summary>Sides alone, each with its runs.</summary>
+    internal static string Several(string directory, params RunData[][] sides) => SweepReport.Write(
+        new SweepPlan([.. sides.Select(side => side[0].Manifest.SystemFacts.Title)], []),
+        [.. sides.SelectMany((runs, side) => runs.Select((run, round) => new SweepRun(0, side, round, run, true)))],
+        directory, new ComparisonRules())!.Text;
 }

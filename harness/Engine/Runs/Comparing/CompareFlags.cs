@@ -1,0 +1,86 @@
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Reports;
+
+namespace Testbed.Harness.Runs.Comparing;
+
+/// <summary>The options that only <c>compare</c> has.</summary>
+internal static class CompareFlags
+{
+    public static readonly Flag<IReadOnlyList<SystemDescription>> Systems = new(
+        "--strategies",
+        Forms.Store.List("A,B,...") with
+        {
+            Words =
+            [
+                .. from one in Forms.StoreNames
+                   from other in Forms.StoreNames
+                   orderby one == other
+                   select $"{one},{other}",
+            ],
+        },
+        "Makes the runs now, with these systems in turn; more than two give one table against the first. With "
+        + "--node-programs or --vary one is enough.")
+    { Alias = "--systems", Default = [KnownSystems.Default] };
+
+    public static readonly Flag<IReadOnlyList<Variant>> Sides = new(
+        "--side",
+        new ValueForm<Variant>(
+            "STORE [OPTION=VALUE ...]",
+            (text, directory) => Variant.Read(new VariedOption(Flags.Strategy), text, directory),
+            side => [side.Text]).Many(),
+        "A further side, with options of its own, such as \"ecc code=5,1\"; repeatable.")
+    { Default = [] };
+
+    public static readonly Flag<IReadOnlyList<Variation>> Vary = new(
+        "--vary", new ValueForm<Variation>("OPTION=A,B,...", Variation.Read, each => [each.ToString()]).Many(),
+        "Runs every side with each value of an option of run, such as kill=0,1,2; once or twice. Values with "
+        + "commas have ; between them.")
+    { Default = [] };
+
+    public static readonly Flag<IReadOnlyList<string>> Programs = new(
+        "--node-programs",
+        Forms.ExistingFile("").List("A,B") with
+        {
+            Read = (text, directory) => text.Split(',').Length == 2
+                ? Forms.ExistingFile("").List("").Read(text, directory)
+                : throw Forms.Wrong(text, "is not two paths with a comma between"),
+        },
+        "Makes the runs now, with these two builds of the nodes' program, interleaved.")
+    { Default = [] };
+
+    public static readonly Flag<int> Repeat = new(
+        "--repeat", Forms.Number(1, 100), "Runs per side when they are made now; take 4 for verdicts.")
+    { Default = 1 };
+
+    public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
+        "--fail-on", Forms.Of("RULE", Rule).Many(),
+        "Exit code 1 when a metric changed so much, 3 when that is not certain, such as \"read-p99>+20%\" or "
+        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)} and those of "
+        + "compare.csv; repeatable.")
+    { AddsUp = true, Default = [] };
+
+    public static readonly Flag<bool> Force =
+        new("--force", Forms.Switch, "Compares even across durability levels, node builds or workloads.");
+
+    public static readonly Flag<IReadOnlyList<long>> Sizes = new(
+        Flags.ValueSize.Name, Forms.Sizes(Flags.MaxValueBytes, Variation.MaxValues),
+        "Size of a record's value [default: 1KiB]. Several are short for --vary, charted "
+        + $"against what the design predicts; with {Sweep.Defaults} by default.")
+    { Default = [], Section = Flags.OfWorkload };
+
+    /// <summary>Stands in place of <see cref="Flags.Cluster"/>, whose attach is refused.</summary>
+    public static readonly Flag Cluster = Flags.Cluster with
+    {
+        Help = "What the nodes run in: child processes, containers, or Pods of a Kubernetes.",
+        Typed = Flags.Cluster.Typed with { Placeholder = "process|docker|kubernetes", Words = [] },
+    };
+
+    public static Flag[] All => [Systems, Sides, Vary, Programs, Repeat, FailOn, Force];
+
+    private static FailRule Rule(string text) => FailRule.Parse(text) is not { } rule
+        ? throw Forms.Wrong(text, "is not a metric with a change such as read-p99>+20% or goodput<-5%")
+        : ComparisonReport.HasMetric(rule) ? rule
+        : throw new FormatException($"there is no metric '{rule.Metric}'; the deciding ones are "
+            + string.Join(", ", ComparisonReport.MetricNames));
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+using Testbed.Faults;
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Comparing;
+
+/// <summary>
+/// The runs that a comparison has made, in a file of its directory that stays while it is not done. The first
+/// line is a hash of all that decides what the runs measure, and the first seed; each other one names a run.
+/// The file is locked, so no two commands go on with the same comparison.
+/// </summary>
+internal sealed partial class CompareProgress : IDisposable
+{
+    public const string FileName = "progress.txt";
+
+    private readonly FileStream _file;
+    private readonly Dictionary<string, string> _runs = [];
+    private readonly DiskGuard _disk = new();
+
+    private CompareProgress(FileStream file, ulong seed) => (_file, Seed) = (file, seed);
+
+    public string DirectoryPath => Path.GetDirectoryName(_file.Name)!;
+
+    public ulong Seed { get; }
+
+    public int Count => _runs.Count;
+
+    /// <summary>A directory under the root that no comparison has.</summary>
+    public static string NewDirectory(string root) => Enumerable.Range(0, int.MaxValue)
+        .Select(later => Path.Combine(root, string.Create(
+            CultureInfo.InvariantCulture, $"compare-{DateTime.UtcNow.AddSeconds(later):yyyyMMdd'T'HHmmss'Z'}")))
+        .First(path => !Path.Exists(path));
+
+    /// <summary>False where nodes run from a named image: by the next time it may be another.</summary>
+    public static bool CanGoOn(CompareOptions options) => !options.Cells.SelectMany(cell => cell).Any(run =>
+        run.Kind == ClusterKind.Kubernetes
+        || (run.Kind == ClusterKind.Docker && (run.NodeImage ?? run.System.Image) is not null));
+
+    /// <summary>That of the newest such comparison that is not done, or else a new one.</summary>
+    public static CompareProgress Open(CompareOptions options) => ResultsException.Guard(options.Run.ResultsRoot, () =>
+    {
+        var root = Directory.CreateDirectory(options.Run.ResultsRoot).FullName;
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(
+            string.Join('\n', options.Cells.SelectMany(cell => cell.SelectMany(Identity).Append(""))))));
+        if (CanGoOn(options) && Directory.EnumerateDirectories(root, "compare-*").OrderDescending(StringComparer.Ordinal)
+            .Select(directory => new DiskGuard().Try(() => Earlier(Path.Combine(directory, FileName), hash)))
+            .FirstOrDefault(found => found is not null) is { } earlier)
+        {
+            return earlier;
+        }
+
+        var path = Path.Combine(Directory.CreateDirectory(NewDirectory(root)).FullName, FileName);
+        var progress = new CompareProgress(Locked(path, FileMode.CreateNew), options.Run.Seed);
+        progress.Write($"{hash} {progress.Seed}");
+        return progress;
+    });
+
+    /// <summary>The directory of a run that was made; null: none.</summary>
+    public string? Find(int cell, int side, int round) => _runs.GetValueOrDefault($"{cell},{side},{round}");
+
+    public void Add(int cell, int side, int round, string directory)
+    {
+        _runs[$"{cell},{side},{round}"] = directory;
+
+        // The line break comes first, so that a torn line does not spoil the next.
+        Write($"\n{cell},{side},{round} {Path.GetFileName(directory)}");
+    }
+
+    /// <summary>Nothing is left to do: the same command makes new runs.</summary>
+    public void Finish()
+    {
+        _file.Dispose();
+        _disk.Try(() => File.Delete(_file.Name));
+        _disk.Try(() => Directory.Delete(DirectoryPath, recursive: false));
+    }
+
+    public void Dispose()
+    {
+        _file.Dispose();
+        if (Count == 0)
+        {
+            Finish();
+        }
+    }
+
+    private static FileStream Locked(string path, FileMode mode) =>
+        new(path, mode, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+
+    private static CompareProgress? Earlier(string path, string hash)
+    {
+        if (!File.Exists(path))
+        {
+            return null;
+        }
+
+        var file = Locked(path, FileMode.Open);
+        using var reader = new StreamReader(file, leaveOpen: true);
+        string[][] lines = [.. reader.ReadToEnd().Split('\n').Select(line => line.Trim().Split(' '))];
+        if (lines[0] is not [var known, var number] || known != hash
+            || !ulong.TryParse(number, CultureInfo.InvariantCulture, out var seed))
+        {
+            file.Dispose();
+            return null;
+        }
+
+        var progress = new CompareProgress(file, seed);
+        foreach (var line in lines.Skip(1).Where(line => line.Length == 2))
+        {
+            var run = Path.Combine(Path.GetDirectoryName(progress.DirectoryPath)!, line[1]);
+            if (File.Exists(Path.Combine(run, "summary.json")))
+            {
+                progress._runs[line[0]] = run;
+            }
+        }
+
+        return progress;
+    }
+
+    /// <summary>Options with what their files say, environment, machine and programs.</summary>
+    private static IEnumerable<string> Identity(RunOptions run)
+    {
+        var here = Path.GetDirectoryName(run.System.SourceFile) ?? "";
+        string?[] programs =
+        [
+            Path.Combine(AppContext.BaseDirectory, "Testbed.Engine.dll"), run.UpgradeTo,
+            run.System.Program ?? run.NodeProgram ?? Path.Combine(NodeProgram.DirectoryOf("node"), "testbed-node.dll"),
+            .. Paths().Matches(run.System.SourceText ?? "")
+                .Select(path => Path.Combine(here, path.Groups["path"].Value)),
+        ];
+        return
+        [
+            .. run.Arguments, run.System.SourceText ?? "", Environment.MachineName,
+            .. run.Thresholds.All.Select(limit => limit.Text),
+            .. WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec.Properties.Concat(RunEnvironment.Of(run))
+                .Select(pair => $"{pair.Key}={pair.Value}"),
+            .. from program in programs
+               where File.Exists(program)
+               let target = File.ResolveLinkTarget(program, returnFinalTarget: true)?.FullName ?? program
+               from file in Directory.EnumerateFiles(Path.GetDirectoryName(Path.GetFullPath(target))!, "*.dll")
+                   .Order(StringComparer.Ordinal).Append(target)
+               select $"{file} {File.GetLastWriteTimeUtc(file).Ticks}",
+        ];
+    }
+
+    private void Write(string text) => _disk.Try(() => _file.Write(Encoding.UTF8.GetBytes(text)));
+
+    /// <summary>Words of a description that may name a file, such as the script that a program runs.</summary>
+    [GeneratedRegex("""(\{here\}/)?(?<path>[^\s"'{}\\]+)""", RegexOptions.ExplicitCapture)]
+    private static partial Regex Paths();
+}

@@ -1,0 +1,237 @@
+using Testbed.Harness;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Comparing;
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Tests.Unit.Reports;
+
+namespace Testbed.Tests.Unit.Cli;
+
+/// <summary><c>compare --vary</c> and <c>--side</c>, from the command line to the report, with runs made up.</summary>
+public sealed class VaryTests : IDisposable
+{
+    private static readonly string[] Grid = ["--strategies", "raft,ecc", "--vary", "rate=100,200", "--repeat", "3"];
+
+    private readonly CliRun _cli = new();
+    private readonly List<RunOptions> _made = [];
+    private readonly View _view = new();
+
+    private string Results => Path.Combine(_cli.DirectoryPath, "results", "runs");
+
+    public void Dispose() => _cli.Dispose();
+
+    [Fact]
+    public async Task Every_side_runs_in_every_cell_with_the_options_that_are_its_own()
+    {
+        var options = await OptionsAsync(
+            "--side", "raft kill-role=leader", "--side", "ecc code=5,1", "--side", "ecc as=coded",
+            "--vary", "kill=0,2", "--vary", "durability=memory,fsync", "--rate", "50");
+
+        Assert.Equal(["Raft kill-role=leader", "ECC (5,1)", "coded"], options.Plan!.Sides);
+        Assert.Equal(
+            [
+                "--rate 50 --kill 0 --durability memory --strategy raft",
+                "--rate 50 --kill-role leader --kill 2 --durability memory --strategy raft",
+                "--rate 50 --kill 0 --durability fsync --strategy raft",
+                "--rate 50 --kill-role leader --kill 2 --durability fsync --strategy raft",
+            ],
+            options.Cells.Select(cell => cell[0].Spec.OfRun.ToString()));
+        Assert.All(options.Cells, cell => Assert.Equal([1, 3], cell.Skip(1).Select(run => run.DataElements)));
+    }
+
+    [Fact]
+    public async Task Values_may_hold_commas_several_faults_properties_or_nothing()
+    {
+        var codes = await OptionsAsync("--strategies", "raft,ecc", "--vary", "code=5,1;7,4");
+        Assert.Equal(["raft (5 nodes)", "ecc (5,1)", "raft (7 nodes)", "ecc (7,4)"],
+            codes.Cells.SelectMany(cell => cell).Select(run => run.ClusterName));
+
+        var faults = await OptionsAsync(
+            "--vary", "fault=none;partition:n0,n1@1s for 2s;kill:n1@1s fault=pause:n2@2s as=both");
+        Assert.Equal(["", "partition:n0,n1@1s for 2s", "kill:n1@1s + pause:n2@2s"],
+            faults.Cells.Select(cell => string.Join(" + ", cell[0].Faults.Faults)));
+        Assert.Equal(["none", "partition:n0,n1@1s for 2s", "both"], faults.Plan!.Axes[0].Values);
+
+        var properties = await OptionsAsync(
+            "--vary", "p.requestdistribution=uniform,latest", "-p", "zeropadding=9",
+            "-p", "requestdistribution=zipfian");
+        Assert.Equal([("uniform", "9"), ("latest", "9")], properties.Cells.Select(
+            cell => (cell[0].Properties["requestdistribution"], cell[0].Properties["zeropadding"])));
+    }
+
+    [Fact]
+    public async Task Sizes_get_the_defaults_of_a_sweep_unless_a_value_says_otherwise()
+    {
+        var options = await OptionsAsync("--strategies", "raft,ecc", "--vary", "value-size=256KiB rate=7,128");
+
+        Assert.Equal([128L, 256L << 10], options.Plan!.Axes[0].Sizes);
+        Assert.Equal([(300_000L, 2000.0), (1024L, 7.0)],
+            options.Cells.Select(c => (c[0].Records!.Value, c[0].RatePerSecond!.Value)));
+    }
+
+    [Fact]
+    public async Task Random_faults_follow_the_seed_of_their_round()
+    {
+        var run = (await OptionsAsync("--vary", "chaos=none,rough")).RunOf(1, 0, 99);
+        Assert.Equal(0, await _cli.Run("run", "--chaos", "rough", "--seed", "99"));
+        Assert.Equal(_cli.Captured!.CompilePlan().ToJson(), run.CompilePlan().ToJson());
+    }
+
+    [Fact]
+    public async Task What_cannot_vary_so_is_one_line()
+    {
+        string[][] mistakes =
+        [
+            ["--vary", "rate"], ["--vary", "rat=1,2"], ["--vary", "zeropadding=1,2"], ["--vary", "rate=1"],
+            ["--vary", "rate=1000,1k"], ["--vary", "rate=1;"], ["--vary", "code=5,3"], ["--vary", "quiet=on,off"],
+            ["--vary", "rate=1 rate=2;3"], ["--vary", "rate=1,2", "--rate", "3"],
+            ["--vary", "rate=1,2", "--vary", "rate=3,4"], ["--vary", "rate=1,2", "--side", "raft rate=3"],
+            ["--vary", "rate=1,2", "--vary", "kill=0,1", "--value-size", "1,2"], ["--vary", "kill=1,3"],
+            ["--vary", "code=5,1;5,3", "--strategies", "raft"], ["--vary", "nodes=3,5", "--side", "ecc code=5,1"],
+            ["--vary", "cluster=process,attach"], ["--vary", "rate=1,2", "--fail-on", "goodput<-5%"],
+            ["--side", "raft"], ["--side", "raft code=5,1", "--side", "ecc"], ["a", "b", "--vary", "rate=1,2"],
+        ];
+        foreach (var words in mistakes)
+        {
+            Assert.Equal(ExitCodes.Usage, await _cli.Run(["compare", .. words]));
+        }
+
+        await Verify(string.Join('\n', mistakes.Zip(_cli.ErrorLines, (w, line) => $"{string.Join(' ', w)}\n  {line}")));
+        Assert.Equal(mistakes.Length, _cli.ErrorLines.Length);
+    }
+
+    [Fact]
+    public async Task A_void_run_is_told_and_left_out_and_the_others_go_on()
+    {
+        Assert.Equal(ExitCodes.Void, await CompareAsync(Grid, number => number == 2 ? ExitCodes.Void : ExitCodes.Ok));
+
+        Assert.Equal(12, _made.Count);
+        var rows = Rows().FindAll(row => row is { Metric: "read_latency_p50_us", Label: "ECC", FirstValue: "100" });
+        Assert.Equal([("VOID", false), ("VALID", true), ("VALID", true)],
+            rows.Select(r => (r.Verdict, r.Measured > 0)));
+        Assert.All(rows, row => Assert.Equal(0.5, row.Ratio!.Value, 0.01));
+        Assert.StartsWith("NOT ALL RUNS ARE GOOD  ECC against Raft, by rate, 12 runs: 11 VALID, 1 VOID", _view.Text,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Where_the_better_side_changes_is_said()
+    {
+        Assert.Equal(ExitCodes.Ok, await CompareAsync([.. Grid[..^1], "4"]));
+        Assert.Contains("crossover in reads p50: ECC, rate 100 is better than Raft, and at 200 worse.", _view.Text,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Wrong_answers_end_all_runs()
+    {
+        Assert.Equal(ExitCodes.Invalid, await CompareAsync(Grid, n => n == 3 ? ExitCodes.Invalid : ExitCodes.Ok));
+        Assert.Equal(3, _made.Count);
+        Assert.StartsWith("A RUN IS INVALID", _view.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_interrupted_comparison_goes_on_with_its_seeds_and_a_finished_one_begins_anew()
+    {
+        Assert.Equal(ExitCodes.Interrupted, await InterruptedAsync(Grid));
+        Assert.Equal(ExitCodes.Ok, await CompareAsync(Grid, seed: 5));
+
+        Assert.Equal(13, _made.Count);
+        Assert.Equal(_made[4].Arguments, _made[5].Arguments);
+        Assert.Equal([.. Enumerable.Repeat(4711ul, 9), .. Enumerable.Repeat(4712ul, 4)], _made.Select(run => run.Seed));
+        Assert.Equal(12, Rows().Where(row => row.Verdict == "VALID").DistinctBy(row => row.Run).Count());
+
+        Assert.Equal(ExitCodes.Ok, await CompareAsync(Grid));
+        Assert.Equal(25, _made.Count);
+        Assert.Empty(Directory.GetFiles(Results, CompareProgress.FileName, SearchOption.AllDirectories));
+    }
+
+    [Theory]
+    [InlineData("option")]
+    [InlineData("node")]
+    [InlineData("node.dll")]
+    [InlineData("workload")]
+    public async Task Runs_of_other_options_or_builds_are_not_taken_up(string changed)
+    {
+        string In(string name) => Path.Combine(_cli.DirectoryPath, name);
+        Array.ForEach(["node", "node.dll", "workload"], name => File.WriteAllText(In(name), "recordcount=5\n"));
+        string[] words = [.. Grid, "--node-program", In("node"), "--workload", In("workload"), "--duration", "1s"];
+        await InterruptedAsync(words);
+
+        File.WriteAllText(In(changed), "recordcount=6\n");
+        File.SetLastWriteTimeUtc(In(changed), DateTime.UnixEpoch);
+        await CompareAsync(changed == "option" ? [.. words, "--clients", "3"] : words);
+
+        Assert.Equal(5 + 12, _made.Count);
+    }
+
+    private Task<int> InterruptedAsync(string[] words) =>
+        CompareAsync(words, number => number == 5 ? ExitCodes.Interrupted : ExitCodes.Ok);
+
+    private List<SweepCsvRow> Rows() => [.. CsvRows.Read<SweepCsvRow>(
+        Path.Combine(Assert.Single(Directory.GetDirectories(Results, "compare-*")), "sweep.csv"))];
+
+    private async Task<CompareOptions> OptionsAsync(params string[] words)
+    {
+        Assert.Equal((0, ""), (await _cli.Run(["compare", .. words]), _cli.Error));
+        return _cli.Comparison!;
+    }
+
+    /// <param name="exitCode">Of the run with a number, from 1.</param>
+    /// <param name="seed">What is drawn where none is given.</param>
+    private Task<int> CompareAsync(string[] words, Func<int, int>? exitCode = null, ulong seed = 4711) =>
+        Testbed.Harness.Cli.CliHost.RunAsync(_cli.Context(["compare", .. words]) with
+        {
+            DrawSeed = () => seed,
+            Compare = (options, _, _) => CompareExecutor.ExecuteAsync(options, _view, run =>
+            {
+                _made.Add(run);
+                return Task.FromResult(Finished(run, exitCode?.Invoke(_made.Count) ?? ExitCodes.Ok));
+            }),
+        }, TestContext.Current.CancellationToken);
+
+    /// <summary>ECC takes half of Raft's time at 100 operations a second, and twice at others.</summary>
+    private FinishedRun Finished(RunOptions options, int exitCode)
+    {
+        var run = new FakeRun(_made.Count)
+        {
+            Seconds = 2, Kills = 0, Strategy = options.Strategy,
+            Slowness = options.Strategy == "raft" ? 1 : options.RatePerSecond == 100 ? 0.5 : 2,
+            Verdict = exitCode switch
+            {
+                ExitCodes.Ok => VerdictKind.Valid, ExitCodes.Invalid => VerdictKind.Invalid, _ => VerdictKind.Void,
+            },
+        }.Build();
+        var directory = RunDirectory.Create(
+            Results, DateTimeOffset.UnixEpoch, options.Strategy, "b", "none");
+        directory.Write(run.Manifest with { RunId = directory.RunId, Seed = options.Seed });
+        directory.Write(run.Summary with { ExitCode = exitCode });
+        run = RunData.Load(directory.FullPath);
+        return new FinishedRun(directory.FullPath, run.Summary, "", "", run);
+    }
+
+    private sealed class View : IRunView
+    {
+        public string Text { get; private set; } = "";
+
+        public void Done(string summary, string? path, string? line = null) => Text = summary;
+
+        public void Phase(string name)
+        {
+        }
+
+        public void Status(LiveStatus status)
+        {
+        }
+
+        public void FaultEvent(double seconds, string text)
+        {
+        }
+
+        public void Note(string text)
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
