@@ -1,0 +1,2 @@
+symptom='.check.corrupt_reads > 0'
+shows conda:redis-server=8.8.0
