@@ -329,6 +329,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     {
         _ when _closed => "client closed",
         _ when _freeSlots.Count == 0 => "client full",
+        { Kind: RequestKind.Transaction } => "no transactions",
         { Key.Length: > Limits.KeyBytes } => "key too long",
         { Key.Length: 0, Kind: not RequestKind.Scan } => "key empty",
         { Value.Length: > Limits.ValueBytes } => "value too large",

@@ -8,8 +8,8 @@ namespace Testbed.Tests.Unit.Client;
 public sealed class NumberTests
 {
     [Fact]
-    public void Requests_have_the_numbers_of_the_wire() =>
-        Assert.All(Enum.GetValues<RequestKind>(), kind =>
+    public void Requests_that_are_sent_have_the_numbers_of_the_wire() =>
+        Assert.All(Enum.GetValues<RequestKind>().Except([RequestKind.Transaction]), kind =>
             Assert.Equal(kind.ToString(), ((KvKind)kind).ToString()));
 
     [Fact]
