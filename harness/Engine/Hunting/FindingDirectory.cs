@@ -74,6 +74,9 @@ internal static partial class FindingDirectory
     {
         string[] known = [run.FullPath, description?.Here ?? Environment.CurrentDirectory, AppContext.BaseDirectory];
         string[] skipped = [run.SummaryTextPath, run.In(RunManifest.DescriptionName)];
+
+        // A store without nodes has no logs.
+        Directory.CreateDirectory(Path.Combine(to, Path.GetRelativePath(run.FullPath, run.LogDirectory)));
         foreach (var file in new[] { run.FullPath, run.LogDirectory, run.In("checks") }.Where(Directory.Exists)
             .SelectMany(Directory.GetFiles).Except(skipped))
         {

@@ -125,14 +125,21 @@ internal sealed class HuntExecutor(
         return null;
     }
 
-    /// <summary>No description says whether a client program knows compare-and-set or delete: only a run does.</summary>
-    private bool LearnsWhatIsLacked(Summary run)
+    /// <summary>
+    /// No description says whether a client program knows compare-and-set or delete: only a run does. One in which no
+    /// write succeeded says nothing, for the store may have been too slow.
+    /// </summary>
+    internal static IEnumerable<OperationType> Lacked(IEnumerable<OperationSummary> operations)
     {
-        var measured = run.Operations.Where(each => each.Phase == PhaseNames.Measured).ToList();
-        return measured.Exists(each => each.Ok > 0) && measured.Count(each => each is { Offered: > 0, Ok: 0 }
-            && OperationNames.Find(each.Operation) is { } type
-            && options.Lack(type, "none succeeded in a run without faults")) > 0;
+        var writes = operations.Where(each => each.Phase == PhaseNames.Measured && OperationNames.IsWrite(each.Operation))
+            .ToList();
+        return writes.Exists(each => each.Ok > 0)
+            ? writes.Where(each => each is { Offered: > 0, Ok: 0 }).Select(each => OperationNames.Find(each.Operation)!.Value)
+            : [];
     }
+
+    private bool LearnsWhatIsLacked(Summary run) =>
+        Lacked(run.Operations).Count(type => options.Lack(type, "none succeeded in a run without faults")) > 0;
 
     /// <summary>Repeats the run, looks for the fewest faults, and counts anew with those. Null: it was the machine.</summary>
     private async Task<Finding?> ExamineAsync(HuntedRun first)

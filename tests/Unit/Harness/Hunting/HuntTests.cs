@@ -6,6 +6,7 @@ using Testbed.Harness.Hunting;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
@@ -74,6 +75,18 @@ public sealed class HuntTests : IDisposable
         Assert.Equal(ExitCodes.Invalid, await HuntAsync(_ => _runs.Count == 1 ? VerdictKind.Invalid : CtrlC()));
 
         Assert.Contains("not repeated", File.ReadAllText(Path.Combine(Hunt, "finding", "README.md")), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(5, new[] { OperationType.CompareAndSet })]
+    [InlineData(0, new OperationType[0])]
+    public void An_operation_is_taken_for_unknown_to_the_client_only_if_another_write_succeeded(
+        long updates, OperationType[] lacked)
+    {
+        Assert.Equal(lacked, HuntExecutor.Lacked([Of("read", 5), Of("update", updates), Of("compare-and-set", 0)]));
+
+        static OperationSummary Of(string name, long ok) =>
+            new(PhaseNames.Measured, name, ok, 0, 5 - ok, 0, 0, 0, ok, null, null, null, null, null, null, null, 0);
     }
 
     private VerdictKind CtrlC()
