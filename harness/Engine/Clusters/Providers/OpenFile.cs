@@ -1,8 +1,9 @@
 using System.Globalization;
+using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Clusters.Processes;
 using static System.FormattableString;
 
-namespace Testbed.Harness.Clusters.Disks;
+namespace Testbed.Harness.Clusters.Providers;
 
 /// <summary>A descriptor by which a process holds a file of a node's data directory.</summary>
 /// <param name="Path">Within the data directory.</param>
