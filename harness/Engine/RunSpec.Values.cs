@@ -55,8 +55,8 @@ public sealed partial record RunSpec
                 var value = new FlagValue(flag, flag.Read(text, directory, name), origin);
                 spec = spec.With(spec.ValueOf(flag) is not { } before ? value
                     : flag.Form.IsRepeatable ? before.Join(value)
-                    : throw new UsageException(
-                        $"{flag.Name} was said already at {string.Join(", ", before.Origin.Places)}"));
+                    : throw new UsageException(before.Origin.Places.Count == 0 ? $"{flag.Name} is given twice"
+                        : $"{flag.Name} was said already at {string.Join(", ", before.Origin.Places)}"));
             }
             catch (UsageException e)
             {

@@ -10,7 +10,8 @@ internal static class LossText
     /// <summary>For a cell or a tile.</summary>
     public static string Count(Findings findings) =>
         findings.LostWrites is not long lost ? "not known"
-        : (findings.Run.Summary.Check.IsLossExact ? "" : "at least ") + Units.Count(lost);
+        : findings.Run.Summary.Check.IsLossExact ? Units.Count(lost)
+        : lost == 0 ? "none seen" : "at least " + Units.Count(lost);
 
     public static string Sentence(Findings findings)
     {
@@ -28,8 +29,9 @@ internal static class LossText
                 ? $", as far as {Units.Count(read.AnsweredKeys)} of "
                     + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
                 : "";
-        return string.Join("; ",
-            Doubts(summary).Prepend($"lost {Count(findings)} of {acknowledged}{beside}"));
+        string lost = findings.LostWrites == 0 && !summary.Check.IsLossExact
+            ? "no loss seen among" : $"lost {Count(findings)} of";
+        return string.Join("; ", Doubts(summary).Prepend($"{lost} {acknowledged}{beside}"));
     }
 
     /// <summary>The writes that may be lost, too.</summary>
