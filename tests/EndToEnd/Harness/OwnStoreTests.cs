@@ -31,7 +31,7 @@ public sealed class OwnStoreTests
 
         Assert.True(exitCode == expected, $"exit {exitCode}\n{output}\n{error}");
         var summary = results.Run.ReadSummary()!;
-        Assert.Equal((verdict, expected != 0 && workload == "a"), (summary.Verdict, summary.Check.StaleReads > 0));
+        Assert.Equal((verdict, expected != 0), (summary.Verdict, summary.Check.StaleReads > 0));
         Assert.Empty(results.Orphans());
     }
 }
