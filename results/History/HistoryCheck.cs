@@ -94,6 +94,8 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     {
         var clock = Stopwatch.StartNew();
         options ??= CheckOptions.Default;
+        // Beside the grouping, which leaves a core idle.
+        var counting = Task.Run(() => CountReads(operations, phases ?? []), CancellationToken.None);
         var byKey = HistoryByKey.Group(operations);
         // Many hard keys together must not take for ever either.
         options = options with
@@ -124,20 +126,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
             }
         });
         var result = LinearizabilityChecker.Combine(byKey, parts, options) with { Breaches = breaches };
-        var (meter, corrupt) = (new StalenessMeter(phases ?? []), new List<HistoryOperation>());
-        for (var i = 0; i < operations.Count; i++)
-        {
-            var operation = operations[i];
-            if (operation is { Kind: HistoryKind.Read, Outcome: Outcome.Ok })
-            {
-                meter.AddRead(operation.InvokeNanos, operation.Node);
-            }
-            else if (operation.IsCorrupt)
-            {
-                corrupt.Add(operation);
-            }
-        }
-
+        var (meter, corrupt) = counting.GetAwaiter().GetResult();
         var staleness = meter.Rows(breaches);
         return new HistoryCheck(result, clock.Elapsed.TotalSeconds, Math.Max(corruptReads, corrupt.Count), false)
         {
@@ -152,6 +141,26 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
                     .Concat(result.Violations.Where(v => v.IsWrongData)).DistinctBy(v => v.Offending?.Node),
             ],
         };
+    }
+
+    private static (StalenessMeter Meter, List<HistoryOperation> Corrupt) CountReads(
+        IReadOnlyList<HistoryOperation> operations, IReadOnlyList<PhaseSpan> phases)
+    {
+        var (meter, corrupt) = (new StalenessMeter(phases), new List<HistoryOperation>());
+        for (var i = 0; i < operations.Count; i++)
+        {
+            var operation = operations[i];
+            if (operation is { Kind: HistoryKind.Read, Outcome: Outcome.Ok })
+            {
+                meter.AddRead(operation.InvokeNanos, operation.Node);
+            }
+            else if (operation.IsCorrupt)
+            {
+                corrupt.Add(operation);
+            }
+        }
+
+        return (meter, corrupt);
     }
 
     /// <summary>When stale reads and lost writes happened.</summary>

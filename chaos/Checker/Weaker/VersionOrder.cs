@@ -133,6 +133,7 @@ internal sealed class VersionOrder
         _versions.Clear();
         _absences.Clear();
         _of.Clear();
+        MakeRoom(operations);
         _versions.Add(new KeyVersion(-1, Never, Never));
         _absences.Add((Never, Never, -1));
         var first = Forever;
@@ -170,6 +171,30 @@ internal sealed class VersionOrder
         // As if it had been written just before all else.
         _versions.Add(new KeyVersion(-1, first - 1, first - 1));
         return _byValue.TryAdd(initial, Count - 1);
+    }
+
+    /// <summary>For a hot key, growing step by step would touch three times the memory.</summary>
+    private void MakeRoom(ReadOnlySpan<HistoryOperation> operations)
+    {
+        if (operations.Length <= _of.Capacity)
+        {
+            return;
+        }
+
+        var versions = 2;
+        foreach (ref readonly var operation in operations)
+        {
+            versions += operation.Kind == HistoryKind.Read ? 0 : 1;
+        }
+
+        // The next keys are about as hot.
+        versions += versions / 8;
+        _of.EnsureCapacity(operations.Length + (operations.Length / 8));
+        _versions.EnsureCapacity(versions);
+        _byValue.EnsureCapacity(versions);
+        _byEnd.EnsureCapacity(versions);
+        _ends.EnsureCapacity(versions);
+        _latestStarts.EnsureCapacity(versions);
     }
 
     private void JoinAbsences()
