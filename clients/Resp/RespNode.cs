@@ -107,7 +107,14 @@ internal sealed class RespNode : IDisposable
                     .ConfigureAwait(false);
                 if (await asking.ConfigureAwait(false) is not { } info || cluster is not { } nodes)
                 {
-                    break;
+                    // Other nodes need not wait for a slow one, but a new connection would be no faster.
+                    _wasTried = true;
+                    if (millis == MaxSilenceMillis || connection.IsClosed)
+                    {
+                        break;
+                    }
+
+                    continue;
                 }
 
                 if (info.Error == "NOAUTH"

@@ -161,6 +161,24 @@ public sealed class RespConnectionTests : IDisposable
         ], HashSlots.Parse(nodes, new DnsEndPoint("asked", 7002)));
     }
 
+    [Fact]
+    [Slow]
+    public async Task A_node_whose_first_answer_is_late_keeps_its_connection()
+    {
+        const string Asking = "*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n*2\r\n$7\r\nCLUSTER\r\n$5\r\nNODES\r\n";
+        const string Answer = "+role:slave\r\n-ERR no cluster\r\n";
+        using var slow = new ScriptedPeer();
+        var heard = new TaskCompletionSource<RespRole>();
+        using var node = new RespNode(
+            slow.Address, 0, new ClientSecurity(new ExternalClientOptions { Nodes = [], Seed = 1 }), heard.TrySetResult,
+            () => { }, slow.Timeout);
+
+        await slow.ExpectAsync(Asking + Asking);
+        await slow.WriteAsync(Answer + Answer);
+
+        Assert.True((await heard.Task.WaitAsync(slow.Timeout)).IsReplica);
+    }
+
     private static string Command(string word) => $"*1\r\n${word.Length}\r\n{word}\r\n";
 
     private static RespConnection Connect(DnsEndPoint server) => new(
