@@ -109,8 +109,10 @@ public static class FindingReport
 
         // Without an example, what counts is how the run ended.
         double to = events.Count == 0 ? double.PositiveInfinity : events.Max(each => each.At) + MarginSeconds;
-        List<FaultRow> faults = [.. finding.Run.Faults.Where(f => f.AppliedNs is long ns && clock.Seconds(ns) < to).TakeLast(MaxFaults)];
-        double from = events.Select(each => each.At).Concat(faults.TakeLast(1).Select(f => clock.Seconds(f.RequestedNs)))
+        List<FaultRow> faults = [.. finding.Run.Faults
+            .Where(f => f.AppliedNs is long ns && clock.Seconds(ns) < to).TakeLast(MaxFaults)];
+        double from = events.Select(each => each.At)
+            .Concat(faults.TakeLast(1).Select(f => clock.Seconds(f.RequestedNs)))
             .DefaultIfEmpty(0).Min() - MarginSeconds;
         events.AddRange(faults.Select(f => (clock.Seconds(f.AppliedNs!.Value), "FAULT", $"{f.Kind} {f.Node}: {f.Evidence}")));
         events.AddRange(faults.Where(f => f.HealedNs is not null)
@@ -119,14 +121,16 @@ public static class FindingReport
         {
             // Logs that arrive only after the run, as from containers, have no times.
             List<LogLine> before = [.. log.Where(line => !(line.Seconds > to)).DefaultIfEmpty(log.Last())];
-            List<LogLine> near = [.. before.TakeLast(Math.Max(MinLinesPerNode, before.Count(line => line.Seconds >= from)))];
+            List<LogLine> near =
+                [.. before.TakeLast(Math.Max(MinLinesPerNode, before.Count(line => line.Seconds >= from)))];
             int skipped = near.Count - LinesPerNode;
             near = skipped <= 1 ? near :
             [
                 .. near.Take(LinesPerNode / 2), near[LinesPerNode / 2] with { Text = $"({skipped} more lines in run/logs)" },
                 .. near.TakeLast(LinesPerNode / 2),
             ];
-            events.AddRange(near.Select(line => (line.Seconds ?? double.NegativeInfinity, line.Node, line.Text.TrimEnd())));
+            events.AddRange(near.Select(line =>
+                (line.Seconds ?? double.NegativeInfinity, line.Node, line.Text.TrimEnd())));
         }
 
         int width = events.Select(each => each.Who.Length).DefaultIfEmpty(0).Max();

@@ -5,7 +5,8 @@ namespace Testbed.Reports;
 /// <param name="Took">Until the first finding, if there is one.</param>
 /// <param name="Refused">What the store could not be given, and why.</param>
 public sealed record HuntResult(
-    string Store, ulong Seed, TimeSpan Took, IReadOnlyList<HuntRow> Runs, IReadOnlyList<(string Name, string Why)> Refused)
+    string Store, ulong Seed, TimeSpan Took, IReadOnlyList<HuntRow> Runs,
+    IReadOnlyList<(string Name, string Why)> Refused)
 {
     public bool IsInterrupted { get; init; }
 

@@ -50,7 +50,8 @@ internal static partial class FindingDirectory
                    from line in File.ReadAllText(log).Split('\n').Index()
                    where !string.IsNullOrWhiteSpace(line.Item)
                    select new LogLine(
-                       Path.GetFileNameWithoutExtension(log), found.View.SecondsOf(Path.GetFileName(log), line.Index), line.Item),
+                       Path.GetFileNameWithoutExtension(log),
+                       found.View.SecondsOf(Path.GetFileName(log), line.Index), line.Item),
             ],
         };
         FindingReport.Write(finding, directory, painter);
@@ -95,7 +96,7 @@ internal static partial class FindingDirectory
         return RunDirectory.Open(to);
     }
 
-    /// <summary>Keeps of each path of this machine its last part, or what follows one of the known directories.</summary>
+    /// <summary>Keeps of each path of this machine its last part, or what follows a known directory.</summary>
     internal static string WithoutPaths(string text, IEnumerable<string> known)
     {
         text = known.Select(Path.TrimEndingDirectorySeparator).Where(path => path.Length > 1)

@@ -28,16 +28,22 @@ internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntVie
     public string Said => $"{Standing.Of(Summary).Word}: {Summary.VerdictReason}";
 
     /// <summary>A crash before the first fault voids a run, but is as much a bug as a later one.</summary>
-    public static bool IsSuspect(Summary run) => run.Verdict == VerdictKind.Invalid
+    public static bool IsSuspect(Summary run) => (run.Verdict == VerdictKind.Invalid && !MayHaveStarved(run))
         || (run is { Verdict: VerdictKind.Void, Check.Operations: > 0 } && Symptom.HasEndedNode(run)
             && run.Faults.All(fault => fault.AppliedNs is null));
+
+    /// <summary>Replicas that get no CPU time stay behind while the machine is busy, in every repeat.</summary>
+    private static bool MayHaveStarved(Summary run) => run is { IsDisturbed: true, Check.CorruptReads: 0 }
+        && run.Reactions?.Any(each => each.IsUnfair) != true
+        && run.Promises.Where(each => each is { IsPromised: true, Held: false }).ToList()
+            is [{ Promise: Promise.Converges }];
 }
 
 /// <summary>Carries out <c>harness hunt</c>.</summary>
 internal sealed class HuntExecutor(
     HuntOptions options, IRunView view, Func<RunOptions, IRunView, Task<FinishedRun>> make, CancellationToken cancel)
 {
-    /// <summary>So many runs that proved nothing stay on the disk, beside suspects; those that passed never do.</summary>
+    /// <summary>So many runs that proved nothing stay on the disk, beside suspects; none that passed does.</summary>
     private const int MaxKept = 5;
 
     private static readonly TimeSpan MinShrinking = TimeSpan.FromMinutes(2);
@@ -78,7 +84,8 @@ internal sealed class HuntExecutor(
         }
 
         var hunt = new HuntResult(
-            options.Run.System.Facts.Title, options.Run.Seed, finding?.Often.FoundAfter ?? _clock.Elapsed, _rows, options.Refused)
+            options.Run.System.Facts.Title, options.Run.Seed, finding?.Often.FoundAfter ?? _clock.Elapsed, _rows,
+            options.Refused)
         {
             IsInterrupted = cancel.IsCancellationRequested, Finding = finding,
         };
@@ -95,7 +102,8 @@ internal sealed class HuntExecutor(
                 .ConfigureAwait(false);
             var isSuspect = HuntedRun.IsSuspect(run.Summary);
             var finding = isSuspect ? await ExamineAsync(run).ConfigureAwait(false) : null;
-            if (!isSuspect && (cancel.IsCancellationRequested || (trial.Faults.Count == 0 && LearnsWhatIsLacked(run.Summary))))
+            if (!isSuspect
+                && (cancel.IsCancellationRequested || (trial.Faults.Count == 0 && LearnsWhatIsLacked(run.Summary))))
             {
                 RunDirectory.Remove(run.Result.DirectoryPath);
                 attempt = cancel.IsCancellationRequested ? Repeater.Attempts : attempt - 1;
@@ -106,7 +114,8 @@ internal sealed class HuntExecutor(
             var isKept = !counts && (isSuspect || _rows.Count(row => !row.Counts) < MaxKept);
             _rows.Add(new HuntRow(
                 $"{Units.Count(run.Options.Nodes, "node")} at {run.Options.Level.Word()}", trial.Workload, trial.Clients,
-                [.. run.Summary.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind).Distinct()],
+                [.. run.Summary.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind)
+                    .Distinct()],
                 run.Summary.Check.Operations, run.Summary.Verdict, run.Said + (isSuspect ? "; no repeat showed it" : ""))
             {
                 Counts = counts, KeptAt = isKept ? run.Result.DirectoryPath : null,
@@ -131,23 +140,27 @@ internal sealed class HuntExecutor(
     /// </summary>
     internal static IEnumerable<OperationType> Lacked(IEnumerable<OperationSummary> operations)
     {
-        var writes = operations.Where(each => each.Phase == PhaseNames.Measured && OperationNames.IsWrite(each.Operation))
+        var writes = operations
+            .Where(each => each.Phase == PhaseNames.Measured && OperationNames.IsWrite(each.Operation))
             .ToList();
         return writes.Exists(each => each.Ok > 0)
-            ? writes.Where(each => each is { Offered: > 0, Ok: 0 }).Select(each => OperationNames.Find(each.Operation)!.Value)
+            ? writes.Where(each => each is { Offered: > 0, Ok: 0 })
+                .Select(each => OperationNames.Find(each.Operation)!.Value)
             : [];
     }
 
     private bool LearnsWhatIsLacked(Summary run) =>
         Lacked(run.Operations).Count(type => options.Lack(type, "none succeeded in a run without faults")) > 0;
 
-    /// <summary>Repeats the run, looks for the fewest faults, and counts anew with those. Null: it was the machine.</summary>
+    /// <summary>Repeats the run, shrinks it, and counts anew. Null: it was the machine.</summary>
     private async Task<Finding?> ExamineAsync(HuntedRun first)
     {
-        var (symptom, tries, foundAfter) = (Symptom.Of(first.Summary)!, options.Run.Spec.Get(HuntOptions.Tries), _clock.Elapsed);
+        var (symptom, tries, foundAfter) =
+            (Symptom.Of(first.Summary)!, options.Run.Spec.Get(HuntOptions.Tries), _clock.Elapsed);
         var (step, shown) = ("repeat", new List<HuntedRun> { first });
         var repeater = new Repeater(
-            first.Options, symptom with { IsIn = run => HuntedRun.IsSuspect(run) && symptom.IsIn(run) }, RepeatAsync, cancel)
+            first.Options, symptom with { IsIn = run => HuntedRun.IsSuspect(run) && symptom.IsIn(run) },
+            RepeatAsync, cancel)
         {
             Kept = first.Result.DirectoryPath,
         };
@@ -164,9 +177,10 @@ internal sealed class HuntExecutor(
         if (best.Shown > 0 && await shrinker.FewerAsync(best).ConfigureAwait(false) is var fewer
             && fewer.Faults.Count < best.Faults.Count)
         {
-            // The runs that chose these faults would flatter them.
+            // The runs that chose these faults would flatter them, and count only after Ctrl-C.
             step = "repeat";
-            best = await CountAsync(fewer with { Runs = 0, Shown = 0 }).ConfigureAwait(false);
+            best = await CountAsync(fewer with { Runs = 0, Shown = 0 }).ConfigureAwait(false) is { Runs: > 0 } anew
+                ? anew : fewer;
         }
 
         view.Phase("report");
@@ -192,7 +206,8 @@ internal sealed class HuntExecutor(
     private async Task<HuntedRun> MakeAsync(RunOptions run, string what)
     {
         var seen = new HuntView(view, Runs, options.IsWatched);
-        var result = await make(run with { ResultsRoot = Runs, Report = false, Notes = [] }, seen).ConfigureAwait(false);
+        var result = await make(run with { ResultsRoot = Runs, Report = false, Notes = [] }, seen)
+            .ConfigureAwait(false);
         var hunted = new HuntedRun(run, result, seen);
         view.Note($"{Clock(_clock.Elapsed)} of {Clock(_budget)}  {what}: "
             + TableLayout.Printable(hunted.Passed ? Standing.Of(result.Summary).Word : hunted.Said));

@@ -12,6 +12,7 @@ namespace Testbed.Harness.Hunting;
 internal sealed class HuntOptions
 {
     private const double Rate = 200;
+    private const long WarmupNanos = 3_000_000_000;
     private const int SmallCluster = 3;
     private const int Connections = 8;
 
@@ -97,7 +98,7 @@ internal sealed class HuntOptions
     }
 
     /// <summary>Throws <see cref="UsageException"/> as <c>harness run</c> would.</summary>
-    /// <param name="attempt">From 0. A run that proved nothing is made again at half the rate.</param>
+    /// <param name="attempt">From 0. A run that proved nothing is made again at half the rate, after a longer warm-up.</param>
     public RunOptions RunOf(Trial trial, int attempt = 0)
     {
         var known = KnownWorkloads.Find(trial.Workload);
@@ -115,16 +116,18 @@ internal sealed class HuntOptions
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
 
         // As a default, the rate gives way to that of a workload with scans or transactions.
-        var defaults = Defaults.With(Flags.Rate, Rate * trial.Haste / (1 << attempt), null).AsDefaults();
+        var defaults = Defaults.With(Flags.Rate, Rate * trial.Haste / (1 << attempt), null)
+            .With(Flags.Warmup, attempt * WarmupNanos, null).AsDefaults();
         return RunResolver.Resolve(
-            _spec.Where(value => _spec.IsSaid(value.Flag)).Over(chosen).Over(defaults).With(Flags.Seed, trial.Seed, null),
+            _spec.Where(value => _spec.IsSaid(value.Flag)).Over(chosen).Over(defaults)
+                .With(Flags.Seed, trial.Seed, null),
             _context);
     }
 
     private RunSpec SpecOf(int nodes, Durability level) => RunSpec.Empty
         .With(Flags.Nodes, nodes > 0 ? new NodeChoice(nodes, []) : null).With(Flags.Level, nodes > 0 ? level : null);
 
-    /// <summary>First the strongest level, which can have most faults, and three nodes, where each vote counts.</summary>
+    /// <summary>First the strongest level, which can have most faults, and three nodes: each vote counts.</summary>
     private List<HuntCluster> Clusters(RunSpec any)
     {
         var system = Run.System;
@@ -133,7 +136,8 @@ internal sealed class HuntOptions
             && system.MinNodes <= SmallCluster && small.Tolerance > 0;
         return
         [
-            .. from level in _spec.Find(Flags.Level) is { } said ? [said] : system.DurabilityLevels.OrderDescending().ToArray()
+            .. from level in _spec.Find(Flags.Level) is { } said
+                   ? [said] : system.DurabilityLevels.OrderDescending().ToArray()
                from nodes in isSmallFine ? [SmallCluster, Run.Nodes] : new[] { Run.Nodes }
                let run = RunResolver.Resolve(any.Over(SpecOf(nodes, level)), _context)
                let whyNot = Abilities.Faults(run).ToDictionary()
@@ -141,7 +145,8 @@ internal sealed class HuntOptions
                {
                    WhyNot = kind => !_spec.Get(Only).Contains(kind) ? "not among --only"
                        : _spec.Get(Skip).Contains(kind) ? "left out by --skip"
-                       : whyNot[kind] ?? (kind.Empties && system is ExternalSystem { File.Members: { Add: null, Join: null } }
+                       : whyNot[kind] ?? (kind.Empties
+                           && system is ExternalSystem { File.Members: { Add: null, Join: null } }
                            ? $"the description of {system.Name} has no members that take an empty node back" : null),
                }, system.CanRejoin),
         ];
@@ -157,7 +162,8 @@ internal sealed class HuntOptions
             from mode in modes
             orderby KnownWorkloads.Find(name) is null
             select (Name: name, Mode: mode,
-                Why: Abilities.WhyNot(() => RunOf(new Trial(cluster, name, null, mode, [], Run.DurationNanos, 0))))).ToList();
+                Why: Abilities.WhyNot(() => RunOf(new Trial(cluster, name, null, mode, [], Run.DurationNanos, 0)))))
+            .ToList();
         _refused.AddRange(tried.GroupBy(each => "workload " + each.Name, each => each.Why)
             .Concat(tried.GroupBy(each => $"{each.Mode} clients".ToLowerInvariant(), each => each.Why))
             .Where(whys => !whys.Contains(null)).Select(whys => (whys.Key, whys.First()!)));

@@ -58,7 +58,8 @@ internal sealed class HuntOrder(HuntScope scope, ulong seed)
         var first = scope.Clusters[0];
         foreach (var workload in scope.Workloads.Where((each, place) => each.FindsBugs || place == 0))
         {
-            yield return Of(first, new Load(workload.Name, null), ClientMode.Pinned, [], CalmNanos) with { Haste = MaxHaste };
+            yield return Of(first, new Load(workload.Name, null), ClientMode.Pinned, [], CalmNanos)
+                with { Haste = MaxHaste };
         }
 
         Recipe[] recipes =
@@ -98,12 +99,13 @@ internal sealed class HuntOrder(HuntScope scope, ulong seed)
         return trial with { Haste = Any([1, 1, 1, MaxHaste]) };
     }
 
-    /// <summary>Few kinds, so that each comes often enough to meet the others (Groce and others, swarm testing).</summary>
+    /// <summary>Few kinds, so that each often meets the others (Groce and others, swarm testing).</summary>
     private string[] Schedule(HuntCluster cluster)
     {
         var kinds = cluster.Kinds.Where(kind => !kind.Empties || cluster.CanRejoin).ToList();
         var faults = RandomSchedule.Draw(
-            ChaosLevel.Brutal, kinds.Count == 0 ? [] : [.. Enumerable.Range(0, 2 + _random.Below(4)).Select(_ => Any(kinds))],
+            ChaosLevel.Brutal,
+            kinds.Count == 0 ? [] : [.. Enumerable.Range(0, 2 + _random.Below(4)).Select(_ => Any(kinds))],
             cluster.Limits with { DurationNanos = MixtureNanos, AllowOutage = cluster.Limits.Nodes == 1 }, NextSeed());
 
         // Damage can lie unnoticed, so a second one might take the last good copy.

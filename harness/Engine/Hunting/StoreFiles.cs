@@ -4,7 +4,7 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Hunting;
 
-/// <summary>Gathers what it takes to start a store on another machine: its description, and the files named there.</summary>
+/// <summary>Gathers what starts a store on another machine: its description, and the files named there.</summary>
 /// <param name="directory">Where they are put.</param>
 /// <param name="description">Null for a built-in store.</param>
 internal sealed partial class StoreFiles(string directory, SystemFile? description)
@@ -30,13 +30,15 @@ internal sealed partial class StoreFiles(string directory, SystemFile? descripti
         {
             foreach (var word in Words().Matches(part.Text).Select(match => match.Value).Prepend(part.Text).Distinct())
             {
-                var path = Path.GetFullPath(word.Replace(Here, file.Here, StringComparison.Ordinal).Replace('\0', '?'), file.Here);
+                var path = Path.GetFullPath(
+                    word.Replace(Here, file.Here, StringComparison.Ordinal).Replace('\0', '?'), file.Here);
                 var isOwn = path.StartsWith(file.Here + Path.DirectorySeparatorChar, StringComparison.Ordinal);
                 if ((isOwn || !IsCommon(path)) && !file.Here.StartsWith(path, StringComparison.Ordinal)
                     && (File.Exists(path) || (Directory.Exists(path) && word.Contains('/', StringComparison.Ordinal))))
                 {
                     var lead = (part.Path + before + part.Text).Replace(word, "", StringComparison.Ordinal);
-                    var name = Add(path, isOwn ? Path.GetRelativePath(file.Here, path) : null, SecretName().IsMatch(lead));
+                    var name = Add(
+                        path, isOwn ? Path.GetRelativePath(file.Here, path) : null, SecretName().IsMatch(lead));
                     if (!isOwn || Path.IsPathRooted(word))
                     {
                         renamed[word] = $"{Here}/{name}";

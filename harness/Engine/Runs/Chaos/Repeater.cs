@@ -45,5 +45,6 @@ internal sealed class Repeater(
 
     /// <param name="isOver">True once no other run may begin.</param>
     public PlanShrinker Shrinker(int tries, Func<bool> isOver) => new(tries, async faults =>
-        isOver() ? null : await ShowsAsync(faults).ConfigureAwait(false) ?? (cancel.IsCancellationRequested ? null : false));
+        isOver() ? null : await ShowsAsync(faults).ConfigureAwait(false)
+            ?? (cancel.IsCancellationRequested ? null : false));
 }

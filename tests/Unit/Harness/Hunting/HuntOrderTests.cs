@@ -41,7 +41,8 @@ public sealed class HuntOrderTests
 
             Assert.True(run.Level == Durability.Fsync || !kinds.Contains(FaultKinds.PowerOff), why);
             Assert.True(kinds.Count(kind => kind.Harm == DataHarm.Damages) <= Math.Min(1, run.Tolerance), why);
-            Assert.False(run is { AllowOutage: true, Level: Durability.Memory } && kinds.Exists(kind => kind.EndsNode), why);
+            Assert.False(
+                run is { AllowOutage: true, Level: Durability.Memory } && kinds.Exists(kind => kind.EndsNode), why);
             Assert.True(!run.AllowOutage || run.Nodes == 1 || trial.Faults.All(text => text.Contains(":all@", StringComparison.Ordinal)), why);
         }
     }
@@ -54,10 +55,12 @@ public sealed class HuntOrderTests
         var opening = trials.TakeWhile(trial => trial.DurationNanos < 10_000_000_000).ToList();
 
         Assert.Empty(opening[0].Faults);
-        Assert.All(opening, trial => Assert.Equal((3, Durability.Fsync), (trial.Cluster.Limits.Nodes, trial.Cluster.Level)));
+        Assert.All(opening, trial =>
+            Assert.Equal((3, Durability.Fsync), (trial.Cluster.Limits.Nodes, trial.Cluster.Level)));
         Assert.Equal(
             options.Scope.Clusters[0].Kinds.ToHashSet(),
-            opening.SelectMany(trial => options.RunOf(trial).CompilePlan().Faults).Select(fault => fault.Kind).ToHashSet());
+            opening.SelectMany(trial => options.RunOf(trial).CompilePlan().Faults)
+                .Select(fault => fault.Kind).ToHashSet());
         Assert.Equal(Enum.GetValues<ClientMode>().ToHashSet(), trials.Select(trial => trial.Mode).ToHashSet());
         Assert.Equal(6, trials.Select(trial => trial.Cluster).Distinct().Count());
     }
@@ -85,7 +88,8 @@ public sealed class HuntOrderTests
         Assert.Superset(
             new HashSet<string> { "kill", "power-off", "corrupt", "workload e" },
             Options(store).Refused.Select(each => each.Name).ToHashSet());
-        Assert.Throws<UsageException>(() => Options(store, spec => spec.With(HuntOptions.Only, [FaultKinds.Kill], null)));
+        Assert.Throws<UsageException>(() =>
+            Options(store, spec => spec.With(HuntOptions.Only, [FaultKinds.Kill], null)));
     }
 
     private static HuntOptions Options(SystemDescription store, Func<RunSpec, RunSpec>? change = null) =>

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Time.Testing;
+using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Hunting;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
-using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
@@ -39,6 +39,7 @@ public sealed class HuntTests : IDisposable
         Assert.Equal(ExitCodes.Void, await HuntAsync(_ => VerdictKind.Void));
 
         Assert.Equal([800, 400, 200], _runs.Select(run => run.RatePerSecond));
+        Assert.Equal([0, 3, 6], _runs.Select(run => run.WarmupNanos / 1_000_000_000));
         Assert.Equal(3, RunDirectory.List(Path.Combine(Hunt, "runs")).Count);
     }
 
@@ -89,6 +90,37 @@ public sealed class HuntTests : IDisposable
             new(PhaseNames.Measured, name, ok, 0, 5 - ok, 0, 0, 0, ok, null, null, null, null, null, null, null, 0);
     }
 
+    [Theory]
+    [InlineData(Promise.Converges, true, false)]
+    [InlineData(Promise.Converges, false, true)]
+    [InlineData(Promise.NoLostWrites, true, true)]
+    public async Task Replicas_that_differ_are_no_finding_while_the_machine_is_disturbed(
+        Promise broken, bool isDisturbed, bool isSuspect)
+    {
+        await using var view = new PlainView(_out, TextWriter.Null);
+        var run = TinyRun(_results.FullPath, view).Summary;
+
+        Assert.Equal(isSuspect, HuntedRun.IsSuspect(run with
+        {
+            Verdict = VerdictKind.Invalid,
+            Promises = [run.Promises[0] with { Promise = broken, IsPromised = true, Held = false }],
+            Disturbance = new(2, 0, 0, isDisturbed ? [new(0, 1_000_000_000, 1.6, 0)] : []),
+        }));
+    }
+
+    private static FinishedRun TinyRun(string results, IRunView view)
+    {
+        var time = new FakeTimeProvider();
+        var host = new FakeHost(time);
+        var store = new MemoryStore(host, time);
+        var tiny = new RunOptions
+        {
+            Strategy = store.Name, Described = store, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
+            WarmupNanos = 0, DurationNanos = 100_000_000, QuietNanos = 0, ResultsRoot = results, Report = false,
+        };
+        return time.Run(() => RunExecutor.MakeAsync(tiny, view, time, _ => host, CancellationToken.None));
+    }
+
     private VerdictKind CtrlC()
     {
         _ctrlC.Cancel();
@@ -105,15 +137,7 @@ public sealed class HuntTests : IDisposable
         Task<FinishedRun> Make(RunOptions run, IRunView seen)
         {
             _runs.Add(run);
-            var time = new FakeTimeProvider();
-            var host = new FakeHost(time);
-            var store = new MemoryStore(host, time);
-            var tiny = new RunOptions
-            {
-                Strategy = store.Name, Described = store, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
-                WarmupNanos = 0, DurationNanos = 100_000_000, QuietNanos = 0, ResultsRoot = run.ResultsRoot, Report = false,
-            };
-            var made = time.Run(() => RunExecutor.MakeAsync(tiny, seen, time, _ => host, CancellationToken.None));
+            var made = TinyRun(run.ResultsRoot, seen);
             var verdict = verdictOf(run);
             return Task.FromResult(made with
             {
