@@ -70,9 +70,11 @@ internal static class DocsCommand
                 foreach (var option in command.Options.Where(each => !each.Hidden))
                 {
                     var line = $"- `{HelpText.Names(option)}`: {Text(HelpText.Describe(option))}";
+                    var (meaning, fallback) = line.LastIndexOf(" [default: ", StringComparison.Ordinal) is > 0 and var at
+                        ? (line[..at], line[at..]) : (line, "");
                     if (described.Add(line))
                     {
-                        yield return line;
+                        yield return meaning == line || described.Add(meaning) ? line : $"- `{option.Name}`:{fallback}";
                     }
                     else
                     {
