@@ -1,7 +1,7 @@
-using System.Globalization;
 using Testbed.Client;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Simulator;
 
@@ -212,7 +212,7 @@ internal abstract class SystemDescription
 
     /// <summary>How messages name a cluster: <c>raft (5 nodes)</c>.</summary>
     public virtual string NameOf(ClusterLayout cluster) => cluster.Nodes == 0 ? Name + " (no nodes started)"
-        : string.Create(CultureInfo.InvariantCulture, $"{Name} ({cluster.Nodes} nodes)");
+        : $"{Name} ({Units.Count(cluster.Nodes, "node")})";
 
     /// <summary>Bytes that a healthy cluster stores per byte of its values.</summary>
     /// <param name="tinyShare">

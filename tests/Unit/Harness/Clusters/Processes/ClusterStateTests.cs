@@ -143,7 +143,7 @@ public sealed class ClusterStateTests
             .Save(Path.Combine(cli.DirectoryPath, "old.json"));
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "old.json", option, value));
         Assert.StartsWith(
-            $"{option} {value} contradicts raft (1 nodes) at level os", Assert.Single(cli.ErrorLines),
+            $"{option} {value} contradicts raft (1 node) at level os", Assert.Single(cli.ErrorLines),
             StringComparison.Ordinal);
     }
 
