@@ -50,7 +50,8 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
                 Proxy = (end.Cpu.Proxy - begin.Cpu.Proxy) / seconds,
                 AreNodesHere = options.Kind == ClusterKind.Process
                     || (options.Kind == ClusterKind.Docker && !PacketRights.IsEngineElsewhere),
-                Disturbance = DisturbanceRule.Of(found.CpuRows, from, Math.Min(end.Nanos, from + options.DurationNanos)),
+                Disturbance = DisturbanceRule.Of(
+                    found.CpuRows, from, Math.Min(end.Nanos, from + options.DurationNanos)),
             },
         };
     }

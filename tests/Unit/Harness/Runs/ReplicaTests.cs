@@ -3,6 +3,8 @@ using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Testbed.Harness;
 using Testbed.Harness.Replicas;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Systems.External;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 using Testbed.Workloads;
@@ -21,6 +23,22 @@ public sealed class ReplicaTests
     private static readonly Holding New = new(HoldingKind.Value, RecordValue.Identity(1, 2));
 
     private int _reads;
+
+    [Theory]
+    [InlineData("""{ "kind": "exec", "program": "mine" }""", "linearizable", false, true)]
+    [InlineData("""{ "kind": "exec", "program": "mine" }""", "linearizable", true, false)]
+    [InlineData("""{ "kind": "exec", "program": "mine" }""", "converges", false, false)]
+    [InlineData("\"resp\"", "linearizable", false, false)]
+    public void Only_a_client_program_that_expects_no_second_instance_waits_for_the_final_read(
+        string client, string promise, bool isPinned, bool waits)
+    {
+        var store = ExternalSystems.Restore("/nowhere/mine.json", $$"""
+            { "promises": "{{promise}}", "start": { "program": "mine" }, "client": {{client}} }
+            """);
+
+        Assert.Equal(waits, ReplicaCheck.MayChangeData(
+            new RunOptions { Strategy = store.Name, Described = store, PinsClients = isPinned }));
+    }
 
     [Fact]
     public void Equal_replicas_are_read_once_and_not_waited_for()

@@ -56,7 +56,8 @@ public sealed partial class WholeRunTests
         var (summary, directory) = Run(Appends);
 
         Assert.Equal(verdict, summary.Verdict);
-        Assert.Equal(verdict, HistoryCheck.Run(HistoryReader.Read(directory.HistoryPath)).Verdict);
+        Assert.Equal(verdict, HistoryCheck.Run(
+            HistoryReader.Read(directory.HistoryPath), cancel: TestContext.Current.CancellationToken).Verdict);
     }
 
     [Fact]
