@@ -49,8 +49,8 @@ public static class FindingReport
         Document.WriteFile(directory, "README.md", MarkdownWriter.Write(document));
     }
 
-    internal static string Sentence(Finding finding) => $"{finding.Run.Manifest.SystemFacts.Title}: "
-        + (finding.Example is { } example ? example.Violation.KindText + "; " : "") + finding.Run.Summary.VerdictReason;
+    internal static string Sentence(Finding finding) => Titled(finding.Run.Manifest, ": ",
+        (finding.Example is { } example ? example.Violation.KindText + "; " : "") + finding.Run.Summary.VerdictReason);
 
     /// <summary>What the screen shows of it, too.</summary>
     internal static Block[] Brief(Finding finding)
@@ -64,7 +64,7 @@ public static class FindingReport
         return
         [
             new LabelledList(
-                new Labelled("store", $"{m.SystemFacts.Title}, {Version(m)}"),
+                new Labelled("store", Titled(m, ", ", Version(m))),
                 new Labelled("setting", RunWords.Setting(m)),
                 new Labelled("promise", [.. broken.Select(each => $"{PromiseText.Of(each)}, broken by: {each.Found}")]),
                 new Labelled("reaction", [.. (summary.Reactions ?? []).Where(each => each.Kind != ReactionKind.Healed)
@@ -85,6 +85,9 @@ public static class FindingReport
             ]),
         ];
     }
+
+    private static string Titled(Manifest m, string between, string text) =>
+        text.StartsWith(m.SystemFacts.Title, StringComparison.Ordinal) ? text : m.SystemFacts.Title + between + text;
 
     private static string Version(Manifest m) => RunWords.Version(m)
         ?? (m.NodeSource == "unknown" ? "version unknown (start.version asks for it)" : "built from " + m.NodeSource);
