@@ -16,9 +16,9 @@ fail() {
   exit 1
 }
 
-# The parts in their order, each with the seconds that it may take of 1,420.
+# The parts in their order, each with the seconds that it may take of 1,470.
 order=(sizes coding links kills paused fsync grpc raft-1KiB ecc-1KiB raft-64KiB ecc-64KiB)
-declare -A share=([sizes]=350 [coding]=20 [links]=190 [kills]=235 [paused]=75 [fsync]=145 [grpc]=85
+declare -A share=([sizes]=400 [coding]=20 [links]=190 [kills]=235 [paused]=75 [fsync]=145 [grpc]=85
   [raft-1KiB]=80 [ecc-1KiB]=80 [raft-64KiB]=80 [ecc-64KiB]=80)
 
 smoke='' minutes='' chosen=() failed=''
@@ -66,10 +66,10 @@ runs_of() {
 arguments() {
   local sides=(--side raft --side 'ecc code=5,1' --side 'ecc code=5,3') node
   local compare=(compare --no-report "${common[@]}" --duration "$short")
-  local large="256KiB records=128 rate=150 duration=$long"
+  local large="256KiB records=200 rate=150 duration=$long"
   case $1 in
     sizes) words=("${compare[@]}" "${sides[@]}" --workload a --repeat "$many"
-      --vary "value-size=128 records=20000;1KiB records=10000;16KiB records=1000 rate=1000;$large") ;;
+      --vary "value-size=128 records=60000;1KiB records=20000;16KiB records=2000 rate=1000;$large") ;;
     coding) words=(compare "$(runs_of 5,1)" "$(runs_of 5,3)") ;;
     links) # At 64 KiB Raft's busiest links are 40 % full.
       words=("${compare[@]}" "${sides[@]}" --workload a --repeat "$few" --records 256
@@ -124,37 +124,35 @@ table() {
   files=("$(newest "$part" sweep.csv)")
   [ -n "${files[0]}" ] || return 0
   [ "$part" != sizes ] || [ -z "$(newest coding sweep.csv)" ] || files+=("$(newest coding sweep.csv)")
-  put "$part" "$(awk -v metrics="$*" -f tests/Benchmarks/study.awk "${files[@]}")"
+  put "$part" "$(IFS=, && awk -v metrics="$*" -f tests/Benchmarks/study.awk "${files[@]}")"
 }
 
 picture() { [ -z "$(newest "$1" "$2")" ] || cp "$(newest "$1" "$2")" "$docs/images/study-$3.png"; }
 
-# What a search found; + where it was not done.
+# What a search found.
 rate_of() {
-  sed -nE -e '1s/^not done.*so far: ([0-9,.]+\/s) (is|meets) .*/\1+/p' -e '1s/^([0-9,.]+\/s) (is|meets) .*/\1/p' \
+  sed -nE -e '1s/^not done.*so far: ([0-9,.]+\/s) (is|meets) .*/\1, cut short/p' -e '1s/^([0-9,.]+\/s) (is|meets) .*/\1/p' \
     "$kept/$1/out" 2>/dev/null | grep . || echo -
 }
 
 write() {
-  local cpu=CPU/op=cpu_us_per_op reads='read-p50=read_latency_p50_us read-p99=read_latency_p99_us' size
-  local updates='update-p50=update_latency_p50_us update-p99=update_latency_p99_us'
-  local stalls='read-stall=read_stall_us update-stall=write_stall_us'
-  table sizes stored=stored_total sent/op=sent_per_op "$cpu" "$reads" "$updates"
-  table links read-p50=read_latency_p50_us "$updates"
-  table kills sent/op=sent_bytes_per_op "$reads" update-p50=update_latency_p50_us "$stalls"
-  table paused read-p99=read_latency_p99_us "$stalls"
-  table fsync "$updates"
-  table grpc "$cpu" sent/op=sent_bytes_per_op read-p50=read_latency_p50_us "$updates"
+  local cpu=CPU=cpu_us_per_op read='read p50=read_latency_p50_us' tail='read p99=read_latency_p99_us' size
+  local updates=('update p50=update_latency_p50_us' 'update p99=update_latency_p99_us')
+  table sizes stored=stored_total sent=sent_per_op "$cpu" "$read" "${updates[@]}"
+  table links "$read" "${updates[@]}"
+  table kills sent=sent_bytes_per_op "$read" "$tail" "${updates[0]}" 'write stall=write_stall_us'
+  table paused "$tail" 'write stall=write_stall_us'
+  table fsync "${updates[@]}"
+  table grpc "$cpu" sent=sent_bytes_per_op "$read" "${updates[@]}"
   [ ! -d "$kept/raft-1KiB" ] || put rates "$(
-    printf '    %-7s%10s%10s\n' size Raft 'ECC(5,3)'
-    for size in 1KiB 64KiB; do printf '    %-7s%10s%10s\n' $size "$(rate_of raft-$size)" "$(rate_of ecc-$size)"; done
+    printf '|value-size|Raft|ECC (5,3)|\n|--:|--:|--:|\n'
+    for size in 1 64; do echo "|$size KiB|$(rate_of raft-${size}KiB)|$(rate_of ecc-${size}KiB)|"; done
   )"
   picture sizes sweep-bytes.png bytes
   picture sizes sweep-cost.png sizes
   picture links sweep-cost.png links
   picture kills sweep-faults.png kills
   picture fsync sweep-cost.png fsync
-  picture grpc sweep-cost.png grpc
   put taken "Taken on $(date +%F) with version ${build%%[+$'\n']*}, on $(nproc) cores of $(
     sed -n '/^model name/{s/.*: //p;q}' /proc/cpuinfo)."
 }

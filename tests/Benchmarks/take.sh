@@ -18,13 +18,16 @@ trap 'exit 130' INT
 
 # Rows that the page has no room for. One that begins with blanks goes with the one above it.
 declare -A without=(
-  [compare]='^(goodput|stored / logical, total|heap|largest|operations|[a-z]+ p99[.]9)'
-  [sizes]='^(ECC|stored, (payload|and log)|heap|sent per op|goodput|reads|updates)'
+  [compare]='^(goodput|stored|heap|RSS|largest|longest|operations|[a-z]+ p99[.]9|generator|[a-z]+ p99, )'
   [codec]=' (342|4,096|65,536)  |^.6,4'
   [isal]='rebuild one|^4[+]2|^The loop|^wrote'
   [store]='^Bytes/key'
   [log]=' (66,088|65,536) '
-  [cluster]=' (get|put) +16 '
+  [cluster]=' (get|put) +(16|256) '
+  [gateway]=' put '
+  [adapters]=' put |^etcd|^resp'
+  [checker]='^growing|,000 +5 '
+  [unary]=' 256  '
   [load]='^[ace] |open 20,000'
   [leader]='^(workload|goodput|bytes|stor|heap|RSS|largest|[a-z]+ p99[.]9|[a-z]+ p99, )'
   [paused]='^(etcd |workload|CPU|goodput|reads|updates|bytes|stor|heap|RSS|largest)'
@@ -89,6 +92,7 @@ take() {
     echo
     awk -v without="${without[$section]-}" '
       /^ratio = / { exit } # what follows explains the table
+      /^---[- ]*$/ { next }
       /^[^ ]/ { skipped = without != "" && $0 ~ without }
       !skipped || !NF { print (NF ? "    " $0 : "") }' "$kept/$section.txt"
     printf '\n%s\n' "$taken"
@@ -124,7 +128,7 @@ echo "building ..."
   dotnet publish nodes/Node -c Release -r "$platform" -p:PublishAot=true -o artifacts/node &&
     dotnet build tests/Benchmarks -c Release
 } >"$kept/build.log" 2>&1 || fail "the build failed (Native AOT needs gcc or clang); all it said is in $kept/build.log"
-if [[ " ${chosen:-clients} " == *" clients "* && ! -x $released/harness ]]; then
+if [[ " ${chosen:-clients} " =~ \ (clients|promises)\  && ! -x $released/harness ]]; then
   source=$(mktemp -d)
   { git archive b8afb92 | tar -x -C "$source" && dotnet build "$source/harness" -c Release &&
     mkdir -p "$released" && cp -r "$source"/harness/bin/Release/net10.0/. "$released"; } >>"$kept/build.log" 2>&1
@@ -138,12 +142,12 @@ machine=$(benchmark machine) || fail "the benchmarks do not start"
 taken="Taken on $(date +%F) at commit $commit${anyway:+, beside other work}: $machine."
 
 take compare harness compare --strategies raft,ecc --kill 2 --repeat 4 && picture '*-ecc-*/report/timeline.png'
-take sizes harness compare --strategies raft,ecc --value-size 128,1KiB,16KiB,256KiB && picture 'compare-*/sweep-bytes.png'
 take stream benchmark stream
 take cluster benchmark cluster
 take gateway benchmark gateway
 take load benchmark load
 take checker benchmark checker
+take promises benchmark promises "$released/harness"
 take transactions benchmark transactions
 take adapters benchmark adapters
 take clients benchmark clients "$released/harness"
