@@ -45,9 +45,16 @@ public sealed class HistoryByKey
             room = new HistoryOperation[Math.Max(places.Length, room.Length * 2)];
         }
 
-        for (var i = 0; i < places.Length; i++)
+        if (_history is IOperationBlocks blocks)
         {
-            room[i] = _history[places[i]];
+            blocks.CopyTo(room, places);
+        }
+        else
+        {
+            for (var i = 0; i < places.Length; i++)
+            {
+                room[i] = _history[places[i]];
+            }
         }
 
         return room.AsSpan(0, places.Length);

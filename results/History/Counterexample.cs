@@ -23,15 +23,16 @@ public sealed record Counterexample(
 
     internal static Counterexample Around(Violation violation, HistoryByKey history, HistoryTexts? texts)
     {
-        var operations = history.Of(violation.Key);
         var from = violation.Operations.Min(o => o.InvokeNanos);
         var to = violation.Operations.Max(o => o.CompleteNanos);
         var margin = Math.Max(1_000_000, (to - from) / 10);
         long[] starts = [.. violation.Operations.Select(o => o.InvokeNanos)];
         var near = new List<(long Distance, HistoryOperation Operation)>();
         var centre = violation.Offending ?? violation.Operations[^1];
-        foreach (var operation in operations)
+        var count = 0;
+        foreach (var operation in history.Of(violation.Key))
         {
+            count++;
             if (operation.InvokeNanos <= to + margin && operation.CompleteNanos >= from - margin)
             {
                 var isWitness = starts.Contains(operation.InvokeNanos) && violation.Operations.Contains(operation);
@@ -41,8 +42,7 @@ public sealed record Counterexample(
 
         near.Sort((a, b) => a.Distance.CompareTo(b.Distance));
         var shown = near.Take(MaxOperations).Select(n => n.Operation).OrderBy(o => o.InvokeNanos);
-        return new Counterexample(
-            violation, [.. shown], operations.Count() - Math.Min(near.Count, MaxOperations), texts);
+        return new Counterexample(violation, [.. shown], count - Math.Min(near.Count, MaxOperations), texts);
     }
 
     private static long Distance(in HistoryOperation a, in HistoryOperation b) =>

@@ -107,19 +107,20 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         var chunk = Math.Max(1, byKey.Count / (Environment.ProcessorCount * 16));
         var parts = new KeyTally[(byKey.Count + chunk - 1) / chunk];
         var cores = new ParallelOptions { CancellationToken = options.Cancel };
-        var breaches = new Breaches();
-        Parallel.For(0, parts.Length, cores, () => new KeyChecker(options), (part, _, checker) =>
+        var (breaches, taken) = (new Breaches(), -1);
+        // A checker for each core. Thread-local ones are made anew several times a second, each with its memory.
+        Parallel.For(0, Math.Min(Environment.ProcessorCount, parts.Length), cores, (_, loop) =>
         {
-            var tally = new KeyTally();
-            for (var i = part * chunk; i < Math.Min(byKey.Count, (part + 1) * chunk); i++)
+            var checker = new KeyChecker(options);
+            while (Interlocked.Increment(ref taken) is var part && part < parts.Length && !loop.IsExceptional)
             {
-                tally.Add(checker.Check(byKey, i));
+                parts[part] = new KeyTally();
+                for (var i = part * chunk; i < Math.Min(byKey.Count, (part + 1) * chunk); i++)
+                {
+                    parts[part].Add(checker.Check(byKey, i));
+                }
             }
 
-            parts[part] = tally;
-            return checker;
-        }, checker =>
-        {
             lock (breaches)
             {
                 breaches.Add(checker.Breaches);

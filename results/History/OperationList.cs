@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Testbed.Checker;
 
 namespace Testbed.Results;
@@ -7,7 +8,7 @@ namespace Testbed.Results;
 /// <summary>
 /// A list that grows by blocks: one that doubled its array would hold long histories almost three times over.
 /// </summary>
-internal sealed class OperationList : IReadOnlyList<HistoryOperation>
+internal sealed class OperationList : IOperationBlocks
 {
     /// <summary>
     /// Memory that an operation takes until it is judged, about; more where one key has most of them.
@@ -61,6 +62,15 @@ internal sealed class OperationList : IReadOnlyList<HistoryOperation>
         }
 
         _blocks[^1][Count++ % BlockLength] = operation;
+    }
+
+    public void CopyTo(Span<HistoryOperation> destination, ReadOnlySpan<int> places)
+    {
+        var blocks = CollectionsMarshal.AsSpan(_blocks);
+        for (var i = 0; i < places.Length; i++)
+        {
+            destination[i] = blocks[places[i] / BlockLength][places[i] % BlockLength];
+        }
     }
 
     public IEnumerator<HistoryOperation> GetEnumerator()
