@@ -43,19 +43,17 @@ public sealed class StreamPart(IOperationStream stream, int part = 0, int parts 
         return _next;
     }
 
-    /// <summary>The next operation of this part; false when there is none to be expected.</summary>
-    public bool TryNextOwn(out WorkloadOperation operation)
+    /// <summary>Passes over the operations of others; false when none of this part is to be expected.</summary>
+    public bool SkipToOwn()
     {
         for (var passed = 0; passed < MaxPassed; passed++)
         {
             if (!PassOver())
             {
-                operation = Next();
                 return true;
             }
         }
 
-        operation = default;
         return false;
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Unicode;
 using Testbed.Checker;
@@ -196,6 +197,8 @@ internal static class HistoryLine
         }
     }
 
+    // Inlined, a constant text is copied without a call.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Add(ref Span<byte> rest, scoped ReadOnlySpan<byte> text, long number)
     {
         Add(ref rest, text);
@@ -203,6 +206,7 @@ internal static class HistoryLine
         rest = rest[digits..];
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Add(ref Span<byte> rest, scoped ReadOnlySpan<byte> text)
     {
         text.CopyTo(rest);

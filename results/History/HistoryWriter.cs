@@ -7,15 +7,15 @@ namespace Testbed.Results;
 /// one thread at a time, so that their lines stay in order. A thread of its own formats and compresses.
 /// </summary>
 /// <remarks>
-/// At most <see cref="QueueLength"/> events wait. When the queue is full the producer waits until there is
-/// room: nothing is dropped, but the load then runs late, which shows as schedule lag.
+/// At most <see cref="QueueLength"/> events wait. A writer that falls behind stores lines without compression, which
+/// takes most of its time. When the queue is full the producer waits until there is room: nothing is dropped, but
+/// the load then runs late, which shows as schedule lag.
 /// </remarks>
 public sealed class HistoryWriter : IDisposable
 {
     /// <summary>Events that may wait.</summary>
     public const int QueueLength = 1 << 16;
 
-    private static readonly TimeSpan FlushInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
@@ -25,7 +25,7 @@ public sealed class HistoryWriter : IDisposable
     private readonly PartialFile _file;
     private readonly bool _hasTransactions;
     private readonly Thread _thread;
-    private byte[] _lines = new byte[1 << 16];
+    private byte[] _lines = new byte[1 << 18];
     private HistoryEvent[] _filling = new HistoryEvent[QueueLength];
     private HistoryEvent[] _writing = new HistoryEvent[QueueLength];
     private int _count;
@@ -53,18 +53,23 @@ public sealed class HistoryWriter : IDisposable
     /// Adds an event. Throws <see cref="ResultsException"/> once the file could not be written (disk full): a
     /// run without its history cannot be judged.
     /// </summary>
-    public void Add(in HistoryEvent e)
+    public void Add(in HistoryEvent e) => Add(new ReadOnlySpan<HistoryEvent>(in e));
+
+    /// <inheritdoc cref="Add(in HistoryEvent)"/>
+    public void Add(ReadOnlySpan<HistoryEvent> events)
     {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(events.Length, QueueLength);
         while (true)
         {
             lock (_gate)
             {
                 ObjectDisposedException.ThrowIf(_closing, this);
                 ThrowIfFailed();
-                if (_count < QueueLength)
+                if (_count + events.Length <= QueueLength)
                 {
-                    _filling[_count++] = e;
-                    if (_count == QueueLength / 2)
+                    events.CopyTo(_filling.AsSpan(_count));
+                    _count += events.Length;
+                    if (_count >= QueueLength / 2 && _count - events.Length < QueueLength / 2)
                     {
                         // Below this the writer comes by itself: waking it for every event would cost more
                         // than the event.
@@ -130,24 +135,18 @@ public sealed class HistoryWriter : IDisposable
     {
         try
         {
-            using var zip = new GZipStream(_file.Stream, CompressionLevel.Fastest, leaveOpen: true);
-            zip.Write(_hasTransactions ? HistoryLine.TransactionsHeader : HistoryLine.Header);
-            var lastFlush = Environment.TickCount64;
-            var dirty = true;
+            using var zip = new GzipPieces(_file.Stream);
+            Write(_hasTransactions ? HistoryLine.TransactionsHeader : HistoryLine.Header, zip);
             while (TakeBatch(out var batch))
             {
                 Write(batch, zip);
                 _watch?.Take(batch);
-                dirty |= batch.Length > 0;
-                if (dirty && Environment.TickCount64 - lastFlush >= (long)FlushInterval.TotalMilliseconds)
-                {
-                    // A block ends here, so that a reader gets this far even when the harness is killed.
-                    zip.Flush();
-                    _file.Stream.Flush();
-                    lastFlush = Environment.TickCount64;
-                    dirty = false;
-                }
+
+                // A reader gets this far even when the harness is killed.
+                _file.Stream.Flush();
             }
+
+            zip.Complete();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
@@ -173,7 +172,7 @@ public sealed class HistoryWriter : IDisposable
         }
     }
 
-    private void Write(ReadOnlySpan<HistoryEvent> batch, GZipStream zip)
+    private void Write(ReadOnlySpan<HistoryEvent> batch, GzipPieces zip)
     {
         var length = 0;
         foreach (ref readonly var e in batch)
@@ -181,14 +180,24 @@ public sealed class HistoryWriter : IDisposable
             var needed = HistoryLine.MaxBytesOf(e);
             if (_lines.Length - length < needed)
             {
-                zip.Write(_lines, 0, length);
+                Write(_lines.AsSpan(0, length), zip);
                 (_lines, length) = (needed > _lines.Length ? new byte[needed] : _lines, 0);
             }
 
             length += HistoryLine.Write(e, _lines.AsSpan(length));
         }
 
-        zip.Write(_lines, 0, length);
+        Write(_lines.AsSpan(0, length), zip);
         Volatile.Write(ref _written, _written + batch.Length);
+    }
+
+    private void Write(ReadOnlySpan<byte> lines, GzipPieces zip)
+    {
+        if (!lines.IsEmpty)
+        {
+            // A batch begins at half the queue, so compression gets half of the time at most.
+            var isBehind = Volatile.Read(ref _count) >= QueueLength / 4;
+            zip.Write(lines, isBehind ? CompressionLevel.NoCompression : CompressionLevel.Fastest);
+        }
     }
 }

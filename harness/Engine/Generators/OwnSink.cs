@@ -12,6 +12,8 @@ internal sealed class OwnSink(IOperationSink sink, IReadOnlyList<GeneratorTrail>
 {
     public void Completed(in CompletedOperation op) => sink.Completed(op);
 
+    public void Flush() => sink.Flush();
+
     public void History(in HistoryEvent e)
     {
         if (e is { Kind: HistoryKind.Read, Type: HistoryEventType.Ok })

@@ -62,7 +62,7 @@ internal sealed class ClosedLoopPhase(
             return;
         }
 
-        if (!stream.TryNextOwn(out var operation))
+        if (!stream.SkipToOwn())
         {
             _over = true;
             Release(slot);
@@ -71,6 +71,6 @@ internal sealed class ClosedLoopPhase(
 
         _over = budget.Spend(nowNanos);
         Engine.Counters.Offered++;
-        Engine.Begin(slot, operation, nowNanos, nowNanos);
+        Engine.Begin(slot, stream.Next(), nowNanos, nowNanos);
     }
 }

@@ -20,4 +20,9 @@ internal interface IOperationSink
     /// end reported earlier.
     /// </summary>
     void History(in HistoryEvent e);
+
+    /// <summary>The generator has nothing more to report for now: pass on what was held back.</summary>
+    void Flush()
+    {
+    }
 }

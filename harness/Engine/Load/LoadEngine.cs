@@ -217,16 +217,14 @@ internal sealed class LoadEngine
                 AbandonAll();
             }
 
-            if (_failure is null && _phase is { } phase)
+            try
             {
-                try
-                {
-                    busy |= phase.Dispatch();
-                }
-                catch (Exception exception)
-                {
-                    Fail(exception);
-                }
+                busy |= _failure is null && _phase is { } phase && phase.Dispatch();
+                _sink.Flush();
+            }
+            catch (Exception exception)
+            {
+                Fail(exception);
             }
         }
     }

@@ -102,11 +102,18 @@ internal static class CheckerCommand
         try
         {
             var path = Path.Combine(directory.FullName, "history.jsonl.gz");
+            const int HalfQueue = HistoryWriter.QueueLength / 2;
             using (var writer = new HistoryWriter(path))
             {
-                foreach (ref readonly var operation in history.AsSpan())
+                for (var i = 0; i < history.Length; i++)
                 {
-                    writer.Add(operation);
+                    // A writer that falls behind stops compressing, and the file would be easier to read than a run's.
+                    while (2 * i % HalfQueue == 0 && writer.Written < 2 * i)
+                    {
+                        Thread.Yield();
+                    }
+
+                    writer.Add(history[i]);
                 }
 
                 writer.Complete();

@@ -27,7 +27,7 @@ public sealed class StreamPartTests
     private static List<WorkloadOperation> Share(StreamPart part)
     {
         var share = new List<WorkloadOperation>();
-        while (part.TryNextOwn(out var operation) && operation.Sequence < Drawn)
+        while (part.SkipToOwn() && part.Next() is { Sequence: < Drawn } operation)
         {
             share.Add(operation);
         }

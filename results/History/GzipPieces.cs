@@ -1,0 +1,49 @@
+using System.Buffers.Binary;
+using System.IO.Compression;
+using System.IO.Hashing;
+
+namespace Testbed.Results;
+
+/// <summary>
+/// Writes one gzip member (RFC 1952) of pieces that each have their own compression level, which
+/// <see cref="GZipStream"/> cannot change. Several members would be simpler, but some readers stop after the first
+/// without an error.
+/// </summary>
+internal sealed class GzipPieces : IDisposable
+{
+    private readonly Stream _file;
+    private readonly MemoryStream _piece = new();
+    private readonly Crc32 _checksum = new();
+    private long _length;
+
+    public GzipPieces(Stream file)
+    {
+        _file = file;
+        file.Write([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255]);
+    }
+
+    /// <summary>A reader gets to the end of every piece, even if the file is never completed.</summary>
+    public void Write(ReadOnlySpan<byte> text, CompressionLevel level)
+    {
+        _checksum.Append(text);
+        _length += text.Length;
+        _piece.SetLength(0);
+        using var deflate = new DeflateStream(_piece, level, leaveOpen: true);
+        deflate.Write(text);
+
+        // A flush ends on a byte boundary. The final block, which disposing adds, stays out of the file.
+        deflate.Flush();
+        _piece.WriteTo(_file);
+    }
+
+    /// <summary>Adds an empty final block, the checksum and the length.</summary>
+    public void Complete()
+    {
+        Span<byte> end = [3, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32LittleEndian(end[2..], _checksum.GetCurrentHashAsUInt32());
+        BinaryPrimitives.WriteUInt32LittleEndian(end[6..], unchecked((uint)_length));
+        _file.Write(end);
+    }
+
+    public void Dispose() => _piece.Dispose();
+}
