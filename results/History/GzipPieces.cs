@@ -5,9 +5,8 @@ using System.IO.Hashing;
 namespace Testbed.Results;
 
 /// <summary>
-/// Writes one gzip member (RFC 1952) of pieces that each have their own compression level, which
-/// <see cref="GZipStream"/> cannot change. Several members would be simpler, but some readers stop after the first
-/// without an error.
+/// Writes one gzip member (RFC 1952) of compressed and uncompressed pieces, which <see cref="GZipStream"/> cannot
+/// mix. Several members would be simpler, but some readers stop after the first without an error.
 /// </summary>
 internal sealed class GzipPieces : IDisposable
 {
@@ -23,17 +22,27 @@ internal sealed class GzipPieces : IDisposable
     }
 
     /// <summary>A reader gets to the end of every piece, even if the file is never completed.</summary>
-    public void Write(ReadOnlySpan<byte> text, CompressionLevel level)
+    public void Compress(ReadOnlySpan<byte> text)
     {
-        _checksum.Append(text);
-        _length += text.Length;
+        Count(text);
         _piece.SetLength(0);
-        using var deflate = new DeflateStream(_piece, level, leaveOpen: true);
+        using var deflate = new DeflateStream(_piece, CompressionLevel.Fastest, leaveOpen: true);
         deflate.Write(text);
 
         // A flush ends on a byte boundary. The final block, which disposing adds, stays out of the file.
         deflate.Flush();
         _piece.WriteTo(_file);
+    }
+
+    /// <summary>Adds a piece as it is, in stored blocks (RFC 1951, 3.2.4).</summary>
+    public void Store(ReadOnlySpan<byte> text)
+    {
+        Count(text);
+        for (int length; (length = Math.Min(text.Length, ushort.MaxValue)) > 0; text = text[length..])
+        {
+            _file.Write([0, (byte)length, (byte)(length >> 8), (byte)~length, (byte)(~length >> 8)]);
+            _file.Write(text[..length]);
+        }
     }
 
     /// <summary>Adds an empty final block, the checksum and the length.</summary>
@@ -46,4 +55,10 @@ internal sealed class GzipPieces : IDisposable
     }
 
     public void Dispose() => _piece.Dispose();
+
+    private void Count(ReadOnlySpan<byte> text)
+    {
+        _checksum.Append(text);
+        _length += text.Length;
+    }
 }

@@ -25,7 +25,7 @@ public sealed class HistoryWriter : IDisposable
     private readonly PartialFile _file;
     private readonly bool _hasTransactions;
     private readonly Thread _thread;
-    private byte[] _lines = new byte[1 << 18];
+    private byte[] _lines = new byte[ushort.MaxValue];
     private HistoryEvent[] _filling = new HistoryEvent[QueueLength];
     private HistoryEvent[] _writing = new HistoryEvent[QueueLength];
     private int _count;
@@ -193,11 +193,14 @@ public sealed class HistoryWriter : IDisposable
 
     private void Write(ReadOnlySpan<byte> lines, GzipPieces zip)
     {
-        if (!lines.IsEmpty)
+        // A batch begins at half the queue, so compression gets a quarter of the time at most.
+        if (lines.IsEmpty || Volatile.Read(ref _count) >= QueueLength / 8)
         {
-            // A batch begins at half the queue, so compression gets half of the time at most.
-            var isBehind = Volatile.Read(ref _count) >= QueueLength / 4;
-            zip.Write(lines, isBehind ? CompressionLevel.NoCompression : CompressionLevel.Fastest);
+            zip.Store(lines);
+        }
+        else
+        {
+            zip.Compress(lines);
         }
     }
 }

@@ -9,20 +9,27 @@ public sealed class GzipPiecesTests
     private const int HeaderBytes = 10;
 
     [Fact]
-    public void Pieces_of_any_levels_are_one_gzip_member_with_their_text()
+    public void Compressed_and_stored_pieces_are_one_gzip_member_with_their_text()
     {
         var piece = Gen.Select(
-            Gen.OneOf(Gen.Int[1, 40], Gen.Int[60_000, 140_000]), Gen.Int[1, 256], Gen.Int,
-            Gen.Bool.Select(isStored => isStored ? CompressionLevel.NoCompression : CompressionLevel.Fastest));
+            Gen.OneOf(Gen.Int[1, 40], Gen.Int[60_000, 140_000]), Gen.Int[1, 256], Gen.Int, Gen.Bool);
         piece.Array[1, 6].Sample(pieces =>
         {
             using MemoryStream file = new(), expected = new();
             using var zip = new GzipPieces(file);
-            foreach (var (length, letters, seed, level) in pieces)
+            foreach (var (length, letters, seed, isStored) in pieces)
             {
                 var random = new Random(seed);
                 byte[] text = [.. Enumerable.Range(0, length).Select(_ => (byte)random.Next(letters))];
-                zip.Write(text, level);
+                if (isStored)
+                {
+                    zip.Store(text);
+                }
+                else
+                {
+                    zip.Compress(text);
+                }
+
                 expected.Write(text);
             }
 
