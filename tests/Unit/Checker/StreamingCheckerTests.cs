@@ -107,7 +107,7 @@ public sealed class StreamingCheckerTests(ITestOutputHelper output)
         Assert.False(checker.Complete(2, 1, Outcome.Ok, ++now));
         Assert.Equal(new HistoryOperation(2, HistoryKind.Read, 7, 1, 5, 6, Outcome.Ok),
             checker.First!.Operation);
-        Assert.Contains("before and after the other", checker.First.Reason, StringComparison.Ordinal);
+        Wording.Hold(checker.First.Reason);
     }
 
     [Fact]

@@ -177,8 +177,7 @@ public sealed class ViolationTests
 
     [Theory]
     [MemberData(nameof(ReplacedUnread))]
-    public void What_was_replaced_before_anybody_could_read_it_again_is_not_called_lost(
-        HistoryOperation[] history)
+    public void What_was_replaced_before_anybody_could_read_it_again_is_not_called_lost(HistoryOperation[] history)
     {
         var result = LinearizabilityChecker.Check(history);
         Assert.Equal(Verdict.Invalid, result.Verdict);
@@ -387,13 +386,7 @@ public sealed class ViolationTests
     {
         var value = ValueIdentity.Compose(4, 123);
         var violation = Only(Write(1, 0, 1), Write(value, 2, 3), Read(1, 2500, 2501));
-        Assert.Equal(
-            "Key 7: lost acknowledged write. Process 3 read 0.1 from 2.500000 s to 2.501000 s (ok). That answer "
-            + "(written earlier: process 1 wrote 0.1 from 0.000000 s to 0.001000 s (ok)) had been overwritten "
-            + "2.497 s before the read began, and is 1 version old: process 1 wrote "
-            + "4.123 from 0.002000 s to "
-            + "0.003000 s (ok) had already ended. The newer value was acknowledged and is not seen again.",
-            violation.Explanation);
+        Wording.Hold(violation.Explanation);
     }
 
     private static Violation Only(params HistoryOperation[] history)

@@ -63,8 +63,7 @@ public sealed class KvClientTests
             client.PutAsync(Key, new byte[Limits.ValueBytes + 1]),
             client.ScanAsync(Key, 0),
             client.TransactAsync([])).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal(["key empty", "key too long", "value too large", "scan limit out of range", "no transactions"],
-            results.Select(result => result.Reason));
+        Wording.Hold(results.Select(result => result.Reason));
         Assert.All(results, result => Assert.Equal(Outcome.Failed, result.Outcome));
         Assert.Equal(0, _core.Submitted);
     }

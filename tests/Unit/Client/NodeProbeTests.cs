@@ -22,6 +22,7 @@ public sealed class NodeProbeTests
         var reset = probe.ResetAsync(incarnation: 1, Cancel);
         var fault = Assert.ThrowsAsync<FaultRefusedException>(() => probe.InjectAsync(new FaultCommand(), Cancel));
 
-        Assert.Equal(("no answer in time", "no answer in time"), (await reset, (await fault).Message));
+        Wording.Hold(await reset);
+        Wording.Hold((await fault).Message);
     }
 }

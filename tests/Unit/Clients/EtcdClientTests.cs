@@ -107,7 +107,8 @@ public sealed class EtcdClientTests
         await using var client = Connect(silent.Address, server.Address);
         var limit = TimeSpan.FromMilliseconds(800);
         var lost = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Unknown, "no answer before the deadline"), (lost.Outcome, lost.Reason));
+        Assert.Equal(Outcome.Unknown, lost.Outcome);
+        Wording.Hold(lost.Reason);
         for (var i = 0; i < 20; i++)
         {
             Assert.Equal(

@@ -106,11 +106,12 @@ public sealed class ExecClientTests
     {
         await using var client = Connect(Ready + "read l; echo 'KeyError: no such key' >&2; exit 3");
         var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Unknown, "the client program ended"), (put.Outcome, put.Reason));
+        Assert.Equal(Outcome.Unknown, put.Outcome);
+        Wording.Hold(put.Reason);
         var late = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Failed, "the client program ended"), (late.Outcome, late.Reason));
-        Assert.Equal("the client program sh -c ended with exit code 3: KeyError: no such key",
-            client.Fault);
+        Assert.Equal(Outcome.Failed, late.Outcome);
+        Wording.Hold(late.Reason);
+        Wording.Hold(client.Fault);
     }
 
     [Fact]
@@ -120,8 +121,7 @@ public sealed class ExecClientTests
             Ready + """read l; echo hello; echo '{"body":{"type":"write_ok","in_reply_to":2}}'""" + Wait);
         Assert.Equal(
             Outcome.Ok, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
-        Assert.Equal("the client program sh -c wrote 'hello' to its standard output, which is no answer; "
-            + "it must log to standard error", client.Fault);
+        Wording.Hold(client.Fault);
     }
 
     [Theory]
@@ -141,9 +141,9 @@ public sealed class ExecClientTests
     {
         await using var client = new ExecClient(Options("cat >/dev/null"), TimeSpan.FromMilliseconds(100));
         var put = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Failed, "the client program ended"), (put.Outcome, put.Reason));
-        Assert.Equal("the client program sh -c did not answer the first message, init, within 0.1 s",
-            client.Fault);
+        Assert.Equal(Outcome.Failed, put.Outcome);
+        Wording.Hold(put.Reason);
+        Wording.Hold(client.Fault);
     }
 
     [Fact]
@@ -152,7 +152,8 @@ public sealed class ExecClientTests
         await using var client = Connect(Ready + "cat >/dev/null");
         var limit = TimeSpan.FromMilliseconds(100);
         var put = await client.PutAsync(Key, Key, limit).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Unknown, "no answer before the deadline"), (put.Outcome, put.Reason));
+        Assert.Equal(Outcome.Unknown, put.Outcome);
+        Wording.Hold(put.Reason);
         Assert.Equal(
             Outcome.Failed, (await client.GetAsync(Key, limit).WaitAsync(WaitTimeout, Cancel)).Outcome);
     }
@@ -204,14 +205,14 @@ public sealed class ExecClientTests
     }
 
     [Theory]
-    [InlineData("no-such-program-anywhere", "is not on the PATH")]
-    [InlineData("./no-such-program", "does not exist")]
-    [InlineData(null, "needs a program")]
-    public void A_missing_program_is_named_in_one_line(string? program, string expected)
+    [InlineData("no-such-program-anywhere")]
+    [InlineData("./no-such-program")]
+    [InlineData(null)]
+    public void A_missing_program_is_named_in_one_line(string? program)
     {
         var refusal = Assert.Throws<ExternalClientException>(
             () => ClientKind.Exec.Connect(Options("") with { Program = program }));
-        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        Wording.Hold(refusal.Message);
         Assert.DoesNotContain('\n', refusal.Message);
     }
 
@@ -222,7 +223,7 @@ public sealed class ExecClientTests
             """read l; echo '{"body":{"type":"error","code":13,"text":"bad login","in_reply_to":1}}'""" + Wait);
         Assert.Equal(
             Outcome.Failed, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
-        Assert.EndsWith("init with error 13: bad login", client.Fault, StringComparison.Ordinal);
+        Wording.Hold(client.Fault);
     }
 
     [Fact]

@@ -102,9 +102,7 @@ public sealed class FaultPlanTests
     public void A_fault_of_all_nodes_is_one_for_each_and_needs_an_outage_to_be_allowed()
     {
         var request = new FaultRequest { Faults = ["power-off:all@2s for 1s"] };
-        Assert.StartsWith(
-            "--fault \"power-off:all@2s for 1s\": 5 of 5 nodes would be away at once",
-            Refusal(request, Ecc), StringComparison.Ordinal);
+        Wording.Hold(Refusal(request, Ecc));
         var plan = FaultPlanCompiler.Compile(request, Ecc with { AllowOutage = true }, 7);
         Assert.Equal(["n0", "n1", "n2", "n3", "n4"], plan.Faults.Select(f => f.Target.ToString()));
         Assert.Equal([1, 2, 3, 4, 5], plan.Faults.Select(f => f.Id));
@@ -133,23 +131,19 @@ public sealed class FaultPlanTests
     }
 
     [Theory]
-    [InlineData("slow-disk:1@1s", "memory", "fsync")]
-    [InlineData("slow-disk:1@1s", "os", "fsync")]
-    [InlineData("disk-error:1@1s", "memory", "os or fsync")]
-    [InlineData("power-off:1@1s", "memory", "os or fsync")]
-    public void A_fault_of_disks_needs_a_level_that_uses_them(string text, string level, string levels) =>
-        Assert.Equal(
-            $"--fault \"{text}\": {text.Split(':')[0]} needs a log on disk; add --durability {levels}",
+    [InlineData("slow-disk:1@1s", "memory")]
+    [InlineData("slow-disk:1@1s", "os")]
+    [InlineData("disk-error:1@1s", "memory")]
+    [InlineData("power-off:1@1s", "memory")]
+    public void A_fault_of_disks_needs_a_level_that_uses_them(string text, string level) =>
+        Wording.Hold(
             Refusal(new FaultRequest { Faults = [text] }, EccOn(ClusterKind.Process, DurabilityWords.Parse(level))));
 
     [Theory]
-    [InlineData("oom:2@1s", "process", "oom needs containers; add --cluster docker")]
-    [InlineData("kill:2@1s", "attach",
-        "faults cannot be injected into an attached cluster; leave faults out")]
-    public void A_fault_the_cluster_cannot_suffer_is_refused(string text, string cluster, string why) =>
-    Assert.Equal(
-        $"--fault \"{text}\": {why}",
-        Refusal(new FaultRequest { Faults = [text] }, EccOn(ClusterKinds.Parse(cluster))));
+    [InlineData("oom:2@1s", "process")]
+    [InlineData("kill:2@1s", "attach")]
+    public void A_fault_the_cluster_cannot_suffer_is_refused(string text, string cluster) =>
+    Wording.Hold(Refusal(new FaultRequest { Faults = [text] }, EccOn(ClusterKinds.Parse(cluster))));
 
     [Theory]
     [InlineData("kill:leader@10s for 5s")]
@@ -160,30 +154,23 @@ public sealed class FaultPlanTests
         Assert.Single(FaultPlanCompiler.Compile(new FaultRequest { Faults = [text] }, Raft, 7).Faults);
 
     [Theory]
-    [InlineData("kill", "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"")]
-    [InlineData("kill:leader@10s 5s",
-        "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"")]
-    [InlineData("crash:leader@10s",
-        "'crash' is not kill, stop, pause, restart, throttle, oom, disk-full, slow-disk, disk-error, power-off, "
-            + "clock, starve, partition, partition-in, partition-out, isolate, reset, slow-link, slow-link-in, "
-            + "slow-link-out, lossy-link, transfer, remove, replace or corrupt")]
-    [InlineData("kill:2@10s to 0.5", "only a throttle takes \"to CPUS\", a starve takes \"to SHARE\"")]
-    [InlineData("clock:2@10s by -2000h", "'-2000h' is not a time of at most 720h, such as 10s, or -10s to go back")]
-    [InlineData("throttle:2@10s to 0", "'0' is not a number of CPUs from 0.01 to 64, such as 0.2")]
-    [InlineData("kill:2@10s for 5s for 6s",
-        "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"")]
-    [InlineData("kill:boss@10s", "'boss' is not a node number, any, all, leader or follower")]
-    [InlineData("kill:leader@ten", "'ten' is not a duration such as 10s or 500ms")]
-    public void What_is_not_a_fault_is_refused_with_the_reason(string text, string why) => Assert.Equal(
-        $"--fault \"{text}\": {why}", Refusal(new FaultRequest { Faults = [text] }, Raft));
+    [InlineData("kill")]
+    [InlineData("kill:leader@10s 5s")]
+    [InlineData("crash:leader@10s")]
+    [InlineData("kill:2@10s to 0.5")]
+    [InlineData("clock:2@10s by -2000h")]
+    [InlineData("throttle:2@10s to 0")]
+    [InlineData("kill:2@10s for 5s for 6s")]
+    [InlineData("kill:boss@10s")]
+    [InlineData("kill:leader@ten")]
+    public void What_is_not_a_fault_is_refused_with_the_reason(string text) =>
+        Wording.Hold(Refusal(new FaultRequest { Faults = [text] }, Raft));
 
     [Fact]
     public void Three_kills_of_five_are_refused_unless_an_outage_is_allowed()
     {
         var request = new FaultRequest { Kill = 3 };
-        Assert.Equal(
-            "--kill 3: 3 of 5 nodes would be away at once, but ecc (5,3) works with at most 2 away; "
-            + "--allow-outage runs it all the same", Refusal(request, Ecc));
+        Wording.Hold(Refusal(request, Ecc));
         Assert.Equal(3, FaultPlanCompiler.Compile(request, Ecc with { AllowOutage = true }, 7).Faults.Count);
     }
 
@@ -286,30 +273,24 @@ public sealed class FaultPlanTests
     }
 
     [Theory]
-    [InlineData("kill:n0,n1@1s", "kill is for one node; give it once for each")]
-    [InlineData("isolate:halves@1s", "isolate is for one node; give it once for each")]
-    [InlineData("partition:n0,n5@1s", "there is no node 5; the cluster has n0 to n4")]
-    [InlineData("partition:0,1,2,3,4@1s", "no node is left on the other side")]
-    [InlineData("partition:n0|n0@1s", "'n0|n0' is not a node number, any, all, leader or follower, nor several nodes "
-        + "such as n0,n1|n2,n3,n4, halves, bridge or ring")]
-    [InlineData("partition:n0,all@1s", "'n0,all' is not a node number, any, all, leader or follower, nor several "
-        + "nodes such as n0,n1|n2,n3,n4, halves, bridge or ring")]
-    [InlineData("slow-link:1@1s delay 1h", "'1h' is not a time from 1ms to 10s, such as 50ms")]
-    [InlineData("slow-link:1@1s rate 5", "'5' is not a number of bytes per second from 1KB to 1TB, such as 1MB")]
-    [InlineData("lossy-link:1@1s loss 101%", "'101%' is not a number of packets of 100, such as 5")]
-    [InlineData("lossy-link:1@1s loss 0.05", "'0.05' is not a number of packets of 100, such as 5: it could mean "
-        + "0.05% or 5%, so write one of these")]
-    public void What_links_cannot_suffer_is_refused_with_the_reason(string text, string why) =>
-        Assert.Equal($"--fault \"{text}\": {why}", Refusal(new FaultRequest { Faults = [text] }, Ecc));
+    [InlineData("kill:n0,n1@1s")]
+    [InlineData("isolate:halves@1s")]
+    [InlineData("partition:n0,n5@1s")]
+    [InlineData("partition:0,1,2,3,4@1s")]
+    [InlineData("partition:n0|n0@1s")]
+    [InlineData("partition:n0,all@1s")]
+    [InlineData("slow-link:1@1s delay 1h")]
+    [InlineData("slow-link:1@1s rate 5")]
+    [InlineData("lossy-link:1@1s loss 101%")]
+    [InlineData("lossy-link:1@1s loss 0.05")]
+    public void What_links_cannot_suffer_is_refused_with_the_reason(string text) =>
+        Wording.Hold(Refusal(new FaultRequest { Faults = [text] }, Ecc));
 
     [Fact]
     public void The_smaller_side_counts_as_away_and_slow_links_take_nobody_away()
     {
         var limits = Ecc with { Tolerance = 1 };
-        Assert.Equal(
-            "--fault \"partition:0,1@1s\": 2 of 5 nodes would be away at once, but ecc (5,3) works with at most 1 "
-            + "away; --allow-outage runs it all the same",
-            Refusal(new FaultRequest { Faults = ["partition:0,1@1s"] }, limits));
+        Wording.Hold(Refusal(new FaultRequest { Faults = ["partition:0,1@1s"] }, limits));
         string[] fine = ["partition:4|0,1,2@1s", "slow-link:0,1@1s", "reset:halves@2s"];
         var plan = FaultPlanCompiler.Compile(new FaultRequest { Faults = fine }, limits, 7);
         Assert.Equal(3, plan.Faults.Count);

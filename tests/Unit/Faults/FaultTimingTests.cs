@@ -61,26 +61,22 @@ public sealed class FaultTimingTests
         Assert.Equal(10, Compile("slow-link:all@1s for 1s", "starve:all@1s for 1s").Faults.Count);
         Assert.All(
             (string[])["kill:n1@2s for 2s", "pause:n1@2s for 2s", "isolate:n1@2s for 2s"],
-            other => Assert.EndsWith(
-                "n1 is already under --fault \"partition:n1@1s for 5s\" at that time",
-                Refusal(Limits, "partition:n1@1s for 5s", other), StringComparison.Ordinal));
+            other => Wording.Hold(Refusal(Limits, "partition:n1@1s for 5s", other)));
     }
 
     [Theory]
-    [InlineData("kill:n1@1s for 5s every 3s", "it would come again before it is over")]
-    [InlineData("kill:any@1s every 10ms", "every 100ms is as often as can be")]
-    [InlineData("kill:any@1s until 9s", "until TIME needs every TIME; write for TIME where it comes once")]
-    [InlineData("kill:any@9s for 3s every 5s until 11s", "the first one would not be over by then")]
-    [InlineData("kill:any@1s in steady", "'steady' is not load, warm-up or drain")]
-    [InlineData("kill:any@1s every often", "'often' is not a duration such as 10s or 500ms")]
-    [InlineData("kill:any@6s in warm-up", "6s is not within the 5s of warm-up")]
-    [InlineData("kill:any@61s in load", "61s is not within the first 60s of load")]
-    [InlineData("kill:any@1s if needed",
-        "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"")]
-    [InlineData("kill:any@1s every 5s every 6s",
-        "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"")]
-    public void What_cannot_come_so_is_refused_with_the_reason(string text, string why) =>
-        Assert.Equal($"--fault \"{text}\": {why}", Refusal(Limits, text));
+    [InlineData("kill:n1@1s for 5s every 3s")]
+    [InlineData("kill:any@1s every 10ms")]
+    [InlineData("kill:any@1s until 9s")]
+    [InlineData("kill:any@9s for 3s every 5s until 11s")]
+    [InlineData("kill:any@1s in steady")]
+    [InlineData("kill:any@1s every often")]
+    [InlineData("kill:any@6s in warm-up")]
+    [InlineData("kill:any@61s in load")]
+    [InlineData("kill:any@1s if needed")]
+    [InlineData("kill:any@1s every 5s every 6s")]
+    public void What_cannot_come_so_is_refused_with_the_reason(string text) =>
+        Wording.Hold(Refusal(Limits, text));
 
     [Fact]
     public void More_faults_than_a_plan_takes_are_refused_before_they_are_made() => Assert.Equal(

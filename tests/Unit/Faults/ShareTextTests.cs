@@ -24,13 +24,13 @@ public sealed class ShareTextTests
     }
 
     [Theory]
-    [InlineData("0.05", ": it could mean 0.05% or 5%, so write one of these")]
-    [InlineData("-0.5", ": it could mean -0.5% or -50%, so write one of these")]
-    [InlineData("5", "")]
-    [InlineData("0", "")]
-    [InlineData("much", "")]
-    public void What_could_be_one_of_two_is_said_with_both(string text, string doubt) =>
-        Assert.Equal(doubt, ShareText.Doubt(text));
+    [InlineData("0.05")]
+    [InlineData("-0.5")]
+    [InlineData("5")]
+    [InlineData("0")]
+    [InlineData("much")]
+    public void What_could_be_one_of_two_is_said_with_both(string text) =>
+        Wording.Hold(ShareText.Doubt(text));
 
     [Theory]
     [InlineData("starve:1@1s to 20%", 0.2)]

@@ -72,7 +72,7 @@ public sealed class FaultExecutorTests
         await RunAsync(executor);
         Assert.Equal([0, 0, null], executor.Records.Select(record => record.Node));
         Assert.Equal(2 * Second, executor.Records[1].AppliedNanos);
-        Assert.Equal("leader is already under another fault", executor.Records[2].Evidence);
+        Wording.Hold(executor.Records[2].Evidence);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class FaultExecutorTests
         Assert.Equal(FaultState.NotApplied, record.State);
         Assert.False(record.TookEffect);
         Assert.Null(record.AppliedNanos);
-        Assert.Equal("no leader was found within 5 s", record.Evidence);
+        Wording.Hold(record.Evidence);
         Assert.Empty(nodes.Actions);
     }
 
@@ -109,7 +109,7 @@ public sealed class FaultExecutorTests
         var executor = Executor(nodes, 0, Fault(1, FaultKinds.Oom, FaultTarget.Node(1), 1, 2));
         await RunAsync(executor);
         Assert.Equal(FaultState.NotApplied, executor.Records[0].State);
-        Assert.Equal("oom cannot be done to a fake", executor.Records[0].Evidence);
+        Wording.Hold(executor.Records[0].Evidence);
         Assert.Empty(nodes.Actions);
     }
 

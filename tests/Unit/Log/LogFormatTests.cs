@@ -51,8 +51,7 @@ public sealed class LogFormatTests
         var disk = name.Contains('5', StringComparison.Ordinal) ? Written() : new MemoryLogDirectory();
         disk.SetContent(name, "notes"u8.ToArray());
         var refused = Assert.Throws<LogCorruptException>(() => LogTests.Read(disk));
-        Assert.Equal($"log file {name} is corrupt at byte 0: it does not begin as a file of a log does",
-            refused.Message);
+        Wording.Hold(refused.Message);
         Assert.Equal("notes"u8.ToArray(), disk.Content(name));
     }
 

@@ -219,7 +219,7 @@ public sealed class LogTests
 
         disk.Delete("0000000002.wal");
         var refused = Assert.Throws<LogCorruptException>(() => Read(disk));
-        Assert.Equal("log file 0000000002.wal is corrupt at byte 0: the segment is missing", refused.Message);
+        Wording.Hold(refused.Message);
     }
 
     [Fact]

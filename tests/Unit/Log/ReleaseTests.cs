@@ -118,7 +118,7 @@ public sealed class ReleaseTests
 
         disk.Delete("0000000003.wal");
         var refused = Assert.Throws<LogCorruptException>(() => LogTests.Read(disk));
-        Assert.Equal("log file 0000000003.wal is corrupt at byte 0: the segment is missing", refused.Message);
+        Wording.Hold(refused.Message);
         foreach (var name in new[] { "0000000002.wal", "0000000004.wal", "0000000005.wal" })
         {
             disk.Delete(name);

@@ -60,7 +60,7 @@ public sealed class NodeOptionsTests
         long Rate(params string[] more) =>
             EccDescription.OptionsOf(new NodeOptions([.. args, "--strategy=ecc", .. more])).RebuildBytesPerSecond;
         Assert.Equal((128 << 20, 5000), (Rate(), Rate("--rebuild-rate=5000")));
-        Assert.Equal("--rebuild-rate is for ecc: raft sends snapshots", Assert.Throws<NodeOptionsException>(() =>
+        Wording.Hold(Assert.Throws<NodeOptionsException>(() =>
             new NodeOptions([.. args, "--strategy=raft", "--rebuild-rate=5000"])).Message);
     }
 
@@ -117,32 +117,32 @@ public sealed class NodeOptionsTests
     }
 
     [Theory]
-    [InlineData("--id=3", "--id 3: must be a number from 0 to 2")]
-    [InlineData("--id=-1", "--id -1: must be a number from 0 to 2")]
-    [InlineData("--strategy=paxos", "--strategy paxos: must be raft or ecc")]
-    [InlineData("--nodes=a:1,a:1", "--nodes: an address is given twice")]
-    [InlineData("--nodes=a:1,b", "--nodes: 'b' is not host:port")]
-    [InlineData("--nodes=a:70000", "--nodes: 'a:70000' is not host:port")]
-    [InlineData("--durability=disk", "--durability disk: must be memory or os or fsync")]
-    [InlineData("--data=", "--data is missing: see --help")]
-    [InlineData("--seed=x", "--seed x: must be a number from 0 to 18446744073709551615")]
-    [InlineData("--listen=example.org", "--listen example.org: must be an IP address")]
-    [InlineData("--metrics=9100", "--metrics 9100: must be HOST:PORT or off")]
-    [InlineData("--width=wide", "--width wide: must be adaptive or fixed")]
-    [InlineData("--width=fixed", "--width fixed: raft keeps full copies")]
-    [InlineData("--hedge-after=x", "--hedge-after x: must be a number from 0 to 600000")]
-    [InlineData("--rebuild-rate=0", "--rebuild-rate is for ecc: raft sends snapshots")]
-    [InlineData("--cluster=", "--cluster: a name has 1 to 100 characters on one line")]
-    [InlineData("--cluster=a\nb", "--cluster: a name has 1 to 100 characters on one line")]
-    [InlineData("--verbose", "unknown option '--verbose': see --help")]
-    [InlineData("--test-lie=1", "unknown option '--test-lie=1': see --help")]
-    public void A_wrong_value_is_answered_with_one_line_that_names_it(string wrong, string line)
+    [InlineData("--id=3")]
+    [InlineData("--id=-1")]
+    [InlineData("--strategy=paxos")]
+    [InlineData("--nodes=a:1,a:1")]
+    [InlineData("--nodes=a:1,b")]
+    [InlineData("--nodes=a:70000")]
+    [InlineData("--durability=disk")]
+    [InlineData("--data=")]
+    [InlineData("--seed=x")]
+    [InlineData("--listen=example.org")]
+    [InlineData("--metrics=9100")]
+    [InlineData("--width=wide")]
+    [InlineData("--width=fixed")]
+    [InlineData("--hedge-after=x")]
+    [InlineData("--rebuild-rate=0")]
+    [InlineData("--cluster=")]
+    [InlineData("--cluster=a\nb")]
+    [InlineData("--verbose")]
+    [InlineData("--test-lie=1")]
+    public void A_wrong_value_is_answered_with_one_line_that_names_it(string wrong)
     {
         var name = wrong.Split('=')[0];
         var args = new List<string> { "--id=0", "--strategy=raft", $"--nodes={Three}", "--data=d" };
         args.RemoveAll(given => given.Split('=')[0] == name);
         args.Add(wrong);
-        Assert.Equal(line, Assert.Throws<NodeOptionsException>(() => new NodeOptions(args)).Message);
+        Wording.Hold(Assert.Throws<NodeOptionsException>(() => new NodeOptions(args)).Message);
     }
 
     [Fact]
@@ -152,16 +152,13 @@ public sealed class NodeOptionsTests
         Assert.Null(new NodeOptions(raft).TestPlant);
         Assert.Equal("FollowerRead", new NodeOptions([.. raft, "--test-plant=FollowerRead"]).TestPlant);
         Assert.True(new NodeOptions([.. raft, "--test-plant=TornTailAccepted"]).Log.TestAcceptTornTail);
-        Assert.StartsWith(
-            "--test-plant MixedElementDecode: must be StaleLeaderRead or ",
-            Assert.Throws<NodeOptionsException>(() => new NodeOptions(
-                [.. raft, "--test-plant=MixedElementDecode"])).Message,
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Throws<NodeOptionsException>(() => new NodeOptions(
+                [.. raft, "--test-plant=MixedElementDecode"])).Message);
     }
 
     [Fact]
     public void Ecc_needs_one_node_more_than_data_elements() =>
-        Assert.Equal("--data-elements 3: 3 nodes allow at most 2", Assert.Throws<NodeOptionsException>(() =>
+        Wording.Hold(Assert.Throws<NodeOptionsException>(() =>
             new NodeOptions(["--id=0", "--strategy=ecc", $"--nodes={Three}", "--data=d"])).Message);
 
     [Fact]

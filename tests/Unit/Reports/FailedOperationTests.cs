@@ -22,16 +22,13 @@ public sealed class FailedOperationTests
 
     [Fact]
     public void One_line_names_the_share_that_failed_and_no_latency_of_the_rest() =>
-        Assert.EndsWith("update p99 no answer, 960 of 1,000 updates failed (96 %)",
-            SummaryLine.Of(Run(1, refused: 0.96)), StringComparison.Ordinal);
+        Wording.Hold(SummaryLine.Of(Run(1, refused: 0.96)));
 
     [Theory]
     [InlineData(new[] { 0.0 }, new[] { 0.96 }, FailState.Open, SeriesVerdict.Open)]
-    [InlineData(
-        new[] { 0.0, 0, 0, 0 }, new[] { 0.02, 0.02, 0.02, 0.02 }, FailState.Failed, SeriesVerdict.Worse)]
+    [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.02, 0.02, 0.02, 0.02 }, FailState.Failed, SeriesVerdict.Worse)]
     [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.0, 0, 0, 0.02 }, FailState.Open, SeriesVerdict.Open)]
-    [InlineData(
-        new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, SeriesVerdict.Open)]
+    [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.1, 0.1, 0.1, 0.1 }, FailState.Open, SeriesVerdict.Open)]
     [InlineData(new[] { 0.1, 0.1, 0.1, 0.1 }, new[] { 0.0, 0, 0, 0 }, FailState.Kept, SeriesVerdict.NotWorse)]
     [InlineData(new[] { 0.0, 0, 0, 0 }, new[] { 0.005, 0, 0, 0 }, FailState.Kept, SeriesVerdict.NotWorse)]
     public void Failures_count_against_latency_in_rules_and_gates_as_they_do_in_limits(
@@ -110,7 +107,8 @@ public sealed class FailedOperationTests
 
         ThresholdFinding blind = ThresholdCheck.Judge(run with { Check = run.Check with { UnreadWrites = 9 } }, none)
             .Limits[0];
-        Assert.Equal((true, "at least 0 % (0 gone; 9 never read)"), (blind.IsMet, blind.Found));
+        Assert.Equal(true, blind.IsMet);
+        Wording.Hold(blind.Found);
         Assert.False(ThresholdCheck.Judge(run with { Check = run.Check with { SuspectWrites = 1 } }, none)
             .Limits[0].IsMet);
     }

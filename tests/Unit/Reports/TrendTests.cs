@@ -80,8 +80,7 @@ public sealed class TrendTests : IDisposable
     [InlineData("abc", null, "abc")]
     [InlineData("abc", "v2", "v2")]
     [InlineData(null, null, "")]
-    public void An_external_store_never_gets_the_commit_of_the_harness(
-        string? recorded, string? given, string expected)
+    public void An_external_store_never_gets_the_commit_of_the_harness(string? recorded, string? given, string expected)
     {
         string file = _temporary.In("trend.csv");
         TrendReport.Add(file, Save(1, 50, change: m => m with
@@ -141,8 +140,7 @@ public sealed class TrendTests : IDisposable
         string file = _temporary.In("trend.csv");
         Assert.EndsWith(" now has 1 run", TrendReport.Add(file, Save(1, 50)), StringComparison.Ordinal);
         Assert.EndsWith(" now has 2 runs", TrendReport.Add(file, Save(2, 50)), StringComparison.Ordinal);
-        Assert.EndsWith("; fewer than 12 can hide even a clear one\n", TrendReport.Check(file),
-            StringComparison.Ordinal);
+        Wording.HoldLine(TrendReport.Check(file), "fewer than");
     }
 
     [Fact]
@@ -152,13 +150,13 @@ public sealed class TrendTests : IDisposable
         TrendReport.Add(file, Save(1, 50));
         ResultsException refused = Assert.Throws<ResultsException>(
             () => TrendReport.Add(file, Save(2, 50, strategy: "raft")));
-        Assert.Contains("keep it in another file", refused.Message, StringComparison.Ordinal);
+        Wording.Hold(refused.Message);
 
         string other = _temporary.In("other.csv");
         TrendReport.Add(other, Save(3, 50, strategy: "raft"));
         File.AppendAllText(file, File.ReadAllLines(other)[1] + "\n");
         refused = Assert.Throws<ResultsException>(() => TrendReport.Check(file));
-        Assert.Contains("keep them in files of their own", refused.Message, StringComparison.Ordinal);
+        Wording.Hold(refused.Message);
     }
 
     [Fact]
@@ -187,7 +185,7 @@ public sealed class TrendTests : IDisposable
         File.WriteAllLines(file, [lines[0] + ",note", lines[1] + ",a warm day"]);
         string before = File.ReadAllText(file);
         ResultsException refused = Assert.Throws<ResultsException>(() => TrendReport.Add(file, Save(2, 50)));
-        Assert.Contains("has a column 'note', which would be lost", refused.Message, StringComparison.Ordinal);
+        Wording.Hold(refused.Message);
         Assert.Equal(before, File.ReadAllText(file));
     }
 

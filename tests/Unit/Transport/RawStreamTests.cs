@@ -115,7 +115,7 @@ public sealed class RawStreamTests
         }
 
         var refused = await Assert.ThrowsAsync<StreamEndedException>(() => reading);
-        Assert.Equal("frame larger than the limit", refused.Message);
+        Wording.Hold(refused.Message);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class RawStreamTests
         using var stream = From(pipe);
         await pipe.Writer.WriteAsync(new byte[] { 2, 0, 0, 0, 1, 2 }, Cancel);
         var refused = await Assert.ThrowsAsync<StreamEndedException>(() => stream.ReadAsync(Cancel));
-        Assert.Equal("frame ends inside a length", refused.Message);
+        Wording.Hold(refused.Message);
     }
 
     [Fact]

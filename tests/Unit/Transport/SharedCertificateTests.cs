@@ -74,15 +74,10 @@ public sealed class SharedCertificateTests : IDisposable
         plain.Start();
         var (there, open) = (secured.LocalEndpoint.ToString()!, plain.LocalEndpoint.ToString()!);
 
-        Assert.Equal(
-            $"{there} refuses clients without its cluster's certificate: add --certificates DIR",
-            await AskAsync(secured, there, null));
-        Assert.Equal(
-            $"{there} is of another cluster than the certificate in {Made("other")}",
-            await AskAsync(secured, there, Made("other")));
+        Wording.Hold(await AskAsync(secured, there, null));
+        Wording.Hold(await AskAsync(secured, there, Made("other")));
         Assert.Null(await AskAsync(secured, there, own));
-        Assert.Equal(
-            $"{open} speaks without TLS: leave --certificates out", await AskAsync(plain, open, own));
+        Wording.Hold(await AskAsync(plain, open, own));
         Assert.Null(await AskAsync(plain, open, null));
 
         async Task<string?> AskAsync(TcpListener listener, string address, string? certificates)
@@ -98,7 +93,7 @@ public sealed class SharedCertificateTests : IDisposable
     public void A_directory_without_a_certificate_is_named_with_what_it_needs()
     {
         var wrong = Assert.Throws<IOException>(() => SharedCertificate.Load(_directory));
-        Assert.StartsWith($"{_directory} needs cert.pem and key.pem", wrong.Message, StringComparison.Ordinal);
+        Wording.Hold(wrong.Message);
     }
 
     /// <summary>Takes one connection; true when both sides know each other, false when it ended.</summary>

@@ -68,17 +68,11 @@ public sealed class FrameHelloTests
     [Fact]
     public void Who_expects_something_else_is_told_what_is_here()
     {
-        Assert.Equal("this cluster is ecc (5,3), the caller expects raft with 5 nodes",
-            Node.Refusal(Client with { Strategy = "raft", DataElements = 0 }));
-        Assert.Equal("this cluster is ecc (5,3), the caller expects ecc (5,2)",
-            Node.Refusal(Client with { DataElements = 2 }));
-        Assert.Equal($"wire version 99 spoken to a node of version {FrameHello.CurrentVersion}",
-            Node.Refusal(Client with { Version = 99 }));
-        Assert.Equal("this is node n2, the caller wants n1: is the order of the addresses right?",
-            Node.Refusal(Client with { Target = new NodeId(1) }));
-        Assert.Equal("there is no peer n7",
-            Node.Refusal(Client with { Sender = EndpointKind.Peer, SenderNode = new NodeId(7) }));
-        Assert.Equal("there is no peer n2",
-            Node.Refusal(Client with { Sender = EndpointKind.Peer, SenderNode = new NodeId(2) }));
+        Wording.Hold(Node.Refusal(Client with { Strategy = "raft", DataElements = 0 }));
+        Wording.Hold(Node.Refusal(Client with { DataElements = 2 }));
+        Wording.Hold(Node.Refusal(Client with { Version = 99 }));
+        Wording.Hold(Node.Refusal(Client with { Target = new NodeId(1) }));
+        Wording.Hold(Node.Refusal(Client with { Sender = EndpointKind.Peer, SenderNode = new NodeId(7) }));
+        Wording.Hold(Node.Refusal(Client with { Sender = EndpointKind.Peer, SenderNode = new NodeId(2) }));
     }
 }

@@ -136,8 +136,8 @@ public sealed class ClientRuleTests
         Assert.Empty(_output.Results);
         FetchAck(3, preWrite.OperationId, EccVersion.None);
         var (_, result) = Assert.Single(_output.Results);
-        Assert.Equal((Outcome.Unknown, "the write took so long that the nodes gave it up"),
-            (result.Outcome, result.Reason));
+        Assert.Equal(Outcome.Unknown, result.Outcome);
+        Wording.Hold(result.Reason);
     }
 
     [Fact]
@@ -161,9 +161,8 @@ public sealed class ClientRuleTests
         }
 
         var (_, result) = Assert.Single(_output.Results);
-        Assert.Equal(
-            (Outcome.Unknown, "the nodes that held the write have lost their memory"),
-            (result.Outcome, result.Reason));
+        Assert.Equal(Outcome.Unknown, result.Outcome);
+        Wording.Hold(result.Reason);
     }
 
     [Fact]

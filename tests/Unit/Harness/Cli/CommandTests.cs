@@ -57,60 +57,46 @@ public sealed class CommandTests
     }
 
     [Theory]
-    [InlineData("rnu", "there is no command 'rnu'; did you mean run?")]
-    [InlineData("comapre", "there is no command 'comapre'; did you mean compare?")]
-    [InlineData("xyzzy", "there is no command 'xyzzy'")]
-    [InlineData("cluster",
-        "harness cluster needs a command: up, status, down, add, remove, replace, "
-            + "transfer, reset, image, prune")]
-    [InlineData("cluster upp", "there is no command 'upp'; did you mean up?")]
-    [InlineData("get", "harness get needs KEY")]
-    [InlineData("node kill", "harness node kill needs NODE")]
-    [InlineData("list --cuont 5", "harness list has no option --cuont; did you mean --count?")]
-    [InlineData("check --strcit", "harness check has no option --strcit")]
-    [InlineData("rerun --rte 5", "harness rerun has no option --rte; did you mean --rate?")]
-    [InlineData("list --results --cuont", "harness list has no option --cuont; did you mean --count?")]
-    [InlineData("set k --hello --state none.json", "no cluster is up; start one with: harness cluster up")]
-    [InlineData("completion bsh", "'bsh' is not bash, zsh, fish or pwsh; did you mean bash?")]
-    [InlineData("compare", "compare needs two runs, or --strategies raft,ecc to make them now")]
-    [InlineData("compare a b --strategies raft,ecc", "give either two runs or --strategies, not both")]
-    [InlineData("compare --strategies raft",
-        "--strategies: 'raft' is not two systems such as raft,ecc; see: harness systems")]
-    [InlineData("compare --strategies raft,ecc --value-size 1K,1KiB",
-        "--value-size: '1K,1KiB' is not one size or up to 16 different ones with commas between, from 1 to "
-            + "16777216 bytes such as 1KiB,16K")]
-    [InlineData("run --value-size 1K,2K",
-        "--value-size: '1K,2K' is not a size from 1 to 16777216 bytes such as 1KiB, 16K or 1000")]
-    [InlineData("compare a b --value-size 128,256",
-        "--value-size is for --strategies; finished runs are compared as they are")]
-    [InlineData("compare a b --kill 2",
-        "--kill is for --strategies; finished runs are compared as they are")]
-    [InlineData("compare a b --repeat 2",
-        "--repeat is for --strategies; finished runs are compared as they are")]
-    [InlineData("compare --strategies raft,ecc --kill 3",
-        "--kill 3: 3 of 5 nodes would be away at once, but raft (5 nodes) works with at most 2 away; "
-            + "--allow-outage runs it all the same")]
-    [InlineData("get k --nodes 1.2.3.4:5 --strategy rfat", "--strategy: 'rfat' is not raft or ecc; did you mean raft?")]
-    [InlineData("get k --nodes ,", "--nodes: ',' is not host:port")]
-    [InlineData("get k --nodes here --strategy raft", "--nodes: 'here' is not host:port")]
-    [InlineData("get k --strategy raft",
-        "--strategy and --data-elements need --nodes; the state file says them otherwise")]
-    [InlineData("get k --state none.json", "no cluster is up; start one with: harness cluster up")]
-    [InlineData("node kill 1 --state none.json", "no cluster is up; start one with: harness cluster up")]
-    [InlineData("node kill leader --state none.json", "'leader' is not the number of a node, such as 2")]
-    [InlineData("node kill all --state none.json", "'all' is not the number of a node, such as 2")]
-    [InlineData("cluster status --state none.json", "no cluster is up; start one with: harness cluster up")]
-    [InlineData("cluster reset --yes --state none.json",
-        "no cluster is up; start one with: harness cluster up")]
-    [InlineData("cluster reset --nodes a:1,a:2",
-        "cluster reset gives up all data of the cluster; add --yes if that is meant")]
-    [InlineData("cluster reset --yes --nodes here", "--nodes: 'here' is not host:port")]
-    [InlineData("workload dump --count 0", "--count: '0' is not a whole number from 1 to 100000000")]
-    public async Task Wrong_usage_is_one_line_and_exit_code_64(string args, string line)
+    [InlineData("rnu")]
+    [InlineData("comapre")]
+    [InlineData("xyzzy")]
+    [InlineData("cluster")]
+    [InlineData("cluster upp")]
+    [InlineData("get")]
+    [InlineData("node kill")]
+    [InlineData("list --cuont 5")]
+    [InlineData("check --strcit")]
+    [InlineData("rerun --rte 5")]
+    [InlineData("list --results --cuont")]
+    [InlineData("set k --hello --state none.json")]
+    [InlineData("completion bsh")]
+    [InlineData("compare")]
+    [InlineData("compare a b --strategies raft,ecc")]
+    [InlineData("compare --strategies raft")]
+    [InlineData("compare --strategies raft,ecc --value-size 1K,1KiB")]
+    [InlineData("run --value-size 1K,2K")]
+    [InlineData("compare a b --value-size 128,256")]
+    [InlineData("compare a b --kill 2")]
+    [InlineData("compare a b --repeat 2")]
+    [InlineData("compare --strategies raft,ecc --kill 3")]
+    [InlineData("get k --nodes 1.2.3.4:5 --strategy rfat")]
+    [InlineData("get k --nodes ,")]
+    [InlineData("get k --nodes here --strategy raft")]
+    [InlineData("get k --strategy raft")]
+    [InlineData("get k --state none.json")]
+    [InlineData("node kill 1 --state none.json")]
+    [InlineData("node kill leader --state none.json")]
+    [InlineData("node kill all --state none.json")]
+    [InlineData("cluster status --state none.json")]
+    [InlineData("cluster reset --yes --state none.json")]
+    [InlineData("cluster reset --nodes a:1,a:2")]
+    [InlineData("cluster reset --yes --nodes here")]
+    [InlineData("workload dump --count 0")]
+    public async Task Wrong_usage_is_one_line_and_exit_code_64(string args)
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(args.Split(' ')));
-        Assert.Equal(line, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
         Assert.InRange(cli.ErrorLines.Length, 1, 2);
         Assert.Equal("", cli.Out);
     }
@@ -166,8 +152,7 @@ public sealed class CommandTests
             new CliRun { Behaviour = (_, _) => throw new InvalidOperationException("broken\nsecond line") };
         Assert.Equal(70, await cli.Run("run"));
         var line = Assert.Single(cli.ErrorLines);
-        Assert.StartsWith(
-            "this is a bug in the harness: broken; the trace is in ", line, StringComparison.Ordinal);
+        Wording.Hold(line[..line.LastIndexOf(' ')]);
         var file = line[(line.LastIndexOf(' ') + 1)..];
         Assert.Contains(nameof(A_failure_nobody_foresaw_is_exit_code_70_with_the_trace_in_a_file),
             await File.ReadAllTextAsync(file, Cancel), StringComparison.Ordinal);
@@ -228,7 +213,7 @@ public sealed class CommandTests
         await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "good.jsonl"), write, Cancel);
         await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "bad.jsonl"), write + stale, Cancel);
         Assert.Equal((0, ""), (await cli.Run("check", "good.jsonl"), cli.Error));
-        Assert.StartsWith("valid: 1 operation on 1 key,", cli.Out, StringComparison.Ordinal);
+        Wording.Hold(cli.Out.Split(", checked in ")[0]);
         Assert.Equal(64, await cli.Run("check", "bad.jsonl", "--timeline", "good.jsonl/page.html"));
         Assert.Contains("invalid: ", cli.Out, StringComparison.Ordinal);
         Assert.Equal(2, await cli.Run("check", "bad.jsonl"));
@@ -259,8 +244,7 @@ public sealed class CommandTests
     {
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("list"));
-        Assert.Contains(
-            "make one with: harness run", Assert.Single(cli.ErrorLines), StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(cli.ErrorLines));
         Assert.Equal(64, await cli.Run("report", "."));
     }
 

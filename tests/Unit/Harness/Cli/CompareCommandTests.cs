@@ -88,26 +88,21 @@ public sealed class CompareCommandTests
         File.WriteAllText(Path.Combine(cli.DirectoryPath, "jit", "testbed-node.dll"), "");
 
         Assert.Equal(64, await cli.Run("compare", "--node-programs", "aot/testbed-node,jit/testbed-node"));
-        Assert.StartsWith(
-            "the baseline's node program is built with Native AOT, the candidate's JIT-compiled",
-            cli.ErrorLines[0], StringComparison.Ordinal);
+        Wording.Hold(cli.ErrorLines[0]);
         Assert.Equal(
             0, await cli.Run("compare", "--node-programs", "aot/testbed-node,jit/testbed-node", "--force"));
     }
 
     [Theory]
-    [InlineData("compare a b --fail-on x",
-        "--fail-on: 'x' is not a metric with a change such as read-p99>+20% or goodput<-5%")]
-    [InlineData("compare a b --fail-on x>1%", "--fail-on: there is no metric 'x'; the deciding ones are "
-        + "node-cpu, goodput, read-p50, read-p99, write-p50, write-p99")]
-    [InlineData("compare --node-programs a", "--node-programs: 'a' is not two paths with a comma between")]
-    [InlineData("compare --strategies raft,ecc --value-size 1K,2K --fail-on goodput<-1%",
-        "--fail-on is for runs of one --value-size")]
-    public async Task What_cannot_be_compared_so_is_one_line(string args, string line)
+    [InlineData("compare a b --fail-on x")]
+    [InlineData("compare a b --fail-on x>1%")]
+    [InlineData("compare --node-programs a")]
+    [InlineData("compare --strategies raft,ecc --value-size 1K,2K --fail-on goodput<-1%")]
+    public async Task What_cannot_be_compared_so_is_one_line(string args)
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(args.Split(' ')));
-        Assert.Equal(line, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Fact]

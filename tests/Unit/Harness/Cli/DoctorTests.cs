@@ -38,8 +38,10 @@ public sealed partial class DoctorTests : IDisposable
             "OK programs,OK start,OK ready,OK setup,OK write,OK read,OK compare-and-set,INFO scan,OK delete,INFO leader,"
                 + "OK restart,OK restart,OK clean-up",
             string.Join(',', Step().Matches(_cli.Out).Select(step => $"{step.Groups[1]} {step.Groups[2]}")));
-        Assert.Matches(@"\nfaults: kill, .*\n(.*\n)*  not throttle, .*needs containers", _cli.Out);
-        Assert.Matches(@"\nworkloads: a, b, c, d, f.*\n(.*\n)*  not e.*: it has scans", _cli.Out);
+        Assert.Contains("\nfaults: kill, ", _cli.Out, StringComparison.Ordinal);
+        Assert.Contains("\nworkloads: a, b, c, d, f", _cli.Out, StringComparison.Ordinal);
+        Wording.HoldLine(_cli.Out, "not throttle");
+        Wording.HoldLine(_cli.Out, "  not e");
     }
 
     [Fact]
@@ -50,29 +52,25 @@ public sealed partial class DoctorTests : IDisposable
     }
 
     [Theory]
-    [InlineData(""" "prepare": "no-such-program" """, "programs", "there is no program 'no-such-program' on the PATH")]
-    [InlineData(""" "shell": "echo 'fatal: bad option'; echo try --help; exit 2" """, "start",
-        "n0 did not start: exit code 2; its log ends with: fatal: bad option")]
-    [InlineData(""" "prepare": ["sh", "-c", "sleep @ & echo no room; exit 3"] """, "start",
-        "n0 was not prepared: sh ended with exit code 3; its log ends with: no room")]
-    [InlineData(""" "prepare": "sleep @", "timeout": 1 """, "start", "n0 was not prepared: sleep did not end within 1 s")]
-    [InlineData(""" "ready": { "command": "echo up", "matches": "ok" }, "timeout": 1 """, "ready",
-        "n0 runs but was not ready within 1 s: the answer 'up' does not match 'ok'")]
+    [InlineData(""" "prepare": "no-such-program" """, "programs")]
+    [InlineData(""" "shell": "echo 'fatal: bad option'; echo try --help; exit 2" """, "start")]
+    [InlineData(""" "prepare": ["sh", "-c", "sleep @ & echo no room; exit 3"] """, "start")]
+    [InlineData(""" "prepare": "sleep @", "timeout": 1 """, "start")]
+    [InlineData(""" "ready": { "command": "echo up", "matches": "ok" }, "timeout": 1 """, "ready")]
     [InlineData(""" "ready": { "command": "echo aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!", "matches": "^(a|aa?)+$" } """,
-        "ready", "the readiness probe is wrong: the pattern '^(a|aa?)+$' backtracks without end")]
-    [InlineData(""" "ready": { "command": "yes @" } """, "ready", "the readiness probe is wrong: the output does not end")]
-    [InlineData(""" "ready": { "command": ["sh", "-c", "sleep @ &"] }, "timeout": 1 """, "ready",
-        "n0 runs but was not ready within 1 s: no whole answer comes in time")]
-    [InlineData(""" "ready": { "http": "health" } """, "ready", "the readiness probe is wrong: ")]
+        "ready")]
+    [InlineData(""" "ready": { "command": "yes @" } """, "ready")]
+    [InlineData(""" "ready": { "command": ["sh", "-c", "sleep @ &"] }, "timeout": 1 """, "ready")]
+    [InlineData(""" "ready": { "http": "health" } """, "ready")]
     [InlineData(""" "ready": { "command": "true" }, "setup": { "command": ["sh", "-c", "echo no slots; exit 1"] }, "timeout": 1 """,
-        "setup", "setup step 1 did not succeed on n0 within 1 s: sh ended with exit code 1: 'no slots'")]
-    public async Task What_is_wrong_is_one_line_with_the_cause(string start, string step, string cause)
+        "setup")]
+    public async Task What_is_wrong_is_one_line_with_the_cause(string start, string step)
     {
         Assert.Equal(ExitCodes.Missed, await DoctorAsync(
             $""" "program": "sleep", "arguments": "@", {start} """.Replace("@", _mark, StringComparison.Ordinal), "--nodes", "1"));
         var failed = Step().Matches(_cli.Out)[^1].Groups;
         Assert.Equal(("FAIL", step), (failed[1].Value, failed[2].Value));
-        Assert.StartsWith(cause, failed[3].Value, StringComparison.Ordinal);
+        Wording.Hold(failed[3].Value);
     }
 
     [Fact]
@@ -81,7 +79,7 @@ public sealed partial class DoctorTests : IDisposable
         _ = await DoctorAsync("""
             "program": "sh", "arguments": ["-c", "echo one; echo two $PASSWORD; exit 1"], "environment": { "PASSWORD": "hunter2" }
             """, "--nodes", "1");
-        Assert.EndsWith("last lines of n0:\n  one\n  two {env:TESTBED_SECRET_1}\n", _cli.Out, StringComparison.Ordinal);
+        Wording.Hold(_cli.Out.Split('\n')[^4..^1]);
     }
 
     [Fact]
@@ -100,7 +98,7 @@ public sealed partial class DoctorTests : IDisposable
         stranger.Start();
         var port = ((IPEndPoint)stranger.LocalEndpoint).Port;
         _ = await DoctorAsync($""" "program": "sleep", "arguments": "{_mark}" """, "--nodes", "1", "--base-port", $"{port}");
-        Assert.StartsWith($"port {port} is in use", Step().Matches(_cli.Out)[^1].Groups[3].Value, StringComparison.Ordinal);
+        Wording.Hold(Step().Matches(_cli.Out)[^1].Groups[3].Value);
     }
 
     public void Dispose() => _cli.Dispose();

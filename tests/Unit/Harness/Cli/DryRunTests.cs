@@ -53,7 +53,7 @@ public sealed class DryRunTests
             cli, $"the node program {Path.Combine(cli.DirectoryPath, "none")} does not exist", "--node-program", "none");
         await RefusesAsync(cli, "1,000,000,000 records take at least ", "--records", "1000000000");
         Assert.Equal(64, await cli.Run("run", "--kill", "6", "--dry-run"));
-        Assert.Equal("--kill 6: the cluster has only 5 nodes", cli.ErrorLines[^1]);
+        Wording.Hold(cli.ErrorLines[^1]);
         Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));
     }
 
@@ -64,8 +64,7 @@ public sealed class DryRunTests
         Assert.Equal((0, ""), (await cli.Run(
             "find-rate", "--limit", "read.p99 < 10ms", "--kill", "1", "--dry-run"), cli.Error));
         Assert.Null(cli.Captured);
-        Assert.Contains(
-            "limits    read.p99 < 10ms in steady, read.p99 < 10ms in degraded, ", cli.Out, StringComparison.Ordinal);
+        Wording.HoldLine(cli.Out, "limits ");
         Assert.Contains("runs      about 20; ", cli.Out, StringComparison.Ordinal);
         Assert.Contains("takes     about 7 minutes\n", cli.Out, StringComparison.Ordinal);
         Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));
@@ -81,8 +80,7 @@ public sealed class DryRunTests
         Assert.Contains("cluster   ecc (5,3)", cli.Out, StringComparison.Ordinal);
         Assert.Contains("runs      6, in turns", cli.Out, StringComparison.Ordinal);
         Assert.Equal(0, await cli.Run("compare", "--systems", "raft,ecc,raft", "--repeat", "3", "--dry-run"));
-        Assert.Contains("runs      9, in turns; the seed rises by 1 after each second round", cli.Out,
-            StringComparison.Ordinal);
+        Wording.HoldLine(cli.Out, "runs      9");
         Assert.Equal(64, await cli.Run("compare", "a", "b", "--dry-run"));
         Assert.Null(cli.Comparison);
         Assert.Empty(Directory.EnumerateFileSystemEntries(cli.DirectoryPath));

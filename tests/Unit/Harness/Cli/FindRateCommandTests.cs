@@ -42,20 +42,16 @@ public sealed class FindRateCommandTests
     }
 
     [Theory]
-    [InlineData("--quiet", "find-rate needs a threshold, such as --limit \"read.p99 < 10ms\"")]
-    [InlineData("--limit|read.p99 < 10ms|--rate|max",
-        "find-rate offers operations by a schedule; --rate says where to begin")]
-    [InlineData("--limit|read.p99 < 10ms|-p|operationcount=500",
-        "find-rate measures for a time; -p operationcount=0 leaves out the number of operations")]
-    [InlineData("--min-goodput|900", "find-rate looks for the goodput itself; leave out goodput >= 900")]
-    [InlineData("--limit|read.p99 < 10ms|--json",
-        "harness find-rate has no option --json")]
-    [InlineData("--limit|read.p99 < 10ms in recovered|--kill|1",
-        "--limit \"read.p99 < 10ms in recovered\": this run has no phase recovered, only steady, fault and degraded")]
-    public async Task What_cannot_be_searched_with_is_refused_in_one_line(string options, string why)
+    [InlineData("--quiet")]
+    [InlineData("--limit|read.p99 < 10ms|--rate|max")]
+    [InlineData("--limit|read.p99 < 10ms|-p|operationcount=500")]
+    [InlineData("--min-goodput|900")]
+    [InlineData("--limit|read.p99 < 10ms|--json")]
+    [InlineData("--limit|read.p99 < 10ms in recovered|--kill|1")]
+    public async Task What_cannot_be_searched_with_is_refused_in_one_line(string options)
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(["find-rate", .. options.Split('|')]));
-        Assert.Equal(why, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 }

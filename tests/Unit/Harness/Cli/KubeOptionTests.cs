@@ -53,22 +53,17 @@ public sealed class KubeOptionTests
     }
 
     [Theory]
-    [InlineData("run --namespace me", "--namespace is about Kubernetes; add --cluster kubernetes")]
-    [InlineData("run --cluster kubernetes --node-program x",
-        "--node-program: Pods run what is in their image; put it there with: harness image --node-program PATH")]
-    [InlineData("run --cluster kubernetes --fault throttle:any@5s",
-        "--fault \"throttle:any@5s\": throttle cannot be done to a Pod; use --cluster docker")]
-    [InlineData("run --cluster kubernetes --fault lossy-link:any@5s",
-        "--fault \"lossy-link:any@5s\": lossy-link cannot be done to a Pod; use --cluster docker")]
-    [InlineData("run --cluster kubernetes --strategy raft --fault remove:any@5s",
-        "--fault \"remove:any@5s\": remove cannot be done to a Pod; use --cluster process")]
-    [InlineData("run --generators 3 --fail-fast",
-        "--fail-fast judges operations in the order in which they come, and those of several generators come in "
-            + "none; leave one of the two out")]
-    [InlineData("run --generators 3 --records 2", "--generators 3: there are only 2 records to share")]
-    public async Task What_cannot_be_is_one_line_before_anything_starts(string args, string line)
+    [InlineData("run --namespace me")]
+    [InlineData("run --cluster kubernetes --node-program x")]
+    [InlineData("run --cluster kubernetes --fault throttle:any@5s")]
+    [InlineData("run --cluster kubernetes --fault lossy-link:any@5s")]
+    [InlineData("run --cluster kubernetes --strategy raft --fault remove:any@5s")]
+    [InlineData("run --generators 3 --fail-fast")]
+    [InlineData("run --generators 3 --records 2")]
+    public async Task What_cannot_be_is_one_line_before_anything_starts(string args)
     {
         using var cli = new CliRun();
-        Assert.Equal((64, line), (await cli.Run(args.Split(' ')), cli.ErrorLines[0]));
+        Assert.Equal(64, await cli.Run(args.Split(' ')));
+        Wording.Hold(cli.ErrorLines[0]);
     }
 }

@@ -59,8 +59,7 @@ public sealed class LauncherTests : IDisposable
     [InlineData("run --help")]
     [InlineData("run --strategy ecc --dry-run")]
     [InlineData("run", "TESTBED_NODE_PROGRAM=")]
-    public void Nobody_waits_for_them_who_measures_nothing_or_does_not_want_them(
-        string words, string variable = "") =>
+    public void Nobody_waits_for_them_who_measures_nothing_or_does_not_want_them(string words, string variable = "") =>
         Assert.Equal((Defaults, "build"), Start(words, variable));
 
     [Fact]
@@ -70,8 +69,7 @@ public sealed class LauncherTests : IDisposable
         File.WriteAllText(In("fails"), "");
         Change("nodes/Node.cs");
         Assert.Equal((Defaults, "build publish"), Start("run"));
-        Assert.Contains(
-            "cannot be built with Native AOT", File.ReadAllText(In("said")), StringComparison.Ordinal);
+        Wording.HoldLine(File.ReadAllText(In("said")).Replace(_directory, "", StringComparison.Ordinal), "cannot");
         Assert.Equal((Defaults, ""), Start("run"));
     }
 

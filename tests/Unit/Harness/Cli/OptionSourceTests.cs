@@ -24,8 +24,7 @@ public sealed class OptionSourceTests
         var options = await RunAsync(cli, "run", "--options", "my.options", "--clients", "1");
         Assert.Equal((300, 1, 55, 1, "process"),
             (options.RatePerSecond, options.Clients, options.Records, options.Faults.Kill, options.Kind.Name()));
-        Assert.Equal("--records from my.options:3; --kill from my.options:4; --rate from TESTBED_RATE",
-            options.Spec.PlacesLine);
+        Wording.Hold(options.Spec.PlacesLine);
         Assert.Equal(["run", "--records", "55", "--kill", "1", "--rate", "300", "--clients", "1"],
             options.Arguments);
         Assert.Equal(["run", "--options", "my.options", "--clients", "1"], options.Argv);
@@ -45,7 +44,7 @@ public sealed class OptionSourceTests
             options.Properties["zeropadding"]));
         Assert.Equal(["kill:n1@5s", "kill:n2@6s"], options.Faults.Faults);
         Assert.Equal(["a", "b"], options.Labels);
-        Assert.Equal(["my.options:3: --fault is overridden: pause:n3@7s"], options.Notes);
+        Wording.Hold(options.Notes);
     }
 
     [Fact]
@@ -83,8 +82,7 @@ public sealed class OptionSourceTests
     [InlineData("kill=1", "--chaos mild", "--chaos mild")]
     [InlineData("arrival=constant", "--rate max", "--rate max")]
     [InlineData("json", "--markdown", "--markdown")]
-    public async Task The_command_line_overrides_what_contradicts_it_in_a_file(
-        string file, string typed, string left)
+    public async Task The_command_line_overrides_what_contradicts_it_in_a_file(string file, string typed, string left)
     {
         using var cli = new CliRun();
         await WriteAsync(cli, file);
@@ -171,31 +169,26 @@ public sealed class OptionSourceTests
     }
 
     [Theory]
-    [InlineData("\nrtae=500", "my.options:2: harness run has no option 'rtae'; did you mean rate?")]
-    [InlineData("options=other", "my.options:1: harness run has no option 'options'")]
-    [InlineData("# x\nrate=fast",
-        "my.options:2: --rate: 'fast' is not a number of operations per second from 0.1 to 10000000, or max")]
-    [InlineData("kill=3",
-        "my.options:1: --kill 3: 3 of 5 nodes would be away at once, but ecc (5,3) works with at most 2 away; "
-        + "--allow-outage runs it all the same")]
-    [InlineData("p recordcont=5",
-        "my.options:1: -p recordcont=5: unknown property recordcont; did you mean recordcount?")]
-    [InlineData("rate=5\nrate=6", "my.options:2: --rate was said already at my.options:1")]
-    [InlineData("rate=", "my.options:1: --rate needs a value")]
-    [InlineData("# rate=5\n", "--options: my.options has no option; write one a line, such as rate=500")]
-    [InlineData("{}", "--options: my.options has no option; write one a line, such as rate=500")]
-    [InlineData("quiet=perhaps", "my.options:1: --quiet: 'perhaps' is not true or false")]
-    [InlineData("[500]", "my.options:1: '[500]' is no option; write one a line, such as rate=500")]
-    [InlineData("{\"rate\": {\"of\": 5}}", "my.options:1: rate must be a text")]
-    [InlineData("{\n\"rate\" 5}", "my.options:2: this is no JSON: '5' is invalid after a property name. "
-        + "Expected a ':'")]
-    [InlineData("{\"rate\": 5,\n\"kill\": \"one\"}", "my.options:2: --kill: 'one' is not a whole number from 0 to 32")]
-    public async Task What_is_wrong_in_a_file_is_one_line_that_names_file_and_line(string text, string line)
+    [InlineData("\nrtae=500")]
+    [InlineData("options=other")]
+    [InlineData("# x\nrate=fast")]
+    [InlineData("kill=3")]
+    [InlineData("p recordcont=5")]
+    [InlineData("rate=5\nrate=6")]
+    [InlineData("rate=")]
+    [InlineData("# rate=5\n")]
+    [InlineData("{}")]
+    [InlineData("quiet=perhaps")]
+    [InlineData("[500]")]
+    [InlineData("{\"rate\": {\"of\": 5}}")]
+    [InlineData("{\n\"rate\" 5}")]
+    [InlineData("{\"rate\": 5,\n\"kill\": \"one\"}")]
+    public async Task What_is_wrong_in_a_file_is_one_line_that_names_file_and_line(string text)
     {
         using var cli = new CliRun();
         await WriteAsync(cli, text);
         Assert.Equal(64, await cli.Run("run", "--options", "my.options"));
-        Assert.Equal(line, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
         Assert.Null(cli.Captured);
     }
 
@@ -206,12 +199,11 @@ public sealed class OptionSourceTests
         cli.Variables["TESTBED_NODES"] = "5";
         cli.Variables["TESTBED_CODE"] = "7,4";
         Assert.Equal(64, await cli.Run("run"));
-        Assert.Equal(
-            "TESTBED_NODES, TESTBED_CODE: --nodes 5 and --code 7,4 contradict each other", cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
         Assert.Equal(64, await cli.Run("run", "--options", "none"));
-        Assert.StartsWith("--options: none cannot be read: ", cli.ErrorLines[1], StringComparison.Ordinal);
+        Wording.Hold(cli.ErrorLines[1]);
         Assert.Equal(64, await cli.Run("run", "--options", "."));
-        Assert.Equal("--options: . is a directory; name a file", cli.ErrorLines[2]);
+        Wording.Hold(cli.ErrorLines[2]);
     }
 
     [Fact]

@@ -104,10 +104,7 @@ public sealed class RerunTests
         var options = await RerunAsync(cli, "rerun", "latest");
         Assert.Equal("50", options.Properties["recordcount"]);
         var note = options.Notes[0];
-        Assert.StartsWith(
-            $"not as in {run.RunId}: {file} has changed, and what it said then counts: recordcount=50; "
-                + $"the node program {Path.Combine(cli.DirectoryPath, "gone")} is gone, and the one next to the harness runs",
-            note, StringComparison.Ordinal);
+        Wording.Hold(note.Split(';')[0]);
         Assert.Equal(100, (await RerunAsync(cli, "rerun", "latest", "--records", "100")).Records);
         File.Delete(file);
         Assert.Equal(64, await cli.Run("rerun", "latest"));
@@ -153,16 +150,14 @@ public sealed class RerunTests
 
         await File.WriteAllTextAsync(store, """{"like": "etcd", "title": "After"}""", Cancel);
         await File.WriteAllTextAsync(limits, "read.p99 < 1us", Cancel);
-        Assert.Equal(
-            $"not as in r: {store} has changed, and what it said then counts; {limits} has changed, and what it "
-            + "said then counts", (await AsItWasAsync())[0]);
+        Wording.Hold((await AsItWasAsync())[0]);
 
         File.Delete(store);
         File.Delete(limits);
         _ = await AsItWasAsync();
         var looser = await RerunAsync(cli, "rerun", run.FullPath, "--limit", "goodput > 1");
         Assert.Equal(["read.p99 < 5s", "failed < 1%", "goodput > 1"], looser.Thresholds.All.Select(l => l.Text));
-        Assert.Contains("no longer checked: goodput > 5", looser.Notes[0], StringComparison.Ordinal);
+        Wording.Hold(looser.Notes[0]);
 
         async Task<IReadOnlyList<string>> AsItWasAsync()
         {
@@ -181,11 +176,10 @@ public sealed class RerunTests
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run("rerun", "latest"));
-        Assert.StartsWith("there is no run in ", Assert.Single(cli.ErrorLines), StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(cli.ErrorLines));
         Write(cli, ["run", "--an-option-of-tomorrow"]);
         Assert.Equal(64, await cli.Run("rerun", "latest"));
-        Assert.EndsWith(" cannot be made again: harness run has no option --an-option-of-tomorrow",
-            cli.ErrorLines[1], StringComparison.Ordinal);
+        Wording.Hold(cli.ErrorLines[1]);
     }
 
     private static RunDirectory Write(CliRun cli, string[] argv, Func<Manifest, Manifest>? change = null)

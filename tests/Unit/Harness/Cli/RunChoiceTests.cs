@@ -20,8 +20,7 @@ public sealed class RunChoiceTests
             Assert.Equal([run.FullPath, third.FullPath], cli.Comparison.Candidate);
         }
 
-        Assert.Contains($"2 runs are labelled night; this is the newest: {second.RunId}\n", cli.Error,
-            StringComparison.Ordinal);
+        Wording.HoldLine(cli.Error.Replace(second.RunId, "{second}", StringComparison.Ordinal), "newest");
         Assert.Equal(64, await cli.Run("report", "day"));
     }
 

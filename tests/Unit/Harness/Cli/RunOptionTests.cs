@@ -306,8 +306,7 @@ public sealed class RunOptionTests
     [InlineData("5,3", "fixed", 0)]
     [InlineData("5,2", "fixed", 1)]
     [InlineData("3,2", "fixed", 0)]
-    public async Task Puts_of_fixed_width_bear_only_the_nodes_beyond_f_and_k(
-        string code, string width, int tolerance)
+    public async Task Puts_of_fixed_width_bear_only_the_nodes_beyond_f_and_k(string code, string width, int tolerance)
     {
         var options = await Parse("run", "--code", code, "--width", width);
         Assert.Equal((width, tolerance), (options.Settings[EccSystem.Width], options.Tolerance));
@@ -319,7 +318,7 @@ public sealed class RunOptionTests
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(
             "compare", "--strategies", "raft,ecc", "--cluster", "attach", "--nodes", "a:1"));
-        Assert.Equal("compare starts fresh clusters; --cluster attach is for run", cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Fact]
@@ -376,8 +375,7 @@ public sealed class RunOptionTests
         var file = Path.Combine(cli.DirectoryPath, "file");
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
         Assert.Equal(64, await cli.Run("run", "--results", file));
-        Assert.StartsWith($"cannot write to the results directory {file}: ", Assert.Single(cli.ErrorLines),
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(cli.ErrorLines));
         Assert.Null(cli.Captured);
     }
 

@@ -39,8 +39,7 @@ public sealed class ThresholdOptionTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public async Task What_cannot_be_held_is_refused_in_one_line_before_anything_starts(
-        string[] arguments, string line)
+    public async Task What_cannot_be_held_is_refused_in_one_line_before_anything_starts(string[] arguments, string line)
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(["run", .. arguments]));
@@ -74,17 +73,15 @@ public sealed class ThresholdOptionTests
     }
 
     [Theory]
-    [InlineData("read.p99 < 20ms\nread.p99 < 20\n", "limits.txt:2: '20' has no unit; write 20ms or 20s")]
-    [InlineData("# read.p99 < 20ms\n",
-        "--limits: limits.txt has no threshold; write one on each line, such as read.p99 < 20ms")]
-    [InlineData("// read.p99 < 20ms\n; write.p99 < 20ms\n",
-        "--limits: limits.txt has no threshold; write one on each line, such as read.p99 < 20ms")]
-    public async Task A_file_with_a_mistake_or_without_a_limit_is_refused(string text, string line)
+    [InlineData("read.p99 < 20ms\nread.p99 < 20\n")]
+    [InlineData("# read.p99 < 20ms\n")]
+    [InlineData("// read.p99 < 20ms\n; write.p99 < 20ms\n")]
+    public async Task A_file_with_a_mistake_or_without_a_limit_is_refused(string text)
     {
         using var cli = new CliRun();
         await File.WriteAllTextAsync(Path.Combine(cli.DirectoryPath, "limits.txt"), text, Cancel);
         Assert.Equal(64, await cli.Run("run", "--limits", "limits.txt"));
-        Assert.Equal([line], cli.ErrorLines);
+        Wording.Hold(cli.ErrorLines);
     }
 
     [Fact]
@@ -92,8 +89,7 @@ public sealed class ThresholdOptionTests
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run("run", "--limits", "none.txt"));
-        Assert.StartsWith(
-            "--limits: none.txt cannot be read: ", Assert.Single(cli.ErrorLines), StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(cli.ErrorLines));
     }
 
     [Fact]

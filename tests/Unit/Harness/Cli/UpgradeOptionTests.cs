@@ -9,8 +9,7 @@ public sealed class UpgradeOptionTests
     [InlineData("--upgrade-to next", null, 60)]
     [InlineData("--upgrade-to next --upgrade-from old", "old", 60)]
     [InlineData("--upgrade-to next --node-program old --duration 20s", "old", 20)]
-    public async Task A_run_names_both_builds_and_has_time_for_all_restarts(
-        string options, string? from, long seconds)
+    public async Task A_run_names_both_builds_and_has_time_for_all_restarts(string options, string? from, long seconds)
     {
         using var cli = WithPrograms();
         Assert.Equal((0, ""), (await cli.Run(["run", .. options.Split(' ')]), cli.Error));
@@ -20,21 +19,17 @@ public sealed class UpgradeOptionTests
     }
 
     [Theory]
-    [InlineData("--upgrade-from old", "--upgrade-from needs --upgrade-to; else name the nodes' program with --node-program")]
-    [InlineData("--upgrade-to next --upgrade-from old --node-program next",
-        "--upgrade-from and --node-program name two programs; one of them is enough")]
-    [InlineData("--upgrade-to next --kill 1", "--upgrade-to ends every node once; leave other faults out")]
-    [InlineData("--upgrade-to next --chaos mild", "--upgrade-to ends every node once; leave --chaos out")]
-    [InlineData("--upgrade-to next --cluster docker",
-        "--upgrade-to restarts nodes that are processes of the run; leave --cluster out")]
-    [InlineData("--upgrade-to next --strategy raft --nodes 2",
-        "--upgrade-to takes one node away at a time, and raft (2 nodes) works with none away; --allow-outage runs it "
-            + "all the same")]
-    public async Task What_does_not_go_together_is_refused_in_one_line(string options, string why)
+    [InlineData("--upgrade-from old")]
+    [InlineData("--upgrade-to next --upgrade-from old --node-program next")]
+    [InlineData("--upgrade-to next --kill 1")]
+    [InlineData("--upgrade-to next --chaos mild")]
+    [InlineData("--upgrade-to next --cluster docker")]
+    [InlineData("--upgrade-to next --strategy raft --nodes 2")]
+    public async Task What_does_not_go_together_is_refused_in_one_line(string options)
     {
         using var cli = WithPrograms();
         Assert.Equal(64, await cli.Run(["run", .. options.Split(' ')]));
-        Assert.Equal(why, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Fact]
@@ -50,7 +45,7 @@ public sealed class UpgradeOptionTests
     {
         using var cli = WithPrograms();
         Assert.Equal(64, await cli.Run("run", "--upgrade-to", "gone"));
-        Assert.Equal($"--upgrade-to: there is no file {In(cli, "gone")}", cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     private static string In(CliRun cli, string name) => Path.Combine(cli.DirectoryPath, name);

@@ -68,21 +68,20 @@ public sealed class ValueTests
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run("run", option, text));
         Assert.StartsWith($"{option}: '{text}' is not ", cli.ErrorLines[0], StringComparison.Ordinal);
-        Assert.EndsWith("write 2000 or 2,000 for thousands, 1.5 for a fraction", cli.ErrorLines[0],
-            StringComparison.Ordinal);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Theory]
-    [InlineData("--timeout 500", "--timeout: '500' has no unit; write 500ms or 500s")]
-    [InlineData("--max-read-p99 50", "--max-read-p99: '50' has no unit; write 50ms or 50s")]
-    [InlineData("--duration 1h30", "--duration: '1h30' is not a duration such as 500ms, 30s or 2m")]
-    [InlineData("--duration 3.600", "--duration: '3.600' is not a duration such as 500ms, 30s or 2m")]
-    [InlineData("--records 1.2345k", "--records: '1.2345k' is not a whole number from 1 to 1000000000")]
-    public async Task What_could_mean_something_else_is_refused(string line, string error)
+    [InlineData("--timeout 500")]
+    [InlineData("--max-read-p99 50")]
+    [InlineData("--duration 1h30")]
+    [InlineData("--duration 3.600")]
+    [InlineData("--records 1.2345k")]
+    public async Task What_could_mean_something_else_is_refused(string line)
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(["run", .. line.Split(' ')]));
-        Assert.Equal(error, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Fact]

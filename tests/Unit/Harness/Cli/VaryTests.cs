@@ -110,16 +110,14 @@ public sealed class VaryTests : IDisposable
         Assert.Equal([("VOID", false), ("VALID", true), ("VALID", true)],
             rows.Select(r => (r.Verdict, r.Measured > 0)));
         Assert.All(rows, row => Assert.Equal(0.5, row.Ratio!.Value, 0.01));
-        Assert.StartsWith("NOT ALL RUNS ARE GOOD  ECC against Raft, by rate, 12 runs: 11 VALID, 1 VOID", _view.Text,
-            StringComparison.Ordinal);
+        Wording.HoldLine(_view.Text, "12 runs");
     }
 
     [Fact]
     public async Task Where_the_better_side_changes_is_said()
     {
         Assert.Equal(ExitCodes.Ok, await CompareAsync([.. Grid[..^1], "4"]));
-        Assert.Contains("crossover in reads p50: ECC, rate 100 is better than Raft, and at 200 worse.", _view.Text,
-            StringComparison.Ordinal);
+        Wording.HoldLine(_view.Text, "crossover in reads p50");
     }
 
     [Fact]

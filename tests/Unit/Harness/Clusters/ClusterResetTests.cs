@@ -25,33 +25,26 @@ public sealed class ClusterResetTests
             Addresses, [Status(0, "lost", 3), Status(1, "ready", 0), Status(2, "starting", 7)]));
 
     [Fact]
-    public void A_cluster_that_does_not_say_lost_is_left_alone() => Assert.Equal(
-        "the cluster does not say that it is LOST, so nothing is reset: n0 ready, n1 recovering, n2 ready",
-        Assert.Throws<NodeControlException>(() => ClusterReset.Check(
+    public void A_cluster_that_does_not_say_lost_is_left_alone() =>
+        Wording.Hold(Assert.Throws<NodeControlException>(() => ClusterReset.Check(
             Addresses, [Status(0, "ready", 0), Status(1, "recovering", 1), Status(2, "ready", 0)])).Message);
 
     [Fact]
-    public void A_node_that_does_not_answer_prevents_it() => Assert.Equal(
-        "no node answers at a:2: nothing is reset, for that needs every node",
-        Assert.Throws<NodeControlException>(() => ClusterReset.Check(
+    public void A_node_that_does_not_answer_prevents_it() =>
+        Wording.Hold(Assert.Throws<NodeControlException>(() => ClusterReset.Check(
             Addresses, [Status(0, "lost", 1), null, Status(2, "lost", 1)])).Message);
 
     [Fact]
-    public void Raft_has_none() => Assert.StartsWith(
-        "raft has no reset: ",
-        Assert.Throws<UsageException>(() => ClusterReset.Check(
-            Addresses, [.. Enumerable.Range(0, 3).Select(n => Status(n, "", 1, "raft"))])).Message,
-        StringComparison.Ordinal);
+    public void Raft_has_none() => Wording.Hold(Assert.Throws<UsageException>(() => ClusterReset.Check(
+            Addresses, [.. Enumerable.Range(0, 3).Select(n => Status(n, "", 1, "raft"))])).Message);
 
     [Fact]
     public void All_nodes_of_the_cluster_must_be_named_once()
     {
-        Assert.Equal(
-            "--nodes: 2 nodes answer at 3 addresses, the cluster has 3", Assert.Throws<UsageException>(() =>
+        Wording.Hold(Assert.Throws<UsageException>(() =>
             ClusterReset.Check(
                 Addresses, [Status(0, "lost", 1), Status(1, "lost", 1), Status(1, "lost", 1)])).Message);
-        Assert.Equal(
-            "--nodes: 2 nodes answer at 2 addresses, the cluster has 3", Assert.Throws<UsageException>(() =>
+        Wording.Hold(Assert.Throws<UsageException>(() =>
             ClusterReset.Check(Addresses[..2], [Status(0, "lost", 1), Status(1, "lost", 1)])).Message);
     }
 

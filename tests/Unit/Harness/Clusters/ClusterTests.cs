@@ -29,7 +29,8 @@ public sealed class ClusterTests
 
         await Task.Run(() => _host.Crash(1), Cancel);
         await cluster.DisposeAsync();
-        Assert.Equal([(1, "n1 ended by itself with exit code 134; its log ends with: its last line")], _crashes);
+        Assert.Equal(1, Assert.Single(_crashes).Node);
+        Wording.Hold(_crashes[0].What);
     }
 
     [Fact]
@@ -113,11 +114,11 @@ public sealed class ClusterTests
         await using var cluster = await StartAsync();
         _host.FailingLaunches = 1;
         await Task.Run(() => _host.Lose(1), Cancel);
-        Assert.Equal(["n1 went down with its machine, and did not come back: no machine takes n1"], cluster.Losses);
+        Wording.Hold(cluster.Losses);
 
         _time.Advance(TimeSpan.FromSeconds(1));
         await cluster[1].Returning;
-        Assert.Equal(["n1 went down with its machine; then: serving after 0 ms"], cluster.Losses);
+        Wording.Hold(cluster.Losses);
         Assert.Empty(_crashes);
     }
 

@@ -53,13 +53,13 @@ public sealed class CommandFaultTests : IDisposable
     }
 
     [Theory]
-    [InlineData("""["true"]""", "was still ready")]
-    [InlineData("""["sh", "-c", "touch \"$1\"; echo no; exit 3", "sh", "{name}"]""", "exit code 3; n0-faults.log ends with: no")]
-    public async Task A_command_that_does_nothing_or_fails_is_no_fault_and_is_undone(string inject, string why)
+    [InlineData("""["true"]""")]
+    [InlineData("""["sh", "-c", "touch \"$1\"; echo no; exit 3", "sh", "{name}"]""")]
+    public async Task A_command_that_does_nothing_or_fails_is_no_fault_and_is_undone(string inject)
     {
         await using var faults = FaultsOf($$""" "kill": { "inject": {{inject}}, "undo": ["rm", "-f", "{name}"] } """);
         var refusal = await Assert.ThrowsAsync<NodeControlException>(() => faults.InjectAsync(Fault("kill"), 0, Cancel));
-        Assert.Contains(why, refusal.Message, StringComparison.Ordinal);
+        Wording.Hold(refusal.Message);
         Assert.False(File.Exists(Mark));
     }
 
@@ -84,7 +84,7 @@ public sealed class CommandFaultTests : IDisposable
                 ["fault 1 (kill) did not last", "fault 1 (kill) was not undone"], faults.Flaws.Select(f => f.Split(':')[0]));
         }
 
-        Assert.StartsWith("n0 may still be killed: rm ", Assert.Single(_warnings), StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(_warnings).Split(" ends with")[0]);
     }
 
     [Fact]
@@ -113,15 +113,15 @@ public sealed class CommandFaultTests : IDisposable
     }
 
     [Theory]
-    [InlineData(""" "kill": { "inject": ["sudo", "bash", "-ec", "kill {name}"] } """, "pass it as an argument")]
+    [InlineData(""" "kill": { "inject": ["sudo", "bash", "-ec", "kill {name}"] } """)]
     [InlineData(
-        """ "kill": { "inject": ["true"], "evidence": { "command": ["sh", "-c", "ls {name}"] } } """, "as an argument")]
-    [InlineData(""" "clock": { "inject": ["true"] } """, "only the harness can do")]
-    [InlineData(""" "My Fault": { "inject": ["true"] } """, "small letters")]
-    [InlineData(""" "slow": { "inject": ["true"], "away": false } """, "a probe in evidence")]
-    [InlineData(""" "kill": { "undo": ["true"] } """, "needs inject")]
-    public void A_wrong_fault_is_refused_when_the_description_is_read(string fault, string why) =>
-        Assert.Contains(why, Assert.Throws<UsageException>(() => SystemOf(fault)).Message, StringComparison.Ordinal);
+        """ "kill": { "inject": ["true"], "evidence": { "command": ["sh", "-c", "ls {name}"] } } """)]
+    [InlineData(""" "clock": { "inject": ["true"] } """)]
+    [InlineData(""" "My Fault": { "inject": ["true"] } """)]
+    [InlineData(""" "slow": { "inject": ["true"], "away": false } """)]
+    [InlineData(""" "kill": { "undo": ["true"] } """)]
+    public void A_wrong_fault_is_refused_when_the_description_is_read(string fault) =>
+        Wording.Hold(Assert.Throws<UsageException>(() => SystemOf(fault)).Message);
 
     [Theory]
     [InlineData("""["no-such-program"]""")]

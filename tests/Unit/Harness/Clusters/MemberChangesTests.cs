@@ -19,7 +19,7 @@ public sealed class MemberChangesTests
     {
         var all = string.Join(' ', Enumerable.Range(0, 32).Select(n => $"n{n}.1"));
         var e = Assert.Throws<NodeControlException>(() => MemberChanges.FreeNumber(new(Status(all, "", ""))));
-        Assert.Equal("a cluster has at most 32 nodes", e.Message);
+        Wording.Hold(e.Message);
     }
 
     private static Dictionary<string, string> Status(string voters, string outgoing, string learners) =>

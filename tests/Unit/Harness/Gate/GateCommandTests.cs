@@ -42,7 +42,7 @@ public sealed class GateCommandTests
             cli.Gate!.Run.Thresholds.All.Select(limit => limit.Text));
         Assert.True(cli.Gate.AsksForRuns);
         Assert.Equal(64, await cli.Run("gate", "--baseline", "git:main", "--limit", "scan.p99 < 1s"));
-        Assert.Contains("workloada has no scan", cli.ErrorLines[0], StringComparison.Ordinal);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Fact]
@@ -55,17 +55,15 @@ public sealed class GateCommandTests
     }
 
     [Theory]
-    [InlineData("gate", "gate needs --baseline, such as git:origin/main")]
-    [InlineData("gate --baseline a --allow x=1%", "--allow: 'x' is not runs, messages, rounds, log-records, "
-        + "message-bytes, log-bytes, allocated-bytes")]
-    [InlineData("gate --baseline a --allow runs", "--allow: 'runs' is not a share such as runs=10%")]
-    [InlineData("gate --baseline a --allow runs=0.1", "--allow: 'runs=0.1' is not a share such as runs=10%: "
-        + "it could mean 0.1% or 10%, so write one of these")]
-    public async Task What_no_gate_can_be_made_of_is_one_line(string args, string line)
+    [InlineData("gate")]
+    [InlineData("gate --baseline a --allow x=1%")]
+    [InlineData("gate --baseline a --allow runs")]
+    [InlineData("gate --baseline a --allow runs=0.1")]
+    public async Task What_no_gate_can_be_made_of_is_one_line(string args)
     {
         using var cli = new CliRun();
         Assert.Equal(64, await cli.Run(args.Split(' ')));
-        Assert.Equal(line, cli.ErrorLines[0]);
+        Wording.Hold(cli.ErrorLines[0]);
     }
 
     [Fact]
@@ -80,9 +78,8 @@ public sealed class GateCommandTests
         }
 
         Assert.Equal(64, await cli.Run("gate", "init"));
-        Assert.Equal("not replaced: testbed.gate.json and .github/workflows/gate.yml; add --force if that is meant",
-            cli.ErrorLines[0]);
-        Assert.Contains("./harness.sh, which is not here", cli.Out, StringComparison.Ordinal);
+        Wording.Hold(cli.ErrorLines[0]);
+        Wording.HoldLine(cli.Out, "./harness.sh,");
         using var clone = new CliRun();
         File.WriteAllText(Path.Combine(clone.DirectoryPath, "harness.sh"), "");
         Assert.Equal(0, await clone.Run("gate", "init"));

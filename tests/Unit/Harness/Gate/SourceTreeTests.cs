@@ -64,7 +64,7 @@ public sealed class SourceTreeTests : IDisposable
         Assert.StartsWith("git:no-such-branch: ", none.Message, StringComparison.Ordinal);
         var outside = await Assert.ThrowsAsync<UsageException>(
             () => SourceTree.AroundAsync(Path.GetTempPath(), Cancel));
-        Assert.Contains("name two node programs", outside.Message, StringComparison.Ordinal);
+        Wording.Hold(outside.Message[outside.Message.IndexOf(' ', StringComparison.Ordinal)..].Trim());
     }
 
     [Fact]
@@ -104,9 +104,7 @@ public sealed class SourceTreeTests : IDisposable
         Assert.Single(notes);
 
         var wrong = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", given, Cancel));
-        Assert.Matches(
-            @"^git:HEAD \([0-9a-f]{7}\) cannot be built: nodes/Node/Program\.cs\(1,28\): error CS1002: ; expected$",
-            wrong.Message);
+        Wording.Hold(wrong.Message[..wrong.Message.LastIndexOf(':')]);
         Assert.Single(Directory.GetDirectories(cache));
     }
 

@@ -75,16 +75,15 @@ public sealed class StoreGateTests : IDisposable
 
     [Theory]
     [Slow]
-    [InlineData("echo 'a.c:1: error: no such thing' >&2; echo stop >&2; exit 2",
-        "sh ended with exit code 2: a.c:1: error: no such thing; see ")]
-    [InlineData("true", "there is no out/store afterwards")]
-    public async Task A_side_that_cannot_be_built_says_why_in_one_line(string script, string why)
+    [InlineData("echo 'a.c:1: error: no such thing' >&2; echo stop >&2; exit 2")]
+    [InlineData("true")]
+    public async Task A_side_that_cannot_be_built_says_why_in_one_line(string script)
     {
         var store = await RepositoryAsync();
         Write("make.sh", script);
         await using var builds = BuildsOf(store);
         var wrong = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", null, Cancel));
-        Assert.Matches(@"^the work tree \([0-9a-f]{7}\) cannot be built: " + why, wrong.Message);
+        Wording.Hold(wrong.Message);
     }
 
     [Fact]

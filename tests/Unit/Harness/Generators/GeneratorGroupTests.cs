@@ -107,9 +107,7 @@ public sealed class GeneratorGroupTests
         await end.CancelAsync();
 
         Assert.Equal(0, (await load).Offered);
-        Assert.Contains(
-            "was lost 0.0 s after the load began (its machine is gone)", Assert.Single(group.Problems),
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(group.Problems));
     }
 
     [Fact]
@@ -120,8 +118,7 @@ public sealed class GeneratorGroupTests
         await group.StartAsync(Job(spec, new LoadOptions { Seed = 7 }), Cancel);
 
         Assert.Null(await group.AgreeAsync(Cancel));
-        Assert.Equal(
-            "generator 0 gave no answer before the load began (its machine is gone)", Assert.Single(group.Problems));
+        Wording.Hold(Assert.Single(group.Problems));
     }
 
     [Fact]
@@ -135,7 +132,7 @@ public sealed class GeneratorGroupTests
         var refusal = await Assert.ThrowsAsync<ClusterStartException>(
             () => link.PrepareAsync(job, Cancel, timeout: TimeSpan.Zero));
 
-        Assert.Equal("it got its job, and was not heard of any more", refusal.Message);
+        Wording.Hold(refusal.Message);
     }
 
     [Fact]
@@ -159,7 +156,7 @@ public sealed class GeneratorGroupTests
         {
             var refusal = await Assert.ThrowsAsync<ClusterStartException>(
                 () => stranger.PrepareAsync(job, Cancel));
-            Assert.Equal("it works for another harness", refusal.Message);
+            Wording.Hold(refusal.Message);
         }
 
         await using (var harness = await GeneratorLink.ConnectAsync(place, null, () => 0, _ => { }, Cancel))

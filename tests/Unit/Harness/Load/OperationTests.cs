@@ -60,8 +60,7 @@ public sealed class OperationTests
     [InlineData(Outcome.Failed, Outcome.Failed, Outcome.Failed)]
     [InlineData(Outcome.Unknown, Outcome.Unknown, Outcome.Unknown)]
     [InlineData(Outcome.NotFound, Outcome.Unknown, Outcome.Unknown)]
-    public void A_write_ends_as_the_client_says(
-        Outcome client, Outcome metrics, Outcome history)
+    public void A_write_ends_as_the_client_says(Outcome client, Outcome metrics, Outcome history)
     {
         var (_, operation, entries) = One("a", client, "readproportion=0", "updateproportion=1");
         Assert.Equal((OperationType.Update, metrics), (operation.Type, operation.Outcome));
@@ -93,7 +92,7 @@ public sealed class OperationTests
 
         RunFor(bench, 1);
         Assert.Equal(1, bench.Count(Outcome.Corrupt));
-        Assert.Equal("value fails its checksum", bench.Sink.Operations[^1].Reason);
+        Wording.Hold(bench.Sink.Operations[^1].Reason);
         Assert.Equal(Outcome.Failed, bench.EntriesFrom(entriesBefore)[0].Outcome);
         Assert.True(bench.EntriesFrom(entriesBefore)[0].IsCorrupt);
     }
@@ -109,7 +108,7 @@ public sealed class OperationTests
         }
 
         RunFor(bench, 1);
-        Assert.Equal("value of another key", bench.Sink.Operations[^1].Reason);
+        Wording.Hold(bench.Sink.Operations[^1].Reason);
         RecordValue.Check(other, 0, out var identity);
         var entry = bench.EntriesFrom(entriesBefore)[0];
         Assert.Equal((Outcome.Ok, identity), (entry.Outcome, entry.Value));

@@ -33,40 +33,39 @@ public sealed class AttachmentTests
         var nodes = new SayingNodes(3, "raft", 0);
         nodes.Statuses.Remove("a1:1");
         var e = await Assert.ThrowsAsync<AttachException>(() => nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"]));
-        Assert.Equal("no testbed node answers at a1:1 within 0.3 s; is the cluster up?", e.Message);
+        Wording.Hold(e.Message);
     }
 
     [Theory]
-    [InlineData("strategy", "ecc", "--nodes: not one cluster: a0:1 says strategy raft, a2:1 says ecc")]
-    [InlineData("durability", "os", "--nodes: not one cluster: a0:1 says durability fsync, a2:1 says os")]
-    [InlineData("build", "jit", "--nodes: not one cluster: a0:1 says build aot, a2:1 says jit")]
-    [InlineData("founders", "5", "--nodes: not one cluster: a0:1 says founders 3, a2:1 says 5")]
-    [InlineData("node", "n1", "--nodes: a1:1 and a2:1 are the same node, n1")]
-    [InlineData("node", "n7", "--nodes: a2:1 calls itself 'n7'")]
-    public async Task Nodes_that_are_not_one_cluster_are_refused(string name, string value, string line)
+    [InlineData("strategy", "ecc")]
+    [InlineData("durability", "os")]
+    [InlineData("build", "jit")]
+    [InlineData("founders", "5")]
+    [InlineData("node", "n1")]
+    [InlineData("node", "n7")]
+    public async Task Nodes_that_are_not_one_cluster_are_refused(string name, string value)
     {
         var nodes = new SayingNodes(3, "raft", 0);
         nodes.Statuses["a2:1"][name] = value;
         var e = await Assert.ThrowsAsync<UsageException>(() => nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"]));
-        Assert.Equal(line, e.Message);
+        Wording.Hold(e.Message);
     }
 
     [Theory]
-    [InlineData("raft", 5, "--nodes: the cluster has at least 5 nodes, 3 addresses were given")]
-    [InlineData("ecc", 5, "--nodes: the cluster has 5 nodes, 3 addresses were given")]
-    [InlineData("ecc", 2, "--nodes: the cluster has 2 nodes, 3 addresses were given")]
-    public async Task A_wrong_number_of_addresses_is_refused(string strategy, int founders, string line)
+    [InlineData("raft", 5)]
+    [InlineData("ecc", 5)]
+    [InlineData("ecc", 2)]
+    public async Task A_wrong_number_of_addresses_is_refused(string strategy, int founders)
     {
         var nodes = new SayingNodes(3, strategy, 1, founders);
         var e = await Assert.ThrowsAsync<UsageException>(() => nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"]));
-        Assert.Equal(line, e.Message);
+        Wording.Hold(e.Message);
     }
 
     [Theory]
     [InlineData("a0:1", "a1:1", "a2:1", "a3:1")]
     [InlineData("a0:1", "a1:1", "a2:1")]
-    public async Task A_cluster_that_has_grown_is_reached_with_the_added_nodes_and_without(
-        params string[] addresses)
+    public async Task A_cluster_that_has_grown_is_reached_with_the_added_nodes_and_without(params string[] addresses)
     {
         var nodes = new SayingNodes(4, "raft", 0, founders: 3);
         var resolved = await nodes.ResolveAsync(addresses);
@@ -74,18 +73,17 @@ public sealed class AttachmentTests
     }
 
     [Theory]
-    [InlineData("raft", null, null, "--strategy raft: the cluster says ecc; leave the option out")]
-    [InlineData(null, 1, null, "--code: k = 1: the cluster says 2; leave the option out")]
-    [InlineData(null, null, "os", "--durability os: the cluster says fsync; leave the option out")]
-    [InlineData("ecc", 2, "fsync", null)]
-    public async Task What_was_typed_must_fit(
-        string? strategy, int? elements, string? durability, string? line)
+    [InlineData("raft", null, null, false)]
+    [InlineData(null, 1, null, false)]
+    [InlineData(null, null, "os", false)]
+    [InlineData("ecc", 2, "fsync", true)]
+    public async Task What_was_typed_must_fit(string? strategy, int? elements, string? durability, bool fits)
     {
         var nodes = new SayingNodes(3, "ecc", 2);
         var typed = RunSpec.Empty.With(Flags.Strategy, KnownSystems.Find(strategy ?? ""))
             .With(Flags.Code, elements is { } k ? (3, k) : null)
             .With(Flags.Level, DurabilityWords.Parse(durability));
-        if (line is null)
+        if (fits)
         {
             Assert.Equal("ecc", (await nodes.ResolveAsync(["a0:1", "a1:1", "a2:1"], typed)).Strategy);
             return;
@@ -93,7 +91,7 @@ public sealed class AttachmentTests
 
         var e = await Assert.ThrowsAsync<UsageException>(() => nodes.ResolveAsync(
             ["a0:1", "a1:1", "a2:1"], typed));
-        Assert.Equal(line, e.Message);
+        Wording.Hold(e.Message);
     }
 
     [Theory]
@@ -107,7 +105,7 @@ public sealed class AttachmentTests
         Assert.Equal(used, resolved.Settings[EccSystem.Width]);
         var raft = await Assert.ThrowsAsync<UsageException>(() => new SayingNodes(3, "raft", 0).ResolveAsync(
             ["a0:1", "a1:1", "a2:1"], width: "fixed"));
-        Assert.Equal("--width is for an ecc cluster; this one is raft", raft.Message);
+        Wording.Hold(raft.Message);
     }
 
     [Fact]

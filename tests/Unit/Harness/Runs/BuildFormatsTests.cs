@@ -34,18 +34,13 @@ public sealed class BuildFormatsTests
     public void Another_wire_or_a_log_that_it_cannot_read_keeps_a_build_out()
     {
         var before = Today("raft");
-        Assert.Equal(
-            "its nodes speak version 99 of the wire and those before them version "
-                + $"{FrameHello.CurrentVersion}, so they would not understand each other; end the whole cluster, then "
-                + "start the other build",
-            (before with { Wire = 99 }).WhyNotAfter(before, isStored: false));
+        Wording.Hold((before with { Wire = 99 }).WhyNotAfter(before, isStored: false));
 
         BuildFormats Reading(params int[] versions) => before with
         {
             Stored = new Dictionary<string, IReadOnlyList<int>>(before.Stored) { ["log"] = versions },
         };
-        Assert.Equal("the build before it stores its log in format 3, and this one reads 4 and 5",
-            Reading(4, 5).WhyNotAfter(Reading(2, 3), isStored: true));
+        Wording.Hold(Reading(4, 5).WhyNotAfter(Reading(2, 3), isStored: true));
         Assert.Null(Reading(4, 5).WhyNotAfter(Reading(2, 3), isStored: false));
         Assert.Null(Reading(3, 4).WhyNotAfter(Reading(2, 3), isStored: true));
     }
@@ -76,12 +71,10 @@ public sealed class BuildFormatsTests
         await BuildFormats.RequireAsync(options with { UpgradeTo = alike.Program }, Cancel);
         var why = await Assert.ThrowsAsync<UsageException>(
             () => BuildFormats.RequireAsync(options with { UpgradeTo = other.Program }, Cancel));
-        Assert.StartsWith($"--upgrade-to {other.Program}: its nodes speak version 7 of the wire and those before "
-            + "them version 6, ", why.Message, StringComparison.Ordinal);
+        Wording.Hold(why.Message);
         why = await Assert.ThrowsAsync<UsageException>(
             () => BuildFormats.RequireAsync(options with { UpgradeTo = stranger.Program }, Cancel));
-        Assert.Equal($"{stranger.Program} does not say what it understands, as node programs of Testbed do: hello",
-            why.Message);
+        Wording.Hold(why.Message);
     }
 
     private static BuildFormats Today(string core)

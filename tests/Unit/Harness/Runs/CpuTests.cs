@@ -154,7 +154,7 @@ public sealed class CpuTests
 
         Assert.NotNull(usage.Warning(new RunOptions { RatePerSecond = null, Clients = 64 }, null));
         Assert.Null(usage.Warning(new RunOptions(), Second));
-        Assert.Equal("the load came late while the machine was disturbed", usage.WhyLate("ECC"));
+        Wording.Hold(usage.WhyLate("ECC"));
     }
 
     private static CpuRow Window(double? run, MachineCpu machine) => CpuWatch.Between(

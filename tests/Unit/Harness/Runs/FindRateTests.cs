@@ -59,8 +59,7 @@ public sealed class FindRateTests : IDisposable
         {
             Verdict = VerdictKind.Void, ExitCode = ExitCodes.Void, ScheduleLagP99Ns = 1_000_000_000,
         }));
-        Assert.Equal("2,480/s is the highest rate that meets reads.p99 < 10ms; 2,590/s could not be offered in full",
-            Said[0]);
+        Wording.Hold(Said[0]);
         Assert.Contains(
             CsvRows.Read<RateRow>(Path.Combine(Said[1], "find-rate.csv")), row => row.Result == "overloaded");
     }
@@ -83,7 +82,7 @@ public sealed class FindRateTests : IDisposable
     public async Task Where_no_rate_keeps_the_limits_the_exit_code_is_that_of_a_missed_limit()
     {
         Assert.Equal(ExitCodes.Missed, await FindAsync(run => run with { ExitCode = ExitCodes.Missed }));
-        Assert.StartsWith("no rate was found that meets reads.p99 < 10ms; ", Said[0], StringComparison.Ordinal);
+        Wording.Hold(Said[0]);
     }
 
     [Fact]
@@ -95,8 +94,7 @@ public sealed class FindRateTests : IDisposable
                 ? ExitCodes.Ok : ExitCodes.Missed,
         }));
         Assert.Equal(40, _made.Count);
-        Assert.StartsWith("not done, for 40 runs disagree, as on a machine whose speed drifts; so far: ",
-            Said[0], StringComparison.Ordinal);
+        Wording.Hold(Said[0]);
     }
 
     [Fact]
@@ -107,8 +105,7 @@ public sealed class FindRateTests : IDisposable
             Verdict = VerdictKind.Invalid, VerdictReason = "a stale read", ExitCode = ExitCodes.Invalid,
         }));
         Assert.Equal(2, _made.Count);
-        Assert.Equal("not done, for run r2 is INVALID: a stale read; so far: 1,000/s meets reads.p99 < 10ms, "
-            + "and none was too high", Said[0]);
+        Wording.Hold(Said[0]);
 
         _made.Clear();
         _said.GetStringBuilder().Clear();
@@ -119,7 +116,7 @@ public sealed class FindRateTests : IDisposable
             Operations = [],
         }));
         Assert.Equal(4, _made.Count);
-        Assert.Equal(["nothing was found: run r4 is VOID: the cluster did not start"], Said);
+        Wording.Hold(Said);
     }
 
     [Fact]
@@ -128,7 +125,7 @@ public sealed class FindRateTests : IDisposable
         var file = Path.Combine(_temporary.FullPath, "file");
         await File.WriteAllTextAsync(file, "where the directory should be", Cancel);
         await Assert.ThrowsAsync<ResultsException>(() => FindAsync(root: file));
-        Assert.Equal(["2,480/s is the highest rate that meets reads.p99 < 10ms; 2,590/s does not"], Said);
+        Wording.Hold(Said);
     }
 
     [Fact]

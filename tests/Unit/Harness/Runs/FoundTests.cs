@@ -23,19 +23,18 @@ public sealed class FoundTests
     [Fact]
     public void A_lost_write_is_found_where_nothing_was_promised_and_invalid_where_it_was()
     {
+        var judged = new[]
+        {
+            Judge("nothing", LostWrite), Judge("linearizable", LostWrite), Judge("nothing", StaleRead),
+            Judge("nothing", LostWrite[..2]),
+        };
         Assert.Equal(
-            (VerdictKind.Found, "lost at least 1 acknowledged write; Redis-like does not promise linearizability", ExitCodes.Ok),
-            Judge("nothing", LostWrite));
-        Assert.Equal((VerdictKind.Invalid, "the history is not linearizable", ExitCodes.Invalid),
-            Judge("linearizable", LostWrite));
-        Assert.Equal(
-            (VerdictKind.Found, "2 stale reads, up to 30.0 ns old; Redis-like does not promise linearizability",
-                ExitCodes.Ok),
-            Judge("nothing", StaleRead));
-        Assert.Equal(
-            (VerdictKind.Valid, "all 2 operations are linearizable, which Redis-like does not promise",
-                ExitCodes.Ok),
-            Judge("nothing", LostWrite[..2]));
+            [
+                (VerdictKind.Found, ExitCodes.Ok), (VerdictKind.Invalid, ExitCodes.Invalid),
+                (VerdictKind.Found, ExitCodes.Ok), (VerdictKind.Valid, ExitCodes.Ok),
+            ],
+            judged.Select(each => (each.Verdict, each.ExitCode)));
+        Wording.Hold(judged.Select(each => each.Reason));
     }
 
     [Theory]
@@ -72,13 +71,11 @@ public sealed class FoundTests
     }
 
     [Theory]
-    [InlineData(
-        "os", false, VerdictKind.Found,
-        "lost at least 1 acknowledged write; level os does not promise to survive a power-off")]
-    [InlineData("os", true, VerdictKind.Invalid, "the history is not linearizable")]
-    [InlineData("fsync", false, VerdictKind.Invalid, "the history is not linearizable")]
+    [InlineData("os", false, VerdictKind.Found)]
+    [InlineData("os", true, VerdictKind.Invalid)]
+    [InlineData("fsync", false, VerdictKind.Invalid)]
     public void What_a_loss_of_power_took_is_held_against_the_level_of_durability(
-        string level, bool wrongBefore, VerdictKind verdict, string reason)
+        string level, bool wrongBefore, VerdictKind verdict)
     {
         var options = new RunOptions
         {
@@ -94,7 +91,8 @@ public sealed class FoundTests
             WrongBeforeLoss = wrongBefore,
         };
         var judged = Judge(options, LostWrite, found);
-        Assert.Equal((verdict, reason), (judged.Verdict, judged.Reason));
+        Assert.Equal(verdict, judged.Verdict);
+        Wording.Hold(judged.Reason);
     }
 
     [Fact]

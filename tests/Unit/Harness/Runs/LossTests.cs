@@ -125,10 +125,7 @@ public sealed class LossTests : IDisposable
     {
         var summary = await LostAsync(allowOutage: true);
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (summary.Verdict, summary.ExitCode));
-        Assert.Equal(
-            "all 0 operations are linearizable; the cluster declared its data LOST, for 3 of 5 nodes came back empty "
-            + "and it survives 2: it refused 990 of 1,000 keys, nothing else was lost",
-            summary.VerdictReason);
+        Wording.Hold(summary.VerdictReason);
         Assert.Equal(new LossMetrics(3, 2, 990, 10), summary.DeclaredLost);
         Assert.Equal(new RebuildMetrics(1, "n0", "lost", 0, 256, null, 0, 0, null), summary.Rebuilds[0]);
     }
@@ -138,8 +135,7 @@ public sealed class LossTests : IDisposable
     {
         var summary = await LostAsync(allowOutage: false);
         Assert.Equal((VerdictKind.Unknown, ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
-        Assert.StartsWith("the cluster declared its data LOST, for 3 of 5 nodes", summary.VerdictReason,
-            StringComparison.Ordinal);
+        Wording.Hold(summary.VerdictReason);
     }
 
     [Fact]
@@ -148,7 +144,7 @@ public sealed class LossTests : IDisposable
         var summary = Build(
             new RunOptions { AllowOutage = true }, new RunFindings { FinalRead = Read(990, 10) });
         Assert.Equal((VerdictKind.Unknown, ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
-        Assert.Equal("990 keys gave no answer after all faults were healed", summary.VerdictReason);
+        Wording.Hold(summary.VerdictReason);
         Assert.Null(summary.DeclaredLost);
     }
 
@@ -158,8 +154,7 @@ public sealed class LossTests : IDisposable
         string[] losses = ["n1 went down with its machine h2, and did not come back"];
 
         var outage = Build(new RunOptions(), new RunFindings { FinalRead = Read(990, 10), Losses = losses });
-        Assert.Equal(
-            "990 keys gave no answer after all faults were healed; " + losses[0], outage.VerdictReason);
+        Wording.Hold(outage.VerdictReason);
 
         var borne = Build(
             new RunOptions { AllowOutage = true },

@@ -49,7 +49,7 @@ public sealed class PhaseFaultTests
         Assert.Equal(
             [(2, FaultState.NotApplied), (3, FaultState.Requested)],
             _nodes.Log.TakeLast(2).Select(record => (record.Fault.Id, record.State)));
-        Assert.Equal("drain was over before its turn came", _nodes.Log[^1].Evidence);
+        Wording.Hold(_nodes.Log[^1].Evidence);
     }
 
     [Fact]

@@ -58,7 +58,7 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgrade.RunAsync(0, Minute, Cancel);
 
         Assert.Equal(["n0 ends", "n0 runs new", "n0 holds", "n1 ends"], nodes.Log);
-        Assert.Equal("1 of 3 nodes caught up on the new build: n1 did not start", upgrade.Unfinished);
+        Wording.Hold(upgrade.Unfinished);
         Assert.Null(upgrade.Metrics.TookNs);
         Assert.Equal(
             [FaultState.Healed, FaultState.NotHealed], tracker.Records.Select(record => record.State));
@@ -73,8 +73,7 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgrade.RunAsync(0, until, Cancel);
 
         Assert.DoesNotContain("n1 ends", nodes.Log);
-        Assert.Equal("0 of 3 nodes caught up on the new build: the measured time was over; give more "
-            + "with --duration", upgrade.Unfinished);
+        Wording.Hold(upgrade.Unfinished);
     }
 
     private (RollingUpgrade Upgrade, PhaseTracker Tracker) Upgrade(Nodes nodes, long until)

@@ -90,14 +90,11 @@ public sealed class ShrinkTests
     public void Only_a_fault_that_had_to_come_makes_a_run_void_where_it_had_no_effect()
     {
         var (strict, possible) = (Fault(1, 1, 2), Fault(2, 1, 2) with { IfPossible = true });
-        Assert.Equal(["fault 1 (kill) had no effect: why"], FaultEffects.Missing([Record(strict, false)]));
+        Wording.Hold(FaultEffects.Missing([Record(strict, false)]));
         FaultRecord[] some = [Record(possible, true), Record(possible with { Id = 3 }, false)];
         Assert.Empty(FaultEffects.Missing(some));
-        Assert.Equal(
-            "of the faults that were to come if possible, 1 had no effect: kill: why",
-            FaultEffects.Note(some));
-        Assert.Equal(
-            ["no fault had an effect: kill: why"], FaultEffects.Missing([Record(possible, false)]));
+        Wording.Hold(FaultEffects.Note(some));
+        Wording.Hold(FaultEffects.Missing([Record(possible, false)]));
         Assert.Null(FaultEffects.Note([Record(strict, true)]));
     }
 

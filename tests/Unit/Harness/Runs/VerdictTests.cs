@@ -26,9 +26,7 @@ public sealed class VerdictTests : IDisposable
         var silent = Reads(ok: 0, failed: 5009, p99Us: null);
         var summary = Summarise(new RunOptions(), silent);
         Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
-        Assert.Equal(
-            "in the measured time no operation succeeded (5,009 tried), and no outage was allowed",
-            summary.VerdictReason);
+        Wording.Hold(summary.VerdictReason);
 
         var allowed = Summarise(new RunOptions { AllowOutage = true }, silent);
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (allowed.Verdict, allowed.ExitCode));
@@ -43,7 +41,7 @@ public sealed class VerdictTests : IDisposable
     {
         var summary = Summarise(new RunOptions(), null);
         Assert.Equal(ExitCodes.Void, summary.ExitCode);
-        Assert.Contains("no operation was offered", summary.VerdictReason, StringComparison.Ordinal);
+        Wording.Hold(summary.VerdictReason);
     }
 
     [Theory]
@@ -61,29 +59,31 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1.5, 0.3, "ECC was overloaded and the load came late, for the nodes took 1.5 of 2 CPUs")]
-    [InlineData(0.6, 1.1, "the load generator was overloaded, for it took 1.1 of 2 CPUs")]
-    [InlineData(0.6, 0.3, "the load came late though nodes and load generator took only 0.9 of 2 CPUs")]
-    public void Who_had_the_CPUs_is_to_blame_for_a_late_load(double nodes, double generator, string why)
+    [InlineData(1.5, 0.3)]
+    [InlineData(0.6, 1.1)]
+    [InlineData(0.6, 0.3)]
+    public void Who_had_the_CPUs_is_to_blame_for_a_late_load(double nodes, double generator)
     {
         var found = new RunFindings { FinalRead = Final, Cpus = new CpuUsage(2, nodes, generator) };
         var summary = Summarise(
             new RunOptions(), Reads(1000, 0, 100), found, f => f with { ScheduleLagP99Ns = 60_000_000 });
-        Assert.Equal(why + ": schedule lag p99 60.0 ms, allowed 50 ms; lower --rate", summary.VerdictReason);
+        Wording.Hold(summary.VerdictReason);
     }
 
     [Theory]
-    [InlineData(990, 10, 19_000.0, null)]
-    [InlineData(990, 10, 21_000.0, "read p99 21.00 ms is above 20.00 ms")]
-    [InlineData(989, 11, null, "11 of 1,000 reads failed: their p99 is above 20.00 ms")]
-    [InlineData(4, 584, null, "584 of 588 reads failed: their p99 is above 20.00 ms")]
-    [InlineData(0, 1, null, "1 of 1 reads failed: their p99 is above 20.00 ms")]
-    [InlineData(0, 0, null, null)]
+    [InlineData(990, 10, 19_000.0, false)]
+    [InlineData(990, 10, 21_000.0, true)]
+    [InlineData(989, 11, null, true)]
+    [InlineData(4, 584, null, true)]
+    [InlineData(0, 1, null, true)]
+    [InlineData(0, 0, null, false)]
     public void A_limit_on_latency_counts_every_operation_that_was_offered(
-        long ok, long failed, double? p99Us, string? missed)
+        long ok, long failed, double? p99Us, bool isMissed)
     {
         var limits = new Thresholds { MaxReadP99Nanos = 20_000_000 };
-        Assert.Equal(missed, Missed(limits, Reads(ok, failed, p99Us)));
+        var missed = Missed(limits, Reads(ok, failed, p99Us));
+        Assert.Equal(isMissed, missed is not null);
+        Wording.Hold(missed);
     }
 
     [Fact]
@@ -91,8 +91,7 @@ public sealed class VerdictTests : IDisposable
     {
         var limits = new Thresholds { MaxWriteP99Nanos = 1000 };
         var updates = Reads(10, 0, 0.5) with { Operation = "update", Unknown = 3 };
-        Assert.Equal("3 of 13 updates failed or are unknown: their p99 is above 0.001 ms",
-            Missed(limits, Reads(10, 0, 0.5), updates with { OfferedP99Us = null }));
+        Wording.Hold(Missed(limits, Reads(10, 0, 0.5), updates with { OfferedP99Us = null }));
         Assert.Null(Missed(limits, Reads(10, 0, 0.5)));
     }
 
@@ -110,7 +109,7 @@ public sealed class VerdictTests : IDisposable
         var options = new RunOptions { Thresholds = new Thresholds { MinGoodput = 80 } };
         var summary = Summarise(options, Reads(100, 0, 100) with { GoodputPerSecond = 79.96 });
         Assert.Equal(ExitCodes.Missed, summary.ExitCode);
-        Assert.EndsWith(", but goodput 79.96/s is below 80/s", summary.VerdictReason, StringComparison.Ordinal);
+        Wording.Hold(summary.VerdictReason);
         Assert.Equal(new Standing("VALID, LIMIT MISSED", Look.Open), Standing.Of(summary));
     }
 
@@ -135,7 +134,7 @@ public sealed class VerdictTests : IDisposable
         disk.Try(() => throw new IOException("a second one"));
         var summary = Summarise(new RunOptions(), Reads(100, 0, 100), disk: disk);
         Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
-        Assert.Equal("the run's files are not whole: No space left on device", summary.VerdictReason);
+        Wording.Hold(summary.VerdictReason);
         Assert.Equal(100, summary.Operations[0].Ok);
         Assert.Equal(ExitCodes.Invalid,
             RunVerdict.NotKept(summary with { ExitCode = ExitCodes.Invalid }, "full").ExitCode);

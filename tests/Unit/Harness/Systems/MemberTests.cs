@@ -22,14 +22,12 @@ public sealed class MemberTests
     }
 
     [Theory]
-    [InlineData("""{ "find": { "http": "/" } }""", "needs matches with a group (?<found>...)")]
-    [InlineData("""{ "remove": { "http": "/{found}" } }""", "uses {found} and has no find")]
-    [InlineData("""{ "add": { "http": "/{member_nmae}" } }""", "has an unknown placeholder {member_nmae}")]
-    public void Steps_that_cannot_work_are_refused(string members, string why) => Assert.Contains(
-        why,
-        Assert.Throws<UsageException>(() => SystemFile.Read(
-            "mine", $$"""{ "promises": "nothing", "client": "resp", "members": {{members}} }""")).Message,
-        StringComparison.Ordinal);
+    [InlineData("""{ "find": { "http": "/" } }""")]
+    [InlineData("""{ "remove": { "http": "/{found}" } }""")]
+    [InlineData("""{ "add": { "http": "/{member_nmae}" } }""")]
+    public void Steps_that_cannot_work_are_refused(string members) =>
+        Wording.Hold(Assert.Throws<UsageException>(() => SystemFile.Read(
+            "mine", $$"""{ "promises": "nothing", "client": "resp", "members": {{members}} }""")).Message);
 
     [Fact]
     public async Task An_external_node_is_replaced_when_that_is_asked_for_and_never_at_random()

@@ -94,13 +94,13 @@ public sealed class RoleTests
     }
 
     [Theory]
-    [InlineData(""" "roles": { "a": { "after": "b" }, "b": {} } """, "start.roles.a.after is 'b', which is no role before this one")]
-    [InlineData(""" "roles": { "a": { "count": 0 } } """, "start.roles.a.count is '0', not a whole number from 1 to 32")]
-    [InlineData(""" "setup": [{ "nodes": "replica" }] """, "start.setup.nodes is 'replica', not first, others, all or a role")]
-    [InlineData(""" "prepare": [[]] """, "start.prepare needs a program in each command")]
-    [InlineData(""" "roles": { "a": { "files": { "../x": "" } } } """, "start.roles.a.files.../x must lie in the node's")]
-    public void What_is_wrong_is_one_line_with_its_place(string start, string line) =>
-        Assert.StartsWith("mine:1: " + line, Assert.Throws<UsageException>(() => Read(start)).Message, StringComparison.Ordinal);
+    [InlineData(""" "roles": { "a": { "after": "b" }, "b": {} } """)]
+    [InlineData(""" "roles": { "a": { "count": 0 } } """)]
+    [InlineData(""" "setup": [{ "nodes": "replica" }] """)]
+    [InlineData(""" "prepare": [[]] """)]
+    [InlineData(""" "roles": { "a": { "files": { "../x": "" } } } """)]
+    public void What_is_wrong_is_one_line_with_its_place(string start) =>
+        Wording.Hold(Assert.Throws<UsageException>(() => Read(start)).Message);
 
     [Theory]
     [InlineData(""" "arguments": "--cluster {nodes}" """, false)]

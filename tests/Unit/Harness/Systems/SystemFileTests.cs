@@ -72,24 +72,20 @@ public sealed class SystemFileTests
     }
 
     [Theory]
-    [InlineData("\"program\"", "\"progam\"", "mine:3: start.progam is an unknown key; did you mean program?")]
-    [InlineData("\"nothing\"", "\"linearisable\"",
-        "mine:2: promises is wrong: 'linearisable' is not a promise; did you mean linearizable?")]
-    [InlineData("{port}", "{prot}",
-        "mine:3: start.arguments has an unknown placeholder {prot}; did you mean port?")]
-    [InlineData("{port}", "{env:NOT_SET_ANYWHERE}", "mine:3: start.arguments needs the environment variable NOT_SET_ANYWHERE")]
-    [InlineData("\"etcd\"", "\"etc\"",
-        "mine:4: client is 'etc', not one of etcd, resp, nats, postgres, exec; did you mean etcd?")]
-    [InlineData("\"etcd\"", """{ "kind": "etcd", "settings": { "serializable": true } }""",
-        "mine:4: client.settings.serializable is an unknown key; use one of user, password, tls, ")]
-    [InlineData("\"client\": \"etcd\"", "\"levels\": {}", "mine:4: levels names none of memory, os, fsync")]
-    [InlineData("\"nothing\",", "\"nothing\"", "mine:3: this is no JSON: '\"' is invalid after a value. Expected either ',', '}', or ']'")]
-    [InlineData("\"client\": \"etcd\"", "\"about\": \"x\"", "mine:1: the file needs client, which is one of ")]
-    public void What_is_wrong_is_one_line_with_its_place(string right, string wrong, string line)
+    [InlineData("\"program\"", "\"progam\"")]
+    [InlineData("\"nothing\"", "\"linearisable\"")]
+    [InlineData("{port}", "{prot}")]
+    [InlineData("{port}", "{env:NOT_SET_ANYWHERE}")]
+    [InlineData("\"etcd\"", "\"etc\"")]
+    [InlineData("\"etcd\"", """{ "kind": "etcd", "settings": { "serializable": true } }""")]
+    [InlineData("\"client\": \"etcd\"", "\"levels\": {}")]
+    [InlineData("\"nothing\",", "\"nothing\"")]
+    [InlineData("\"client\": \"etcd\"", "\"about\": \"x\"")]
+    public void What_is_wrong_is_one_line_with_its_place(string right, string wrong)
     {
         var text = Min.Replace(right, wrong, StringComparison.Ordinal);
         var e = Assert.Throws<UsageException>(() => Read(text));
-        Assert.StartsWith(line, e.Message, StringComparison.Ordinal);
+        Wording.Hold(e.Message);
         Assert.DoesNotContain('\n', e.Message);
     }
 
@@ -159,9 +155,7 @@ public sealed class SystemFileTests
     {
         var system = new ExternalSystem(Read(Min.Replace(
             "\"promises\"", "\"install\": \"make install\", \"promises\"", StringComparison.Ordinal)));
-        Assert.Equal(
-            "there is no program 'mystore' on the PATH; install it with: make install; or name it with --node-program",
-            system.Missing);
+        Wording.Hold(system.Missing);
     }
 
     [Theory]
@@ -181,8 +175,7 @@ public sealed class SystemFileTests
         File.WriteAllText(file, Min.Replace("\"mystore\"", $"\"{program}\"", StringComparison.Ordinal));
         var path = directory.In("mystore");
         File.WriteAllText(path, "#!/bin/sh\n");
-        Assert.Equal(
-            $"{path} may not be executed; allow it with: chmod +x {path}", ExternalSystems.Load(file).Missing);
+        Wording.Hold(ExternalSystems.Load(file).Missing);
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         Assert.Null(ExternalSystems.Load(file).Missing);
         Assert.Equal(path, ExternalSystems.Load(file).Program);
@@ -206,8 +199,7 @@ public sealed class SystemFileTests
             """);
         var path = directory.In("client.py");
         File.WriteAllText(path, "#!/usr/bin/env python3\n");
-        Assert.Equal(
-            $"{path} may not be executed; allow it with: chmod +x {path}", ExternalSystems.Load(file).Missing);
+        Wording.Hold(ExternalSystems.Load(file).Missing);
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         Assert.Null(ExternalSystems.Load(file).Missing);
     }
@@ -222,8 +214,7 @@ public sealed class SystemFileTests
         Assert.Equal("/none/valkey-server", system.RecipeOf(node).Sidecars["sentinel"][0]);
         Assert.Equal("/d/n0/redis.conf", system.Arguments(node).First());
         Assert.EndsWith("exec \"$@\"", system.RecipeOf(node).Shell, StringComparison.Ordinal);
-        Assert.StartsWith(
-            "there is no program '/none/valkey-server' that can be started; ", system.Missing, StringComparison.Ordinal);
+        Wording.Hold(system.Missing);
     }
 
     [Fact]
@@ -232,7 +223,7 @@ public sealed class SystemFileTests
         var system = new ExternalSystem(Read("""
             { "promises": "nothing", "install": "make install", "client": { "kind": "exec", "program": "no-such-client" } }
             """));
-        Assert.Equal("there is no program 'no-such-client' on the PATH", system.Missing);
+        Wording.Hold(system.Missing);
     }
 
     [Fact]

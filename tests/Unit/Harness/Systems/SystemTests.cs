@@ -102,7 +102,6 @@ public sealed class SystemTests
     }
 
     [Fact]
-    public void A_system_of_a_later_version_is_named_in_one_line() => Assert.Equal(
-        "there is no strategy 'paxos'; this version knows raft and ecc",
-        Assert.Throws<UsageException>(() => KnownSystems.Of("paxos")).Message);
+    public void A_system_of_a_later_version_is_named_in_one_line() =>
+        Wording.Hold(Assert.Throws<UsageException>(() => KnownSystems.Of("paxos")).Message);
 }

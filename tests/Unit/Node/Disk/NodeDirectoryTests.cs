@@ -32,39 +32,20 @@ public sealed class NodeDirectoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Raft, "--id=0 --strategy=raft --nodes=a:1,b:1,c:1",
-        "holds n1 of raft with 3 founders at level os; asked for was n0 of raft with 3 founders at level os: "
-        + "is the order of the directories right?")]
-    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1,c:1,d:1,e:1",
-        "holds n1 of raft with 3 founders at level os; asked for was n1 of raft with 5 founders at level os: "
-        + "--founders 3 says that the further nodes join, see `harness cluster add`")]
-    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1",
-        "holds n1 of raft with 3 founders at level os; asked for was n1 of raft with 2 founders at level os: "
-        + "name all 3 founders in --nodes, removed ones too")]
-    [InlineData(Raft, Ecc,
-        "holds n1 of raft with 3 founders at level os; asked for was n1 of ecc (5,3) at level os: "
-        + "name another --data")]
-    [InlineData(Ecc, "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1 --data-elements=2",
-        "holds n1 of ecc (5,3) at level os; asked for was n1 of ecc (5,2) at level os: "
-        + "nodes and code of an ecc cluster are fixed")]
-    [InlineData(Ecc, "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1,f:1 --data-elements=3",
-        "holds n1 of ecc (5,3) at level os; asked for was n1 of ecc (6,3) at level os: "
-        + "nodes and code of an ecc cluster are fixed")]
-    [InlineData(Ecc, Ecc + " --durability=memory",
-        "holds n1 of ecc (5,3) at level os; asked for was n1 of ecc (5,3) at level memory: "
-        + "level memory would leave aside what is stored there")]
-    [InlineData(Ecc + " --durability=memory", Ecc,
-        "holds n1 of ecc (5,3) at level memory; asked for was n1 of ecc (5,3) at level os: "
-        + "what it had ended with its process, an empty --data begins anew")]
-    [InlineData(Raft + " --cluster=blue", Raft + " --cluster=green",
-        "holds n1 of raft with 3 founders at level os in cluster 'blue'; asked for was "
-        + "n1 of raft with 3 founders at level os in cluster 'green': name another --data")]
-    public void A_start_that_does_not_fit_is_refused_with_both_sides_and_writes_nothing(
-        string first, string later, string line)
+    [InlineData(Raft, "--id=0 --strategy=raft --nodes=a:1,b:1,c:1")]
+    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1,c:1,d:1,e:1")]
+    [InlineData(Raft, "--id=1 --strategy=raft --nodes=a:1,b:1")]
+    [InlineData(Raft, Ecc)]
+    [InlineData(Ecc, "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1 --data-elements=2")]
+    [InlineData(Ecc, "--id=1 --strategy=ecc --nodes=a:1,b:1,c:1,d:1,e:1,f:1 --data-elements=3")]
+    [InlineData(Ecc, Ecc + " --durability=memory")]
+    [InlineData(Ecc + " --durability=memory", Ecc)]
+    [InlineData(Raft + " --cluster=blue", Raft + " --cluster=green")]
+    public void A_start_that_does_not_fit_is_refused_with_both_sides_and_writes_nothing(string first, string later)
     {
         Start(first);
         var before = Content();
-        Assert.Equal(line, Assert.Throws<DirectoryRefusedException>(() => Start(later)).Message);
+        Wording.Hold(Assert.Throws<DirectoryRefusedException>(() => Start(later)).Message);
         Assert.Equal(before, Content());
         Start(first);
     }
@@ -95,8 +76,7 @@ public sealed class NodeDirectoryTests : IDisposable
     {
         Directory.CreateDirectory(_directory);
         File.WriteAllText(Path.Combine(_directory, "had-a-part"), "");
-        Assert.StartsWith("was that of a node at level memory; ",
-            Assert.Throws<DirectoryRefusedException>(() => Start(Raft)).Message, StringComparison.Ordinal);
+        Wording.Hold(Assert.Throws<DirectoryRefusedException>(() => Start(Raft)).Message);
         Start(Raft + " --durability=memory");
         File.Delete(Path.Combine(_directory, "node.json"));
         using (var directory = new DiskLogDirectory(_directory))
@@ -104,9 +84,7 @@ public sealed class NodeDirectoryTests : IDisposable
             WriteAheadLog.Open(directory, new LogOptions(), LogTests.Ignore).Dispose();
         }
 
-        Assert.StartsWith("holds the log of a node at level os or fsync; ",
-            Assert.Throws<DirectoryRefusedException>(() => Start(Raft + " --durability=memory")).Message,
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Throws<DirectoryRefusedException>(() => Start(Raft + " --durability=memory")).Message);
         Start(Raft);
     }
 
@@ -135,8 +113,7 @@ public sealed class NodeDirectoryTests : IDisposable
         var path = Path.Combine(_directory, "node.json");
         File.WriteAllText(path, File.ReadAllText(path)
             .Replace("\"records\": 1", "\"records\": 2", StringComparison.Ordinal));
-        Assert.StartsWith("holds records of format 2, this program reads format 1: start the version",
-            Assert.Throws<DirectoryRefusedException>(() => Start(Ecc)).Message, StringComparison.Ordinal);
+        Wording.Hold(Assert.Throws<DirectoryRefusedException>(() => Start(Ecc)).Message);
     }
 
     [Fact]
@@ -156,8 +133,7 @@ public sealed class NodeDirectoryTests : IDisposable
         {
             var options = Options($"{Raft} --durability={level}") with { DataDirectory = _directory + level };
             using var first = NodeDirectory.Open(options);
-            Assert.Equal("another node is at work there; each node needs a directory of its own",
-                Assert.Throws<IOException>(() => NodeDirectory.Open(options)).Message);
+            Wording.Hold(Assert.Throws<IOException>(() => NodeDirectory.Open(options)).Message);
         }
     }
 

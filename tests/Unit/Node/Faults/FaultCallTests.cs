@@ -17,9 +17,8 @@ public sealed class FaultCallTests
         using var node = new LiveNode(1);
         var refused = await Assert.ThrowsAsync<RpcException>(() => new NodeAdminService(node.Runtime)
             .Harm(new HarmRequest { SyncMicros = 1 }, new CallContext(Cancel)));
-        Assert.Equal(
-            (StatusCode.PermissionDenied, "fault injection is off; start the node with --allow-faults"),
-            (refused.StatusCode, refused.Status.Detail));
+        Assert.Equal(StatusCode.PermissionDenied, refused.StatusCode);
+        Wording.Hold(refused.Status.Detail);
     }
 
     [Fact]

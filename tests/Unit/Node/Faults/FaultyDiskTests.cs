@@ -52,8 +52,7 @@ public sealed class FaultyDiskTests
         log.Write(LogTests.Group(1, 10));
         var sync = Task.Run(log.Sync, Cancel);
         disk.LosePower();
-        Assert.Equal("the power of its disk was taken away",
-            (await Assert.ThrowsAsync<IOException>(() => sync)).Message);
+        Wording.Hold((await Assert.ThrowsAsync<IOException>(() => sync)).Message);
         Assert.Empty(LogTests.Read(real));
     }
 
@@ -82,8 +81,7 @@ public sealed class FaultyDiskTests
         var disk = Disk(new MemoryLogDirectory());
         using var file = disk.Open("a");
         disk.Obey(new HarmRequest { FailingWrites = 2, FailingSyncs = 1 });
-        Assert.Equal("a write failed, as this node was told",
-            Assert.Throws<IOException>(() => file.Write(0, "x"u8)).Message);
+        Wording.Hold(Assert.Throws<IOException>(() => file.Write(0, "x"u8)).Message);
         Assert.Throws<IOException>(() => file.Write(0, "x"u8));
         file.Write(0, "x"u8);
         Assert.Throws<IOException>(file.Sync);

@@ -105,9 +105,8 @@ public sealed class ConnectionTests : IDisposable
             : await node.OpenRawAsync(cluster: "green");
         await stream!.WriteAsync(StreamFrame.Of(node.Hello(EndpointKind.Client).ToFrame()));
         var refused = await Assert.ThrowsAsync<StreamEndedException>(() => stream.ReadAsync(Cancel));
-        Assert.Equal(
-            (StreamEnd.Refused, "this is a node of cluster 'blåbær', the caller belongs to 'green'"),
-            (refused.End, refused.Message));
+        Assert.Equal(StreamEnd.Refused, refused.End);
+        Wording.Hold(refused.Message);
     }
 
     [Fact]

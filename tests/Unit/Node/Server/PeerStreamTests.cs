@@ -18,7 +18,7 @@ public sealed class PeerStreamTests
         using var second = new Peer(service, beforeAnswer: first.Call);
         await second.Answered.Task.WaitAsync(WaitTimeout, Cancel);
         var ended = await Assert.ThrowsAsync<StreamEndedException>(() => first.Call);
-        Assert.Equal("the peer has opened another stream", ended.Message);
+        Wording.Hold(ended.Message);
         Assert.False(second.Call.IsCompleted);
     }
 

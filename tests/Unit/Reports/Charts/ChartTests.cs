@@ -51,8 +51,8 @@ public class ChartTests
     {
         Chart spectrum = LatencySpectrumChart.Build(new Findings(Run("read only")));
 
-        Assert.Equal("no writes in this workload", spectrum.Panels[1].Empty);
-        Assert.Equal("No operation was measured", TimelineChart.Build(new Findings(Run("nothing"))).Title);
+        Wording.Hold(spectrum.Panels[1].Empty);
+        Wording.Hold(TimelineChart.Build(new Findings(Run("nothing"))).Title);
     }
 
     [Fact]
@@ -61,22 +61,19 @@ public class ChartTests
         Chart quiet = TimelineChart.Build(new Findings(new FakeRun().Build()));
         Chart gap = TimelineChart.Build(new Findings(new FakeRun { Gap = true }.Build()));
 
-        Assert.Matches(
-            "offered; 2 nodes down for a while; longest stall from the first fault on: reads "
-                + "[0-9.]+ ms, writes [0-9.]+ ms$",
-            quiet.Title);
+        Wording.Hold(quiet.Title);
         Assert.EndsWith(", writes 800 ms", gap.Title, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("kill", "2 nodes down for a while")]
-    [InlineData("slow-link", "no node was taken away")]
-    public void Nodes_are_called_down_only_where_a_fault_took_them_away(string kind, string words)
+    [InlineData("kill")]
+    [InlineData("slow-link")]
+    public void Nodes_are_called_down_only_where_a_fault_took_them_away(string kind)
     {
         RunData run = new FakeRun().Build();
         run = run with { Faults = [.. run.Faults.Select(fault => fault with { Kind = kind })] };
 
-        Assert.Contains(words, TimelineChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
+        Wording.Hold(TimelineChart.Build(new Findings(run)).Title);
         Assert.EndsWith(
             " in degraded", LatencySpectrumChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
     }
@@ -100,9 +97,9 @@ public class ChartTests
     {
         Panel panel = TimelineChart.Build(new Findings(Run("fault budget"))).Panels[1];
 
-        Assert.Equal("Nodes that may still fail", panel.Title);
+        Wording.Hold(panel.Title);
         LineMark[] lines = [.. panel.Marks.OfType<LineMark>().Where(line => line.Name is not null)];
-        Assert.Equal(["before data are lost", "before clients notice"], lines.Select(line => line.Name));
+        Wording.Hold(lines.Select(line => line.Name));
         Assert.Equal([-1.0, 0.0, 1.0, 2.0], lines.SelectMany(line => line.Ys).Distinct().Order());
         Assert.All(lines.SelectMany(line => line.Ys), y => Assert.InRange(y, panel.Y.Min, panel.Y.Max));
         Assert.All(lines, line => Assert.All(

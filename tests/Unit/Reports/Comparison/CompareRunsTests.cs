@@ -24,8 +24,7 @@ public sealed class CompareRunsTests : IDisposable
         {
             ComparisonResult result = Write(left, right);
             Assert.True(result.Refused);
-            Assert.Equal($"not compared: {Path.GetFileName(a)} was given more than once; a run counts once\n",
-                result.Text);
+            Wording.Hold(result.Text);
         }
 
         Assert.False(Write([a], [b]).Refused);
@@ -38,9 +37,8 @@ public sealed class CompareRunsTests : IDisposable
         string b = Save("ecc");
         ComparisonResult result = Write([a], [b], s => s with { ExitCode = 1, VerdictReason = "too slow" });
         Assert.Equal([1, 1], result.Runs.Select(r => r.ExitCode));
-        Assert.Contains("is VALID, LIMIT MISSED: too slow", result.Text.ReplaceLineEndings(" ").Replace("  ", " ",
-            StringComparison.Ordinal), StringComparison.Ordinal);
-        Assert.Contains("2 of 2 runs not good", result.Text, StringComparison.Ordinal);
+        Wording.HoldLine(result.Text, "LIMIT MISSED");
+        Wording.HoldLine(result.Text, "not good");
         string page = File.ReadAllText(Path.Combine(_temporary.In("compared"), "index.html"));
         Assert.Contains("<div class=\"verdict open\"><b>NOT ALL RUNS ARE GOOD</b>", page,
             StringComparison.Ordinal);
@@ -70,8 +68,7 @@ public sealed class CompareRunsTests : IDisposable
     [InlineData(new[] { 1.5, 1.6 }, MetricVerdict.Worse)]
     [InlineData(new[] { 1.01, 0.99 }, MetricVerdict.Equivalent)]
     [InlineData(new[] { 0.5, 1.5 }, MetricVerdict.Inconclusive)]
-    public void What_is_counted_needs_no_luck_so_pairs_that_agree_decide(
-        double[] ratios, MetricVerdict verdict)
+    public void What_is_counted_needs_no_luck_so_pairs_that_agree_decide(double[] ratios, MetricVerdict verdict)
     {
         PairedMetric counted = new("c", "c", Direction.LowerIsBetter,
             [.. ratios.Select(_ => (double?)5)], [.. ratios.Select(r => (double?)(5 * r))], null)
@@ -95,10 +92,8 @@ public sealed class CompareRunsTests : IDisposable
             "update_latency_p50_us", "update_latency_p99_us"],
             model.Outcomes.Where(o => o.Metric.IsPrimary).Select(o => o.Metric.Key));
         Assert.Equal(model.FirstSight, model.Outcomes.Take(model.FirstSight.Count));
-        Assert.Equal("candidate against baseline, 4 pairs: worse in CPU per operation (1.35x)",
-            CompareText.Headline(model));
-        Assert.Matches("^candidate against baseline, 4 pairs: no change shown; these runs can detect a change of "
-            + "[0-9.]+ % in CPU per operation$", CompareText.Headline(Model(before, before)));
+        Wording.Hold(CompareText.Headline(model));
+        Wording.Hold(CompareText.Headline(Model(before, before)));
     }
 
     [Fact]
@@ -122,13 +117,10 @@ public sealed class CompareRunsTests : IDisposable
     {
         RunData[] before = [.. Enumerable.Range(0, 4).Select(i => Slowed(i, 1))];
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Slowed(i + 10, 2))];
-        const string metrics =
-            "reads p50 (2.00x), reads p99 (2.00x), updates p50 (2.00x), updates p99 (2.00x)";
         const string enough = "; 4 would be enough (compare --repeat 4).";
 
         ComparisonModel three = Model(before[..3], after[..3]);
-        Assert.Equal("candidate against baseline, 3 pairs: inconclusive with fewer than 4 pairs: " + metrics,
-            CompareText.Headline(three));
+        Wording.Hold(CompareText.Headline(three));
         Assert.Contains(CompareText.Notes(three), note => note.EndsWith(enough, StringComparison.Ordinal)
             && note.StartsWith("reads p50, reads p99, updates p50 and 3 more: inconclusive although the "
                 + "interval excludes 1. 3 pairs are too few to rule out chance", StringComparison.Ordinal));
@@ -136,7 +128,7 @@ public sealed class CompareRunsTests : IDisposable
         Assert.Contains(enough, HtmlWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
 
         ComparisonModel four = Model(before, after);
-        Assert.Equal("candidate against baseline, 4 pairs: worse in " + metrics, CompareText.Headline(four));
+        Wording.Hold(CompareText.Headline(four));
         Assert.Null(four.PairsNeeded);
 
         static RunData Slowed(int run, double slowness)
@@ -156,8 +148,7 @@ public sealed class CompareRunsTests : IDisposable
         ComparisonModel failed = new(before, after, rules);
         Assert.Equal(("FAILED", Look.Bad), failed.Banner);
         Assert.EndsWith("; FAILED: node-cpu>+20%", CompareText.Headline(failed), StringComparison.Ordinal);
-        Assert.Contains("<p>node-cpu&gt;+20% FAILED: CPU per operation changed to 1.35x</p>",
-            HtmlWriter.Write(ComparisonDocument.Of(failed)), StringComparison.Ordinal);
+        Wording.HoldLine(HtmlWriter.Write(ComparisonDocument.Of(failed)), "changed to");
         ComparisonResult result = ComparisonReport.Write(before, after, _temporary.In("compared"), false, rules);
         Assert.Equal(CompareText.Headline(failed), result.Line);
 

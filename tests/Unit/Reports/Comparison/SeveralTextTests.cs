@@ -23,10 +23,7 @@ public sealed class SeveralTextTests
         RunData[] larger = Runs("ecc");
         larger[0] = larger[0] with { Manifest = larger[0].Manifest with { Nodes = 7 } };
 
-        Assert.Contains(
-            "\ncaution: the number of nodes differs: 5 / 7\n",
-            Text(Runs("raft"), larger, Runs("store")),
-            StringComparison.Ordinal);
+        Wording.HoldLine(Text(Runs("raft"), larger, Runs("store")), "number of nodes");
     }
 
     private static string Text(params RunData[][] sides)

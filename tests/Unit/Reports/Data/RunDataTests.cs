@@ -43,11 +43,8 @@ public sealed class RunDataTests : IDisposable
         RunData run = RunData.Load(directory);
 
         Assert.False(run.Summary.Complete);
-        Assert.StartsWith("UNCHECKED  the run was cut off", SummaryForms.Render(run),
-            StringComparison.Ordinal);
-        Assert.Contains("The run was interrupted",
-            HtmlWriter.Write(RunDocument.Of(run)),
-                StringComparison.Ordinal);
+        Wording.HoldLine(SummaryForms.Render(run), "UNCHECKED");
+        Wording.HoldLine(HtmlWriter.Write(RunDocument.Of(run)), "interrupted");
     }
 
     [Fact]
@@ -117,12 +114,8 @@ public sealed class RunDataTests : IDisposable
         ReportClock clock = ReportClock.Of(run.Summary);
 
         Assert.Equal(2, Downtime.Deepest(Downtime.Spans(run, clock))!.Value.Nodes);
-        Assert.StartsWith(
-            "n0,n1|n2,n3,n4 cut off from each other at ", FaultSentences.Sentence(run.Faults[0], null, clock),
-            StringComparison.Ordinal);
-        Assert.StartsWith(
-            "n0,n1|n2,n3,n4 with slow links between them at ", FaultSentences.Sentence(run.Faults[1], null, clock),
-            StringComparison.Ordinal);
+        Wording.Hold(FaultSentences.Sentence(run.Faults[0], null, clock));
+        Wording.Hold(FaultSentences.Sentence(run.Faults[1], null, clock));
     }
 
     [Theory]

@@ -22,7 +22,7 @@ public sealed class GateReportTests : IDisposable
         CostChange change = Assert.Single(Compare(Put with { Messages = 1100 }));
 
         Assert.Equal((10, 11, true), (change.Baseline, change.Candidate, change.IsWorse));
-        Assert.Equal("put of 1 KiB, Raft: 11 messages instead of 10", change.Sentence);
+        Wording.Hold(change.Sentence);
         Assert.False(Assert.Single(Compare(Put with { Messages = 1100 }, ("messages", 0.1))).IsWorse);
         Assert.False(Assert.Single(Compare(Put with { Messages = 900 })).IsWorse);
         Assert.False(Assert.Single(Compare(Put with { AllocatedBytes = 940_000 })).IsWorse);
@@ -66,7 +66,7 @@ public sealed class GateReportTests : IDisposable
         Assert.Equal(SeriesVerdict.NotWorse, gate.Series.Judge(isLast: false));
         string text = GateReport.Write(gate, _temporary.In("gate"), 100);
 
-        Assert.Matches("^no regression; these runs can detect [0-9]+ % more CPU per operation\n", text);
+        Wording.HoldLine(text, "no regression");
         Assert.Contains("runs: 12 in turns", text, StringComparison.Ordinal);
         Assert.True(File.Exists(_temporary.In("gate/index.html")));
         Assert.Equal(6, JsonNode.Parse(Read("gate/gate.json"))!["figures"]!.AsArray().Count);
@@ -86,9 +86,7 @@ public sealed class GateReportTests : IDisposable
         JUnitCase[] cases = [.. GateDocument.Cases(gate).Where(c => c.Suite == "limits")];
         Assert.Equal(("read.p99 < 20ms", missed), (Assert.Single(cases).Name, cases[0].Failure));
         Assert.Equal(new GateThreshold("read.p99 < 20ms", 3, 4), Assert.Single(GateFile.Of(gate).Limits));
-        Assert.Contains("runs: 8 in turns; 1 more did not count and was made again",
-            PlainWriter.Write(GateDocument.Of(gate), 200),
-            StringComparison.Ordinal);
+        Wording.HoldLine(PlainWriter.Write(GateDocument.Of(gate), 200), "runs:");
     }
 
     [Fact]
@@ -99,10 +97,10 @@ public sealed class GateReportTests : IDisposable
             Baseline = new GateBuild("git:main (1234567)", "", ""), Reason = "nothing has changed", Counted = null,
             NotCounted = "for nothing was built",
         };
-        Assert.Equal("no regression: nothing has changed", GateDocument.Sentence(gate));
+        Wording.Hold(GateDocument.Sentence(gate));
         string text = PlainWriter.Write(GateDocument.Of(gate), 200);
         Assert.Contains("baseline: git:main (1234567)\n", text, StringComparison.Ordinal);
-        Assert.Contains("counters: not compared, for nothing was built\n", text, StringComparison.Ordinal);
+        Wording.HoldLine(text, "counters:");
     }
 
     private int _saved;

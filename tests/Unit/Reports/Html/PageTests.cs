@@ -35,8 +35,7 @@ public sealed class PageTests : IDisposable
         Assert.Contains("prefers-color-scheme:dark", page, StringComparison.Ordinal);
         Assert.True(page.IndexOf("<b>VALID</b>", StringComparison.Ordinal) < page.IndexOf(
             "<svg", StringComparison.Ordinal));
-        Assert.Contains("kill -9 keeps the operating system&#39;s page cache: it never tests fsync", page,
-            StringComparison.Ordinal);
+        Wording.HoldLine(page, "page cache");
     }
 
     [Fact]
@@ -121,8 +120,7 @@ public sealed class PageTests : IDisposable
         RunData run = FakeRun.Nothing();
         Assert.Contains("nothing is stored", Page(run), StringComparison.Ordinal);
         run = run with { Summary = run.Summary with { Complete = false } };
-        Assert.Contains("not measured: the run ended before all keys were read back", Page(run),
-            StringComparison.Ordinal);
+        Wording.HoldLine(Page(run), "not measured:");
         Assert.Contains("stored    not measured", SummaryForms.Render(run), StringComparison.Ordinal);
     }
 
@@ -153,13 +151,11 @@ public sealed class PageTests : IDisposable
             ComparisonReport.Write([os], [fsync], Path.Combine(directory, "c"), force: true);
 
         Assert.True(refused.Refused);
-        Assert.Contains("the durability level differs: os / fsync", refused.Text, StringComparison.Ordinal);
+        Wording.Hold(refused.Text);
         Assert.False(Directory.Exists(Path.Combine(directory, "a")));
-        Assert.Contains("the node build differs: JIT-compiled / built with Native AOT", build.Text,
-            StringComparison.Ordinal);
+        Wording.HoldLine(build.Text, "build differs");
         Assert.False(forced.Refused);
-        Assert.Contains("FORCED although the durability level differs", forced.Text,
-            StringComparison.Ordinal);
+        Wording.HoldLine(forced.Text, "FORCED");
     }
 
     [Fact]
@@ -197,9 +193,8 @@ public sealed class PageTests : IDisposable
                 "compare.csv", "compare.md",
                 "compare.txt", "index.html"],
             result.Files.Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
-        Assert.StartsWith("ECC against Raft, one pair, no verdict: 0.33x stored bytes, 1.40x CPU",
-            result.Text, StringComparison.Ordinal);
-        Assert.Contains("one pair: no interval", result.Text, StringComparison.Ordinal);
+        Wording.HoldLine(result.Text, "no verdict");
+        Wording.HoldLine(result.Text, "no interval");
         Assert.All(result.Text.Split('\n'), l => Assert.True(l.Length <= 100, l));
         Assert.InRange(new FileInfo(Path.Combine(directory, "index.html")).Length, 20_000, 300_000);
     }

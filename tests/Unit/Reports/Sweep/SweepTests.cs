@@ -38,9 +38,7 @@ public sealed class SweepTests : IDisposable
     public void What_the_design_lets_expect_without_metrics_is_said_where_strategies_are_compared()
     {
         string[] notes = [.. SweepText.Notes(Model(Side("raft"), Side("ecc")))];
-        Assert.Contains(
-            "expected of latency: a put takes two rounds of messages with both, but ECC's waits for 5 of 5 nodes and "
-            + "Raft's for 3 of 5; a get takes one with ECC, two with Raft.", notes);
+        Wording.Hold(notes.Where(note => note.Contains("of latency", StringComparison.Ordinal)));
         Assert.DoesNotContain(notes, n => n.StartsWith("expected of faults", StringComparison.Ordinal));
         Assert.DoesNotContain(SweepText.Notes(Model(Side("ecc"), Side("ecc"))), n =>
             n.StartsWith("expected", StringComparison.Ordinal));

@@ -16,9 +16,7 @@ public sealed class SummaryLineTests
             Summary = run.Summary with { Verdict = VerdictKind.Void,
             VerdictReason = "the cluster did not start:\nno port" },
         };
-        Assert.Equal(
-            "VOID  the cluster did not start: no port; ECC (5,3), workload b: nothing was measured",
-            SummaryLine.Of(run));
+        Wording.Hold(SummaryLine.Of(run));
     }
 
     [Theory]

@@ -30,16 +30,15 @@ public class SummaryTextTests
     }
 
     [Theory]
-    [InlineData("aot", "nodes built with Native AOT; seed")]
-    [InlineData("readytorun", "nodes built with ReadyToRun; seed")]
-    [InlineData("jit", "nodes JIT-compiled; seed")]
-    [InlineData("", "process cluster; seed")]
-    public void How_the_nodes_were_compiled_is_said_in_words(string build, string words)
+    [InlineData("aot")]
+    [InlineData("readytorun")]
+    [InlineData("jit")]
+    [InlineData("")]
+    public void How_the_nodes_were_compiled_is_said_in_words(string build)
     {
         RunData run = new FakeRun().Build();
 
-        Assert.Contains(words, RunWords.Setting(run.Manifest with { NodeBuild = build }),
-            StringComparison.Ordinal);
+        Wording.Hold(RunWords.Setting(run.Manifest with { NodeBuild = build }));
     }
 
     [Theory]

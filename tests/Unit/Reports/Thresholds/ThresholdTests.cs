@@ -60,79 +60,62 @@ public sealed class ThresholdTests
     }
 
     [Theory]
-    [InlineData("read.p99 < 20", "'20' has no unit; write 20ms or 20s")]
-    [InlineData("downtime < 2", "'2' has no unit; write 2ms or 2s")]
-    [InlineData("failed < 1", "'1' has no unit; write 1%")]
-    [InlineData("failed < 0.001", "'0.001' has no unit; write 0.001% or 0.1%")]
-    [InlineData("read.p99 < fast", "'fast' is not a value such as 20ms")]
-    [InlineData("goodput > 1,5", "'1,5' is not a value such as 1900, and its comma or point can mean two things: "
-        + "write 2000 or 2,000 for thousands, 1.5 for a fraction")]
-    [InlineData("goodptu > 5", "there is no metric 'goodptu'; did you mean goodput?")]
-    [InlineData("raed.p99 < 1ms", "there is no metric 'raed.p99'; did you mean read.p99?")]
-    [InlineData("scan.p97 < 1ms", "there is no metric 'scan.p97'; scan has p50, p90, p95, p99, p99.9, max")]
-    [InlineData("xyzzy < 1ms", "there is no metric 'xyzzy'; harness run --help names them")]
-    [InlineData("read.p99 < 1ms in degarded",
-        "'degarded' is not one of the phases steady, fault, degraded, recovery, upgrade, recovered; did you mean degraded?")]
-    [InlineData("read.p99 < 1ms in load",
-        "'load' is not one of the phases steady, fault, degraded, recovery, upgrade, recovered")]
-    [InlineData("stored_per_byte < 2 in steady",
-        "stored_per_byte is known for the whole measured time alone; leave out 'in steady'")]
-    [InlineData("write.p99 in steady < 1ms in degraded", "'write.p99 in steady < 1ms in degraded' is not a threshold such "
-        + "as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\"")]
-    [InlineData("write.p99 < 3×", "'3x' compares a phase with steady; say which, such as 'in degraded'")]
-    [InlineData("write.p99 < 3x", "'3x' compares a phase with steady; say which, such as 'in degraded'")]
-    [InlineData("read.p99 = 20ms",
-        "'read.p99 = 20ms' is not a threshold such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
-            + "; a shell takes < and > for itself unless they are quoted")]
-    public void What_is_no_limit_is_refused_with_what_to_write(string text, string why)
+    [InlineData("read.p99 < 20")]
+    [InlineData("downtime < 2")]
+    [InlineData("failed < 1")]
+    [InlineData("failed < 0.001")]
+    [InlineData("read.p99 < fast")]
+    [InlineData("goodput > 1,5")]
+    [InlineData("goodptu > 5")]
+    [InlineData("raed.p99 < 1ms")]
+    [InlineData("scan.p97 < 1ms")]
+    [InlineData("xyzzy < 1ms")]
+    [InlineData("read.p99 < 1ms in degarded")]
+    [InlineData("read.p99 < 1ms in load")]
+    [InlineData("stored_per_byte < 2 in steady")]
+    [InlineData("write.p99 in steady < 1ms in degraded")]
+    [InlineData("write.p99 < 3×")]
+    [InlineData("write.p99 < 3x")]
+    [InlineData("read.p99 = 20ms")]
+    public void What_is_no_limit_is_refused_with_what_to_write(string text)
     {
         Assert.False(ThresholdText.TryParse(text, Testbed.Harness.Suggestions.Hint, out _, out var said));
-        Assert.Equal(why, said);
+        Wording.Hold(said);
     }
 
     [Theory]
-    [InlineData("read.p50 < 0.4ms", false, "0.405 ms", 405.0, "read p50 0.405 ms is above 0.40 ms")]
-    [InlineData("update.p95 < 1ms", true, "0.95 ms", 950.0, null)]
-    [InlineData("read.p95 < 1ms", false, "1.80 ms", 1800.0, "read p95 1.80 ms is above 1.00 ms")]
-    [InlineData("reads.p99 <= 2600us", true, "2.60 ms", 2600.0, null)]
-    [InlineData("reads.p99 < 2600us", false, "2.60 ms", 2600.0, "read p99 2.60 ms is not below 2.60 ms")]
-    [InlineData("read.p99.9 < 1h", false, "10 of 1,000 reads failed", null,
-        "10 of 1,000 reads failed: their p99.9 is above 3600000.00 ms")]
-    [InlineData("read.max < 1h", false, "10 of 1,000 reads failed", null,
-        "10 of 1,000 reads failed: their max is above 3600000.00 ms")]
-    [InlineData("update.max < 7.1ms", true, "7.00 ms", 7000.0, null)]
-    [InlineData("write.p99 < 8ms in degraded", false, "9.00 ms", 9000.0,
-        "write p99 in degraded 9.00 ms is above 8.00 ms")]
-    [InlineData("write.p99 < 3x in degraded", true, "9.00 ms (threshold: 3x the 4.00 ms in steady)", 9000.0, null)]
-    [InlineData("write.p99 < 2x in degraded", false, "9.00 ms (threshold: 2x the 4.00 ms in steady)", 9000.0,
-        "write p99 in degraded 9.00 ms is above 2x the 4.00 ms in steady")]
-    [InlineData("write.p99 < 1s in recovery", false, "there was no write in recovery", null,
-        "there was no write in recovery to be within 1000.00 ms")]
-    [InlineData("scan.p99 > 1ms", false, "there was no scan", null, "there was no scan to reach 1.00 ms")]
-    [InlineData("goodput > 118.9", true, "119/s", 119.0, null)]
-    [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the 21/s in steady)", 19.0,
-        "goodput in degraded 19/s is below 0.95x the 21/s in steady")]
-    [InlineData("goodput < 5 in recovered", false, "there was no operation in recovered", null,
-        "there was no operation in recovered to be within 5/s")]
-    [InlineData("downtime < 300ms", false, "0.35 s", 350e6, "downtime 0.35 s is above 0.3 s")]
-    [InlineData("read.downtime <= 0ms", true, "0 s", 0.0, null)]
-    [InlineData("failed < 0.5%", false, "0.8333 %", 10 / 1200.0,
-        "the share of failed operations 0.8333 % is above 0.5 %")]
-    [InlineData("unknown <= 0%", true, "0 %", 0.0, null)]
-    [InlineData("max_rss_bytes < 300", false, "300 B", 300.0, "max_rss_bytes 300 B is not below 300 B")]
-    [InlineData("cpu_seconds <= 4", true, "4 s", 4.0, null)]
-    [InlineData("disk_write_bytes < 1GB", false, "there was no metric disk_write_bytes", null,
-        "there was no metric disk_write_bytes to be within 1,000,000,000 B")]
-    [InlineData("node_cpu_us_per_op < 700", false, "there was no metric node_cpu_us_per_op", null,
-        "there was no metric node_cpu_us_per_op to be within 700 us")]
+    [InlineData("read.p50 < 0.4ms", false, "0.405 ms", 405.0)]
+    [InlineData("update.p95 < 1ms", true, "0.95 ms", 950.0)]
+    [InlineData("read.p95 < 1ms", false, "1.80 ms", 1800.0)]
+    [InlineData("reads.p99 <= 2600us", true, "2.60 ms", 2600.0)]
+    [InlineData("reads.p99 < 2600us", false, "2.60 ms", 2600.0)]
+    [InlineData("read.p99.9 < 1h", false, "10 of 1,000 reads failed", null)]
+    [InlineData("read.max < 1h", false, "10 of 1,000 reads failed", null)]
+    [InlineData("update.max < 7.1ms", true, "7.00 ms", 7000.0)]
+    [InlineData("write.p99 < 8ms in degraded", false, "9.00 ms", 9000.0)]
+    [InlineData("write.p99 < 3x in degraded", true, "9.00 ms (threshold: 3x the 4.00 ms in steady)", 9000.0)]
+    [InlineData("write.p99 < 2x in degraded", false, "9.00 ms (threshold: 2x the 4.00 ms in steady)", 9000.0)]
+    [InlineData("write.p99 < 1s in recovery", false, "there was no write in recovery", null)]
+    [InlineData("scan.p99 > 1ms", false, "there was no scan", null)]
+    [InlineData("goodput > 118.9", true, "119/s", 119.0)]
+    [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the 21/s in steady)", 19.0)]
+    [InlineData("goodput < 5 in recovered", false, "there was no operation in recovered", null)]
+    [InlineData("downtime < 300ms", false, "0.35 s", 350e6)]
+    [InlineData("read.downtime <= 0ms", true, "0 s", 0.0)]
+    [InlineData("failed < 0.5%", false, "0.8333 %", 10 / 1200.0)]
+    [InlineData("unknown <= 0%", true, "0 %", 0.0)]
+    [InlineData("max_rss_bytes < 300", false, "300 B", 300.0)]
+    [InlineData("cpu_seconds <= 4", true, "4 s", 4.0)]
+    [InlineData("disk_write_bytes < 1GB", false, "there was no metric disk_write_bytes", null)]
+    [InlineData("node_cpu_us_per_op < 700", false, "there was no metric node_cpu_us_per_op", null)]
     public void A_limit_is_held_against_every_operation_offered_and_missed_where_there_is_no_metric(
-        string text, bool isMet, string found, double? value, string? missed)
+        string text, bool isMet, string found, double? value)
     {
         using var comma = new CommaCulture();
         var held = Parse(text).Hold(Run);
         Assert.Equal((text, isMet, found), (held.Finding.Limit, held.Finding.IsMet, held.Finding.Found));
         Assert.Equal(value, held.Finding.Value);
-        Assert.Equal(missed, held.Missed);
+        Wording.Hold(held.Missed);
     }
 
     [Fact]

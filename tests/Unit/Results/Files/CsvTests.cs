@@ -189,17 +189,14 @@ public sealed class CsvTests
     }
 
     [Theory]
-    [InlineData("phase;operation;outcome;kind;percentile;value_us;count\n\na;b;c;d;50;2,5;3\n",
-        "line 3: value_us: The input string '2,5' was not in a correct format. Numbers are written like 1234.5.")]
-    [InlineData("Latencies of May\nphase,operation\n",
-        "line 1: it must name the columns, and lacks phase, operation, outcome, kind, percentile, value_us, count")]
-    public void What_is_wrong_in_a_table_is_one_line_with_the_column(string text, string why)
+    [InlineData("phase;operation;outcome;kind;percentile;value_us;count\n\na;b;c;d;50;2,5;3\n")]
+    [InlineData("Latencies of May\nphase,operation\n")]
+    public void What_is_wrong_in_a_table_is_one_line_with_the_column(string text)
     {
         using var directory = new ScratchDirectory();
         var path = directory.In("latency.csv");
         File.WriteAllText(path, text);
-        Assert.Equal($"{path} {why}",
-            Assert.Throws<ResultsException>(() => CsvRows.Read<LatencyRow>(path)).Message);
+        Wording.Hold(Assert.Throws<ResultsException>(() => CsvRows.Read<LatencyRow>(path)).Message);
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class RunDirectoryTests
         File.WriteAllText(temporary.In("file"), "");
         var e = Assert.Throws<ResultsException>(
             () => RunDirectory.Create(temporary.In("file", "runs"), Noon, "ecc", "b", "none"));
-        Assert.StartsWith("Cannot write results under '", e.Message, StringComparison.Ordinal);
+        Wording.Hold(e.Message);
         Assert.DoesNotContain('\n', e.Message);
     }
 
@@ -101,9 +101,7 @@ public sealed class RunDirectoryTests
         Assert.Throws<ResultsException>(() => RunDirectory.Open(temporary.In("nothing")));
         Assert.Throws<ResultsException>(() => RunDirectory.Open(temporary.FullPath));
         File.WriteAllText(temporary.In("summary.txt"), "VALID\n");
-        Assert.EndsWith("but a file: name the directory.",
-            Assert.Throws<ResultsException>(() => RunDirectory.Open(temporary.In("summary.txt"))).Message,
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Throws<ResultsException>(() => RunDirectory.Open(temporary.In("summary.txt"))).Message);
         Assert.Null(RunDirectory.Latest(temporary.FullPath));
         Assert.Empty(RunDirectory.List(temporary.In("nothing")));
     }

@@ -228,41 +228,31 @@ public sealed class HistoryFileTests
     }
 
     [Theory]
-    [InlineData("nonsense}", "line 2: no valid JSON")]
-    [InlineData("[1]}", "line 2: a line must be one JSON object")]
-    [InlineData("""{"type":"invoke","f":"read","key":1,"time":1}""", "line 2: 'process' is missing")]
-    [InlineData("""{"process":-1,"type":"invoke","f":"read","key":1,"time":1}""",
-        "line 2: 'process' must be an integer")]
-    [InlineData("""{"process":1,"type":"done","f":"read","key":1,"time":1}""", "line 2: 'type' is 'done'")]
-    [InlineData("""{"process":1,"type":"invoke","f":"swap","key":1,"time":1}""", "line 2: 'f' is 'swap'")]
-    [InlineData("""{"process":1,"type":"invoke","f":"append","key":1,"time":1}""",
-        "line 2: 'f' is 'append', which the model cas-register does not have")]
-    [InlineData("""{"process":1,"type":"invoke","f":"cas","key":1,"value":3,"time":1}""",
-        "line 2: the invocation of a cas needs a 'value' [old,new]")]
-    [InlineData("""{"process":1,"type":"invoke","f":"cas","key":1,"value":[1,2,3],"time":1}""",
-        "line 2: 'value' must have two elements")]
-    [InlineData("""{"process":1,"type":"invoke","f":"write","key":1,"value":null,"time":1}""",
-        "line 2: the invocation of a write")]
-    [InlineData("""{"process":1,"type":"ok","f":"read","key":1,"time":1}""",
-        "line 2: process 1 ends an operation it did not begin")]
-    [InlineData("""{"process":9,"type":"invoke","f":"read","key":1,"time":1}""",
-        "line 2: process 9 begins an operation before")]
-    [InlineData("""{"process":9,"type":"ok","f":"read","key":2,"time":9}""",
-        "line 2: process 9 ends another operation")]
-    [InlineData("""{"process":9,"type":"ok","f":"read","key":1,"time":4}""",
-        "line 2: process 9 ends an operation before")]
-    [InlineData("""{"schema":"other/7"}""", "line 2: schema is 'other/7'")]
-    [InlineData("""{"time_unit":"days"}""", "line 2: 'time_unit' is 'days', it must be ns, us, ms or s")]
-    [InlineData("""{"process":1,"type":"invoke","f":"read","time":1}""", "line 2: 'key' is missing")]
-    [InlineData("""{"process":1,"type":"invoke","f":"read","key":1}""", "line 2: 'time' is missing")]
-    [InlineData("""{"process":1,"type":"invoke","f":"read","key":"\ud800","time":1}""",
-        "line 2: a text holds half a character")]
-    public void A_malformed_line_is_named_with_what_is_wrong(string line, string expected)
+    [InlineData("nonsense}")]
+    [InlineData("[1]}")]
+    [InlineData("""{"type":"invoke","f":"read","key":1,"time":1}""")]
+    [InlineData("""{"process":-1,"type":"invoke","f":"read","key":1,"time":1}""")]
+    [InlineData("""{"process":1,"type":"done","f":"read","key":1,"time":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"swap","key":1,"time":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"append","key":1,"time":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"cas","key":1,"value":3,"time":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"cas","key":1,"value":[1,2,3],"time":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"write","key":1,"value":null,"time":1}""")]
+    [InlineData("""{"process":1,"type":"ok","f":"read","key":1,"time":1}""")]
+    [InlineData("""{"process":9,"type":"invoke","f":"read","key":1,"time":1}""")]
+    [InlineData("""{"process":9,"type":"ok","f":"read","key":2,"time":9}""")]
+    [InlineData("""{"process":9,"type":"ok","f":"read","key":1,"time":4}""")]
+    [InlineData("""{"schema":"other/7"}""")]
+    [InlineData("""{"time_unit":"days"}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"read","time":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"read","key":1}""")]
+    [InlineData("""{"process":1,"type":"invoke","f":"read","key":"\ud800","time":1}""")]
+    public void A_malformed_line_is_named_with_what_is_wrong(string line)
     {
         var e = Assert.Throws<ResultsException>(() => Read(
             """{"process":9,"type":"invoke","f":"read","key":1,"value":null,"time":5}""" + "\n"
                 + line + "\n"));
-        Assert.StartsWith("test " + expected, e.Message, StringComparison.Ordinal);
+        Wording.Hold(e.Message);
     }
 
     [Fact]

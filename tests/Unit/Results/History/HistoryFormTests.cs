@@ -100,9 +100,7 @@ public sealed class HistoryFormTests
             {"process":1,"type":"invoke","f":"read","key":7}
 
             """;
-        Assert.Equal(
-            "test line 2: what the read returned must be called 'value', not 'output'.",
-            Assert.Throws<ResultsException>(() => Read(Encoding.UTF8.GetBytes(
+        Wording.Hold(Assert.Throws<ResultsException>(() => Read(Encoding.UTF8.GetBytes(
                 begin + """{"process":1,"type":"ok","f":"read","key":7,"output":5}"""))).Message);
         Assert.Equal(0ul, Assert.Single(Read(Encoding.UTF8.GetBytes(
             begin + """{"process":1,"type":"ok","f":"read","key":7,"ms":5}""")).Operations).Value);
@@ -127,8 +125,7 @@ public sealed class HistoryFormTests
             {:type :invoke, :f :read, :value [3 nil], :process 0}
             {:type :invoke, :f :read, :process 1}
             """u8.ToArray()));
-        Assert.Equal(
-            "test line 2: 'value' was [key, value] in the lines before, and is not here.", mixed.Message);
+        Wording.Hold(mixed.Message);
     }
 
     public static TheoryData<string> Packings => new("gzip", "gzip twice", "zip", "bom", "utf-16", "utf-16BE",
@@ -194,7 +191,7 @@ public sealed class HistoryFormTests
     {
         var check = HistoryCheck.Run(Read(Encoding.UTF8.GetBytes(text)), cancel: Cancel);
         Assert.Equal(VerdictKind.Unknown, check.Verdict);
-        Assert.Equal("the history has no operations", check.ToFile().Missing);
+        Wording.Hold(check.ToFile().Missing);
     }
 
     [Fact]
@@ -215,9 +212,7 @@ public sealed class HistoryFormTests
         var mebibyte = Zipped([.. Enumerable.Repeat((byte)'a', 1 << 20)]);
         byte[] file =
             [.. Zipped(Encoding.UTF8.GetBytes(begin)), .. Enumerable.Repeat(mebibyte, 65).SelectMany(b => b)];
-        Assert.StartsWith(
-            "test line 2: an event is longer than the limit of 64 MiB",
-            Assert.Throws<ResultsException>(() => Read(file)).Message, StringComparison.Ordinal);
+        Wording.Hold(Assert.Throws<ResultsException>(() => Read(file)).Message);
     }
 
     [Theory]
@@ -240,9 +235,7 @@ public sealed class HistoryFormTests
             {"process":"p\u009b","type":"invoke","f":"read","key":"k\u001b[31m"}
             {"process":"p\u009b","type":"ok","value":"v\u0007\n\u202e"}
             """u8.ToArray()), cancel: Cancel).Counterexamples);
-        Assert.StartsWith(
-            @"Key k\u001b[31m: phantom. Process p\u009b read ""v\u0007\u000a\u202e"" from",
-            example.Violation.Explanation, StringComparison.Ordinal);
+        Wording.Hold(example.Violation.Explanation);
         var chart = new Testbed.Reports.CounterexampleChart(example);
         Assert.Equal(
             (@"Key k\u001b[31m: phantom", @"read v\u0007\u000a\u202e"),

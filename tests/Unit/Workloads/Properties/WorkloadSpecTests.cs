@@ -102,63 +102,48 @@ public sealed class WorkloadSpecTests
     {
         var result = Parse("recordcount=1\nrecordcount=2\n");
         Assert.Equal(2, result.Spec!.RecordCount);
-        Assert.Equal(["w:2: recordcount was given before; the last one counts"], result.Warnings);
+        Wording.Hold(result.Warnings);
     }
 
     [Theory]
-    [InlineData("recordcoumt=5", "w:2: unknown property recordcoumt; did you mean recordcount?")]
-    [InlineData("ReadProportion=1", "w:2: unknown property ReadProportion; did you mean readproportion?")]
-    [InlineData("readportion=1", "w:2: unknown property readportion; did you mean readproportion?")]
-    [InlineData("record-count=5", "w:2: unknown property record-count; did you mean recordcount?")]
-    [InlineData("recordcount", "w:2: recordcount= is not right; give a whole number from 1 to 10000000000")]
-    [InlineData("recordcount=ten",
-        "w:2: recordcount=ten is not right; give a whole number from 1 to 10000000000")]
-    [InlineData("recordcount=0",
-        "w:2: recordcount=0 is not right; give a whole number from 1 to 10000000000")]
-    [InlineData("recordcount=1,000",
-        "w:2: recordcount=1,000 is not right; give a whole number from 1 to 10000000000")]
-    [InlineData("readproportion=-0.5", "w:2: readproportion=-0.5 is not right; give a number from 0 up")]
-    [InlineData("readproportion=NaN", "w:2: readproportion=NaN is not right; give a number from 0 up")]
-    [InlineData("readproportion=0,5", "w:2: readproportion=0,5 is not right; give a number from 0 up")]
-    [InlineData("readallfields=yes", "w:2: readallfields=yes is not right; give true or false")]
-    [InlineData("requestdistribution=zipf",
-        "w:2: requestdistribution=zipf is not right; give one of uniform, zipfian, latest, hotspot, exponential, "
-        + "sequential, zipf-exact (did you mean zipfian?)")]
-    [InlineData("insertorder=sorted", "w:2: insertorder=sorted is not right; give one of hashed, ordered")]
-    [InlineData("insertcount=101",
-        "w:2: insertstart + insertcount = 101 is more than recordcount = 100; make recordcount larger")]
-    [InlineData("minscanlength=2000",
-        "w:2: minscanlength=2000 is more than maxscanlength=1000; make it smaller")]
-    [InlineData("workload=site.ycsb.workloads.TimeSeriesWorkload",
-        "w:2: workload=site.ycsb.workloads.TimeSeriesWorkload is not supported; only YCSB's CoreWorkload is: "
-        + "remove the line")]
-    [InlineData("valuesize=31", "w:2: valuesize=31 is not right; give a whole number from 32 to 16777216")]
-    [InlineData("minvaluesize=40", "w:2: minvaluesize needs valuesize; add valuesize=BYTES")]
-    [InlineData("fieldlength=16777216",
-        "w:2: fieldcount x fieldlength = 167772160 bytes is more than a record may have (16777216); "
-        + "make one of them smaller")]
-    [InlineData("=5", "w:2: \"=5\" has no name; write name=value")]
-    [InlineData("a\\u12=5",
-        "w:2: \"a\\u12=5\" has a \\u without four hexadecimal digits; correct the escape")]
-    public void A_bad_line_gives_one_error_that_says_where_what_and_what_to_do(string line, string error)
+    [InlineData("recordcoumt=5")]
+    [InlineData("ReadProportion=1")]
+    [InlineData("readportion=1")]
+    [InlineData("record-count=5")]
+    [InlineData("recordcount")]
+    [InlineData("recordcount=ten")]
+    [InlineData("recordcount=0")]
+    [InlineData("recordcount=1,000")]
+    [InlineData("readproportion=-0.5")]
+    [InlineData("readproportion=NaN")]
+    [InlineData("readproportion=0,5")]
+    [InlineData("readallfields=yes")]
+    [InlineData("requestdistribution=zipf")]
+    [InlineData("insertorder=sorted")]
+    [InlineData("insertcount=101")]
+    [InlineData("minscanlength=2000")]
+    [InlineData("workload=site.ycsb.workloads.TimeSeriesWorkload")]
+    [InlineData("valuesize=31")]
+    [InlineData("minvaluesize=40")]
+    [InlineData("fieldlength=16777216")]
+    [InlineData("=5")]
+    [InlineData("a\\u12=5")]
+    public void A_bad_line_gives_one_error_that_says_where_what_and_what_to_do(string line)
     {
         var result = Parse(Minimal + line + "\n");
         Assert.Null(result.Spec);
-        Assert.Equal([error], result.Errors);
+        Wording.Hold(result.Errors);
     }
 
     [Fact]
     public void A_missing_record_count_is_an_error() =>
-        Assert.Equal(
-            ["w: recordcount is missing; add recordcount=N or give -p recordcount=N"], Parse("").Errors);
+        Wording.Hold(Parse("").Errors);
 
     [Fact]
     public void Proportions_that_are_all_zero_are_an_error()
     {
         var result = Parse(Minimal + "readproportion=0\nupdateproportion=0\n");
-        Assert.Equal(
-            ["w:2: all proportions are zero, so there is nothing to do; make one of them positive"],
-            result.Errors);
+        Wording.Hold(result.Errors);
     }
 
     [Fact]
@@ -170,9 +155,7 @@ public sealed class WorkloadSpecTests
         Assert.Equal((0.9, 0.1, 0.5, 90.0), (spec.Weights[0], spec.Weights[1],
             spec.ExponentialFraction, spec.ExponentialPercentile));
         Assert.Empty(result.Warnings);
-        Assert.Equal(
-            ["w:2: recordcount=5% is not right; give a whole number from 1 to 10000000000"],
-            Parse(Minimal + "recordcount=5%\n").Errors);
+        Wording.Hold(Parse(Minimal + "recordcount=5%\n").Errors);
     }
 
     [Fact]
@@ -188,24 +171,24 @@ public sealed class WorkloadSpecTests
     public void Proportions_that_do_not_add_up_are_weights_and_a_warning()
     {
         var result = Parse(Minimal + "readproportion=1\n");
-        Assert.Equal(["w:2: the proportions add up to 1.05; they are used as weights"], result.Warnings);
+        Wording.Hold(result.Warnings);
         Assert.NotNull(result.Spec);
     }
 
     [Theory]
-    [InlineData("threadcount=8", "threadcount (--clients)")]
-    [InlineData("measurement.interval=both", "measurement.interval")]
-    [InlineData("table=other", "table")]
-    [InlineData("justaword", "justaword")]
-    [InlineData("readallfields=false", "readallfields=false (a read returns the whole record)")]
-    [InlineData("hotspotdatafraction=0.3", "hotspotdatafraction (for requestdistribution=hotspot)")]
-    [InlineData("maxscanlength=100", "maxscanlength (there are no scans)")]
-    [InlineData("minfieldlength=7", "minfieldlength (lengths are constant)")]
-    [InlineData("valuesize=500\nfieldlength=7", "fieldlength (valuesize counts)")]
-    public void A_property_that_does_nothing_here_is_a_warning(string line, string what)
+    [InlineData("threadcount=8")]
+    [InlineData("measurement.interval=both")]
+    [InlineData("table=other")]
+    [InlineData("justaword")]
+    [InlineData("readallfields=false")]
+    [InlineData("hotspotdatafraction=0.3")]
+    [InlineData("maxscanlength=100")]
+    [InlineData("minfieldlength=7")]
+    [InlineData("valuesize=500\nfieldlength=7")]
+    public void A_property_that_does_nothing_here_is_a_warning(string line)
     {
         var result = Parse(Minimal + line + "\n");
-        Assert.Equal(["w: this has no effect here: " + what], result.Warnings);
+        Wording.Hold(result.Warnings);
         Assert.NotNull(result.Spec);
     }
 
@@ -216,10 +199,7 @@ public sealed class WorkloadSpecTests
             Minimal + "hosts=127.0.0.1\nport=9042\ndb.url=jdbc:x\nstatus=true\nlabel=night\ntarget=500\n"
             + "maxscanrate=0\ncassandra.readconsistencylevel=ONE\nbatchsize=1\nhosts=other\n",
             "mongodb.url=mongodb://h/d?w=1");
-        Assert.Equal(
-            ["w: each of these has no effect here: hosts, port, db.url, status, label (--label), target (--rate), "
-                + "maxscanrate, cassandra.readconsistencylevel, batchsize, mongodb.url"],
-            result.Warnings);
+        Wording.Hold(result.Warnings);
         Assert.NotNull(result.Spec);
     }
 
@@ -241,12 +221,11 @@ public sealed class WorkloadSpecTests
             Minimal + $"workload={name}\n").Errors));
 
     [Theory]
-    [InlineData("insertcount=60", "60 to 99")]
-    [InlineData("insertstart=40", "0 to 39")]
-    [InlineData("insertcount=50\ninsertstart=40", "0 to 39 and 90 to 99")]
-    public void Records_that_will_never_exist_are_named(string lines, string which) => Assert.StartsWith(
-        $"w:2: records {which} will not exist",
-        Assert.Single(Parse(Minimal + lines + "\n").Warnings), StringComparison.Ordinal);
+    [InlineData("insertcount=60")]
+    [InlineData("insertstart=40")]
+    [InlineData("insertcount=50\ninsertstart=40")]
+    public void Records_that_will_never_exist_are_named(string lines) =>
+        Wording.Hold(Assert.Single(Parse(Minimal + lines + "\n").Warnings));
 
     [Fact]
     public void The_end_of_the_run_and_the_retries_are_read()
@@ -281,12 +260,11 @@ public sealed class WorkloadSpecTests
     }
 
     [Theory]
-    [InlineData("recordcount", "-p recordcount: this is not a property; write -p name=value")]
-    [InlineData("=3", "-p =3: this is not a property; write -p name=value")]
-    [InlineData("readproporton=1",
-        "-p readproporton=1: unknown property readproporton; did you mean readproportion?")]
-    public void A_bad_override_is_named_as_typed(string text, string error) =>
-        Assert.Equal([error], Parse(Minimal, text).Errors);
+    [InlineData("recordcount")]
+    [InlineData("=3")]
+    [InlineData("readproporton=1")]
+    public void A_bad_override_is_named_as_typed(string text) =>
+        Wording.Hold(Parse(Minimal, text).Errors);
 
     [Fact]
     public void Every_error_is_reported_at_once()
@@ -300,10 +278,8 @@ public sealed class WorkloadSpecTests
     {
         Assert.StartsWith("w:2: workload=my.Load is not supported",
             Parse("fieldcuont=1\nworkload=my.Load\nrecordcount=1\n").Errors[0], StringComparison.Ordinal);
-        Assert.Equal(["w:1: unknown property recordcuont; did you mean recordcount?"],
-            Parse("recordcuont=5\n").Errors);
-        Assert.Equal(["w:1: unknown property recordcount;1000; did you mean recordcount?"],
-            Parse("recordcount;1000\n").Errors);
+        Wording.Hold(Parse("recordcuont=5\n").Errors);
+        Wording.Hold(Parse("recordcount;1000\n").Errors);
     }
 
     [Fact]
@@ -324,11 +300,7 @@ public sealed class WorkloadSpecTests
         // Of YCSB's four draws, 0 to 3, the first goes to the empty first bucket: 0 is not more than 0.
         Assert.Equal((10L, 20L, 10L), (spec.Length.Min, spec.Length.Max, spec.Length.BlockSize));
         Assert.Equal([1, 3, 0], spec.Length.Weights!);
-        Assert.Equal(
-            [
-                "w:3: cannot read the histogram file h.txt; name one that exists with "
-                    + "fieldlengthhistogram=FILE"],
-            WorkloadSpec.Parse(file, [], _ => null).Errors);
+        Wording.Hold(WorkloadSpec.Parse(file, [], _ => null).Errors);
     }
 
     [Theory]
@@ -352,22 +324,19 @@ public sealed class WorkloadSpecTests
             "w", Minimal + "fieldlengthdistribution=histogram\nfieldlengthhistogram=h\n");
         var result = WorkloadSpec.Parse(file, [], _ => "BlockSize\t100\n0\t0\n1\t1000\n");
         Assert.Equal((100L, 100L), (result.Spec!.Length.Min, result.Spec.Length.Max));
-        Assert.StartsWith("h: the last bucket gives 100 bytes", Assert.Single(result.Warnings),
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(result.Warnings));
     }
 
     [Theory]
-    [InlineData("", "h:1: this is not a histogram; begin with \"BlockSize\", a tab and a positive number")]
-    [InlineData("BlockSize\t10\n0\tx\n",
-        "h:2: \"0\tx\" is not a bucket; write its number, a tab and its weight")]
-    [InlineData("BlockSize\t10\n1\t5\n", "h:2: bucket 1 is out of order; the next one must be 0")]
-    [InlineData("BlockSize\t10\n0\t0\n",
-        "h: the histogram has no weight; give at least one bucket a positive one")]
-    public void A_bad_histogram_file_gives_one_error(string text, string error)
+    [InlineData("")]
+    [InlineData("BlockSize\t10\n0\tx\n")]
+    [InlineData("BlockSize\t10\n1\t5\n")]
+    [InlineData("BlockSize\t10\n0\t0\n")]
+    public void A_bad_histogram_file_gives_one_error(string text)
     {
         var file = new WorkloadFile(
             "w", Minimal + "fieldlengthdistribution=histogram\nfieldlengthhistogram=h\n");
-        Assert.Equal([error], WorkloadSpec.Parse(file, [], _ => text).Errors);
+        Wording.Hold(WorkloadSpec.Parse(file, [], _ => text).Errors);
     }
 
     private static (double, double, double, double, double) Mix(string name)

@@ -70,12 +70,11 @@ public sealed class ViewTests
     }
 
     [Theory]
-    [InlineData(2, 2, "2 more may fail, 2 before data are lost")]
-    [InlineData(-1, 0, "too few nodes serve, 0 before data are lost")]
-    [InlineData(-1, -1, "too few nodes serve, data are lost")]
-    public void The_status_says_how_many_more_nodes_may_fail(int outage, int loss, string text) => Assert.EndsWith(
-        "nodes 3/5 up  " + text, StatusLine.Of(Status with { Budget = new BudgetRow(0, outage, loss) }),
-        StringComparison.Ordinal);
+    [InlineData(2, 2)]
+    [InlineData(-1, 0)]
+    [InlineData(-1, -1)]
+    public void The_status_says_how_many_more_nodes_may_fail(int outage, int loss) =>
+        Wording.Hold(StatusLine.Of(Status with { Budget = new BudgetRow(0, outage, loss) }));
 
     [Fact]
     public async Task Quiet_prints_one_line_and_the_directory_only()
@@ -153,7 +152,7 @@ public sealed class ViewTests
         Assert.Contains("10.0 s  n1 [killed]", text, StringComparison.Ordinal);
         Assert.Contains("n1 down", text, StringComparison.Ordinal);
         Assert.Contains("n2 paused", text, StringComparison.Ordinal);
-        Assert.Matches("^budget +1 more may fail, 2 before data are lost", Line("budget"));
+        Wording.Hold(Line("budget"));
         view.Done("summary", "/runs/one");
         Assert.Equal("summary\n\n/runs/one\n", output.ToString());
     }

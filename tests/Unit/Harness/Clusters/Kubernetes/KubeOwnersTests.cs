@@ -74,11 +74,8 @@ public sealed class KubeOwnersTests
         var (used, pod, other) = (PartOf(ContainerLabels.Me()), PartOf("runner-7/1/22"), PartOf("bench/1/23"));
 
         Assert.Null(owners.WhyLeft([]));
-        Assert.Equal(
-            "clusters left alone: 1 in use by a harness here. --all removes them in any case", owners.WhyLeft([used]));
-        Assert.Equal(
-            "clusters left alone: 1 in use by a harness here; 2 made elsewhere (bench, runner-7), whose harness cannot "
-            + "be seen from here. --all removes them in any case", owners.WhyLeft([used, pod, other]));
+        Wording.Hold(owners.WhyLeft([used]));
+        Wording.Hold(owners.WhyLeft([used, pod, other]));
     }
 
     private static V1ObjectMeta PartOf(string? owner) => new()

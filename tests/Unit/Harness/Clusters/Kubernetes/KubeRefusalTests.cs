@@ -16,49 +16,49 @@ public sealed class KubeRefusalTests
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods is forbidden: User \"me\" cannot create resource \"pods\" in API group \"\" in the namespace \"x\""}""",
-        "cannot create resource \"pods\"", "has the Role that is needed")]
+        "cannot create resource \"pods\"")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods \"a\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=3, limited: pods=3"}""",
-        "exceeded quota: q", "take fewer or smaller nodes")]
+        "exceeded quota: q")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods \"a\" is forbidden: failed quota: q: must specify limits.cpu for: node; limits.memory for: node"}""",
-        "failed quota: q", "give --node-cpus and --node-memory")]
+        "failed quota: q")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods \"a\" is forbidden: [maximum memory usage per Container is 512Mi, but limit is 1Gi, minimum cpu usage per Container is 100m, but request is 50m]"}""",
-        "maximum memory usage per Container is 512Mi", "by the LimitRange of the namespace")]
+        "maximum memory usage per Container is 512Mi")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods \"a\" is forbidden: violates PodSecurity \"restricted:latest\": seccompProfile (pod or container \"node\" must set securityContext.seccompProfile.type)"}""",
-        "violates PodSecurity", "take a namespace that admits")]
+        "violates PodSecurity")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods \"a\" is forbidden: PodSecurityPolicy: unable to admit pod: []"}""",
-        "unable to admit pod", "take a namespace that admits")]
+        "unable to admit pod")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"pods \"a\" is forbidden: unable to validate against any security context constraint: [provider restricted-v2: .spec.securityContext.fsGroup: Invalid value: []int64{65532}: 65532 is not an allowed group]"}""",
-        "65532 is not an allowed group", "take a namespace that admits")]
+        "65532 is not an allowed group")]
     [InlineData(
         HttpStatusCode.Forbidden,
         """{"kind":"Status","message":"services is forbidden: User \"system:anonymous\" cannot create resource \"services\" in API group \"\" in the namespace \"x\""}""",
-        "cannot create resource \"services\"", "the kubeconfig has no credentials: log in")]
+        "cannot create resource \"services\"")]
     [InlineData(
         HttpStatusCode.NotFound, """{"kind":"Status","message":"namespaces \"x\" not found"}""",
-        "namespaces \"x\" not found", "create it, or name another with --namespace")]
-    [InlineData(HttpStatusCode.Unauthorized, """{"message":"Unauthorized"}""", "Unauthorized", "log in again")]
-    [InlineData(HttpStatusCode.BadGateway, "<html>\nBad Gateway</html>", "<html> Bad Gateway</html>", "")]
-    [InlineData(HttpStatusCode.ServiceUnavailable, "", "status 503", "")]
+        "namespaces \"x\" not found")]
+    [InlineData(HttpStatusCode.Unauthorized, """{"message":"Unauthorized"}""", "Unauthorized")]
+    [InlineData(HttpStatusCode.BadGateway, "<html>\nBad Gateway</html>", "<html> Bad Gateway</html>")]
+    [InlineData(HttpStatusCode.ServiceUnavailable, "", "status 503")]
     public void A_refusal_is_one_line_with_the_servers_reason_and_what_to_do(
-        HttpStatusCode status, string body, string reason, string advice)
+        HttpStatusCode status, string body, string reason)
     {
         var text = KubeRefusal.Of(status, body);
 
         Assert.StartsWith("the API server refused: ", text, StringComparison.Ordinal);
         Assert.Contains(reason, text, StringComparison.Ordinal);
-        Assert.Contains(advice, text, StringComparison.Ordinal);
+        Wording.Hold(text);
         Assert.DoesNotContain('\n', text);
     }
 
@@ -71,7 +71,7 @@ public sealed class KubeRefusalTests
         }));
 
         Assert.Equal(HttpStatusCode.Forbidden, refused.Status);
-        Assert.Contains("has the Role that is needed", refused.Message, StringComparison.Ordinal);
+        Wording.Hold(refused.Message);
     }
 
     [Theory]
@@ -111,24 +111,20 @@ public sealed class KubeRefusalTests
         var expired = new KubernetesClientException("Unable to refresh OIDC token. \n invalid_grant: expired");
 
         Assert.Contains("is it running", Silence(refused), StringComparison.Ordinal);
-        Assert.Contains("no answer in time", Silence(new OperationCanceledException()), StringComparison.Ordinal);
-        Assert.Contains("not the cluster that the kubeconfig knows", Silence(other), StringComparison.Ordinal);
-        Assert.Equal(
-            "the kubeconfig gives no credentials for https://k: Unable to refresh OIDC token.   invalid_grant: expired; "
-            + "log in again", Silence(expired));
+        Wording.Hold(Silence(new OperationCanceledException()));
+        Wording.Hold(Silence(other));
+        Wording.Hold(Silence(expired));
         Assert.True(KubeApi.IsRefusal(expired));
 
         static string Silence(Exception e) => KubeRefusal.OfSilence("https://k", e).Message;
     }
 
     [Theory]
-    [InlineData("external exec failed due to: No such file or directory", "; log in again")]
-    [InlineData("CurrentContext: x not found in contexts in kubeconfig", "; kubectl config get-contexts lists those there are")]
-    [InlineData("Host url must be set", "")]
-    public void A_kubeconfig_that_is_of_no_use_is_refused_with_the_reason_and_what_to_do(string reason, string advice) =>
-        Assert.Equal(
-            "the kubeconfig cannot be used: " + reason + advice,
-            KubeRefusal.OfConfig(new KubeConfigException(reason)).Message);
+    [InlineData("external exec failed due to: No such file or directory")]
+    [InlineData("CurrentContext: x not found in contexts in kubeconfig")]
+    [InlineData("Host url must be set")]
+    public void A_kubeconfig_that_is_of_no_use_is_refused_with_the_reason_and_what_to_do(string reason) =>
+        Wording.Hold(KubeRefusal.OfConfig(new KubeConfigException(reason)).Message);
 
     [Theory]
     [InlineData(null, true)]

@@ -9,39 +9,29 @@ public sealed class PodReadingTests
 {
     [Theory]
     [InlineData(
-        """{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/3 nodes are available: 3 Insufficient cpu."}]}""",
-        "no machine takes its Pod: 0/3 nodes are available: 3 Insufficient cpu; take fewer or smaller nodes (--nodes, --node-cpus, --node-memory), or wait longer", true)]
+        """{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/3 nodes are available: 3 Insufficient cpu."}]}""", true)]
     [InlineData(
         """{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","message":"0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims."}]}""",
-        "no machine takes its Pod: 0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims; its data need a volume",
         true)]
     [InlineData(
-        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"registry.example/x:1","state":{"waiting":{"reason":"ImagePullBackOff","message":"Back-off pulling image \"registry.example/x:1\""}}}]}""",
-        "the image registry.example/x:1 cannot be had (ImagePullBackOff)", false)]
+        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"registry.example/x:1","state":{"waiting":{"reason":"ImagePullBackOff","message":"Back-off pulling image \"registry.example/x:1\""}}}]}""", false)]
     [InlineData(
-        """{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/1 nodes are available: 1 Too many pods."}]}""",
-        "no machine takes its Pod: 0/1 nodes are available: 1 Too many pods; take fewer or smaller nodes", true)]
+        """{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/1 nodes are available: 1 Too many pods."}]}""", true)]
     [InlineData(
-        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"Nothing:1","state":{"waiting":{"reason":"InvalidImageName","message":"Failed to apply default image tag \"Nothing:1\": couldn't parse image name \"Nothing:1\": invalid reference format: repository name (library/Nothing) must be lowercase"}}}]}""",
-        "the image Nothing:1 cannot be had (InvalidImageName): Failed to apply default image tag \"Nothing:1\": couldn't parse image name \"Nothing:1\": invalid reference format: repository name (library/Nothing) must be lowercase; correct its name", false)]
+        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"Nothing:1","state":{"waiting":{"reason":"InvalidImageName","message":"Failed to apply default image tag \"Nothing:1\": couldn't parse image name \"Nothing:1\": invalid reference format: repository name (library/Nothing) must be lowercase"}}}]}""", false)]
     [InlineData(
-        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"registry.example/x:1","state":{"waiting":{"reason":"RegistryUnavailable","message":"image pull failed for registry.example/x:1 because the registry is unavailable"}}}]}""",
-        "the image registry.example/x:1 cannot be had (RegistryUnavailable): image pull failed", false)]
+        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"registry.example/x:1","state":{"waiting":{"reason":"RegistryUnavailable","message":"image pull failed for registry.example/x:1 because the registry is unavailable"}}}]}""", false)]
     [InlineData(
-        """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory. "}""",
-        "its Pod was ended by the cluster, Evicted: The node was low on resource: memory.", false)]
+        """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory. "}""", false)]
     [InlineData(
-        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"x","state":{"waiting":{"reason":"CreateContainerConfigError","message":"container has runAsNonRoot and image will run as root"}}}]}""",
-        "container node cannot be started (CreateContainerConfigError): container has runAsNonRoot", false)]
+        """{"phase":"Pending","containerStatuses":[{"name":"node","image":"x","state":{"waiting":{"reason":"CreateContainerConfigError","message":"container has runAsNonRoot and image will run as root"}}}]}""", false)]
     [InlineData(
-        """{"phase":"Failed","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":128,"reason":"ContainerCannotRun","message":"OCI runtime create failed"}}}]}""",
-        "container beside could not be started: OCI runtime create failed", false)]
-    public void What_keeps_a_Pod_from_running_is_said_with_the_clusters_own_reason(
-        string status, string text, bool mayPass)
+        """{"phase":"Failed","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":128,"reason":"ContainerCannotRun","message":"OCI runtime create failed"}}}]}""", false)]
+    public void What_keeps_a_Pod_from_running_is_said_with_the_clusters_own_reason(string status, bool mayPass)
     {
         var trouble = PodReading.TroubleOf(PodWith(status));
 
-        Assert.StartsWith(text, trouble!.Text, StringComparison.Ordinal);
+        Wording.Hold(trouble!.Text);
         Assert.Equal(mayPass, trouble.MayPass);
     }
 
@@ -54,8 +44,7 @@ public sealed class PodReadingTests
         var trouble = PodReading.TroubleOf(PodWith(
             $$"""{"phase":"Failed","reason":"{{reason}}","message":"{{said}}"}"""))!;
 
-        Assert.StartsWith(
-            $"its Pod was ended by the cluster, {reason}: {said}", trouble.Text, StringComparison.Ordinal);
+        Wording.Hold(trouble.Text);
         Assert.Equal(isOfRoom, trouble.IsOfRoom);
         Assert.Equal(isOfRoom, trouble.Text.Contains("; take fewer or smaller nodes", StringComparison.Ordinal));
     }
@@ -73,74 +62,63 @@ public sealed class PodReadingTests
     }
 
     [Theory]
-    [InlineData(137, "Error", "exit code 137 (SIGKILL)")]
-    [InlineData(137, "OOMKilled", "exit code 137, killed for memory (OOM)")]
-    [InlineData(0, "Completed", "exit code 0")]
-    public void The_end_of_the_node_is_told_and_not_that_of_what_is_beside_it(int code, string reason, string text)
+    [InlineData(137, "Error")]
+    [InlineData(137, "OOMKilled")]
+    [InlineData(0, "Completed")]
+    public void The_end_of_the_node_is_told_and_not_that_of_what_is_beside_it(int code, string reason)
     {
         var pod = PodWith($$$$"""
             {"phase":"Running","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":3}}},
               {"name":"node","state":{"terminated":{"exitCode":{{{{code}}}},"reason":"{{{{reason}}}}"}}}]}
             """);
 
-        Assert.StartsWith(
-            text, PodReading.EndOf(pod, PodSpecs.Node)?.ToString(), StringComparison.Ordinal);
+        Wording.Hold(PodReading.EndOf(pod, PodSpecs.Node)?.ToString());
         Assert.Equal($"n1 4711 Running h2 beside=exit:3 node=exit:{code}", PodReading.Line(pod, isGone: false));
     }
 
     [Theory]
     [InlineData(
-        """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":3}}}]}""",
-        "ended by itself with exit code 3", false)]
+        """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":3}}}]}""", false)]
     [InlineData(
-        """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":70}}},{"name":"node","state":{"running":{}}}]}""",
-        "lost its sidecar: exit code 70", false)]
+        """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":70}}},{"name":"node","state":{"running":{}}}]}""", false)]
     [InlineData(
-        """{"phase":"Failed","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":137}}},{"name":"node","state":{"terminated":{"exitCode":137}}}]}""",
-        "went down with its machine h2", true)]
+        """{"phase":"Failed","containerStatuses":[{"name":"beside","state":{"terminated":{"exitCode":137}}},{"name":"node","state":{"terminated":{"exitCode":137}}}]}""", true)]
     [InlineData(
-        """{"phase":"Running","conditions":[{"type":"ContainersReady","status":"True"},{"type":"Ready","status":"False"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""",
-        "went away with its machine h2, of which the cluster hears nothing (it was not seen to end: if it "
-            + "kept running alongside its successor, wrong answers are not the store's fault)", true)]
+        """{"phase":"Running","conditions":[{"type":"ContainersReady","status":"True"},{"type":"Ready","status":"False"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""", true)]
     [InlineData(
-        """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":137,"reason":"OOMKilled"}}}]}""",
-        "ended by itself with exit code 137, killed for memory (OOM); --node-memory gives it more", false)]
+        """{"phase":"Running","containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":137,"reason":"OOMKilled"}}}]}""", false)]
     [InlineData(
-        """{"phase":"Failed","conditions":[{"type":"DisruptionTarget","status":"True","reason":"DeletionByPodGC","message":"PodGC: node no longer exists"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""",
-        "went down with its machine h2", true)]
+        """{"phase":"Failed","conditions":[{"type":"DisruptionTarget","status":"True","reason":"DeletionByPodGC","message":"PodGC: node no longer exists"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""", true)]
     [InlineData(
-        """{"phase":"Failed","reason":"Terminated","message":"Pod was terminated in response to imminent node shutdown."}""",
-        "went down with its machine h2", true)]
+        """{"phase":"Failed","reason":"Terminated","message":"Pod was terminated in response to imminent node shutdown."}""", true)]
     [InlineData(
-        """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory."}""",
-        "was ended by the cluster, Evicted: The node was low on resource: memory.", false)]
+        """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory."}""", false)]
     [InlineData(
-        """{"phase":"Running","conditions":[{"type":"ContainersReady","status":"True"},{"type":"Ready","status":"True"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""",
-        null, false)]
-    public void A_machine_that_goes_is_told_from_a_node_that_crashes(string status, string? text, bool isOfMachine)
+        """{"phase":"Running","conditions":[{"type":"ContainersReady","status":"True"},{"type":"Ready","status":"True"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"running":{}}}]}""", false)]
+    public void A_machine_that_goes_is_told_from_a_node_that_crashes(string status, bool isOfMachine)
     {
         var fate = PodReading.FateOf(PodWith(status), isGone: false);
 
-        Assert.Equal((text, isOfMachine), (fate?.Text, fate?.IsOfMachine ?? false));
+        Assert.Equal(isOfMachine, fate?.IsOfMachine ?? false);
+        Wording.Hold(fate?.Text);
     }
 
     [Theory]
-    [InlineData("""{"phase":"Running"}""", "which somebody deleted")]
+    [InlineData("""{"phase":"Running"}""")]
     [InlineData(
-        """{"phase":"Running","conditions":[{"type":"DisruptionTarget","status":"True","reason":"EvictionByEvictionAPI","message":"Eviction API: evicting"}]}""",
-        "which the cluster took, EvictionByEvictionAPI: Eviction API: evicting")]
+        """{"phase":"Running","conditions":[{"type":"DisruptionTarget","status":"True","reason":"EvictionByEvictionAPI","message":"Eviction API: evicting"}]}""")]
     [InlineData(
-        """{"phase":"Running","conditions":[{"type":"DisruptionTarget","status":"True","reason":"PreemptionByScheduler","message":"default-scheduler: preempting to accommodate a higher priority pod"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":143}}}]}""",
-        "which the cluster took, PreemptionByScheduler: default-scheduler: preempting to accommodate a higher priority pod")]
-    public void Of_a_Pod_that_is_deleted_it_is_said_who_did_it_and_why(string status, string who)
+        """{"phase":"Running","conditions":[{"type":"DisruptionTarget","status":"True","reason":"PreemptionByScheduler","message":"default-scheduler: preempting to accommodate a higher priority pod"}],"containerStatuses":[{"name":"beside","state":{"running":{}}},{"name":"node","state":{"terminated":{"exitCode":143}}}]}""")]
+    public void Of_a_Pod_that_is_deleted_it_is_said_who_did_it_and_why(string status)
     {
         var pod = new NamedPod(null!, "testbed-x-n1", PodSpecs.Node, "n1.log");
 
         pod.See(PodWith(status), isGone: true);
         var fate = pod.Fate!;
 
-        Assert.Equal(("lost its Pod, " + who, false), (fate.Text, fate.IsOfMachine));
-        Assert.Equal("it lost its Pod, " + who, pod.EndText());
+        Assert.Equal(false, fate.IsOfMachine);
+        Wording.Hold(fate.Text);
+        Wording.Hold(pod.EndText());
     }
 
     [Fact]
@@ -155,7 +133,7 @@ public sealed class PodReadingTests
                 """),
             isGone: false);
 
-        Assert.Equal("ended by the cluster, Evicted: The node was low on resource: memory.", pod.EndText());
+        Wording.Hold(pod.EndText());
     }
 
     [Fact]

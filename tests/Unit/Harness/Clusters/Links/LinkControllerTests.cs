@@ -76,8 +76,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         using var impatient = await ControllerAsync(TimeSpan.FromMilliseconds(200));
         var e = await Assert.ThrowsAsync<NodeControlException>(
             () => impatient.InjectAsync(Fault(1, FaultKinds.Partition, 1), 1, Cancel));
-        Assert.Equal(
-            "nothing was sent over the cut links of n1 for 0.2 s, so the cut had no effect", e.Message);
+        Wording.Hold(e.Message);
         Assert.True(IsFree());
     }
 
@@ -107,8 +106,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var around = Fault(2, FaultKinds.Isolate, 1);
         await _controller.InjectAsync(inside, 1, Cancel);
         await _controller.InjectAsync(around, 1, Cancel);
-        Assert.Equal(
-            "lifted; its links stay cut by other faults", $"{await _controller.HealAsync(inside, 1, Cancel)}");
+        Wording.Hold($"{await _controller.HealAsync(inside, 1, Cancel)}");
     }
 
     [Fact]
@@ -155,9 +153,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         var fault = Fault(1, FaultKinds.SlowLinkIn, 1) with { Amounts = [0, 0, 1e12] };
         var e = await Assert.ThrowsAsync<NodeControlException>(
             () => impatient.InjectAsync(fault, 1, Cancel));
-        Assert.Equal(
-            "nothing on the links of n1 took longer or had to wait within 0.2 s; asked for: rate 1TB",
-            e.Message);
+        Wording.Hold(e.Message);
         Assert.True(IsQuick("n0", "n1"));
     }
 

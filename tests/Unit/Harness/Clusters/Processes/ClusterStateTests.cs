@@ -70,9 +70,7 @@ public sealed class ClusterStateTests
         Assert.Equal([taken], ClusterState.Load(Path.Combine(cli.DirectoryPath, "old.json"))!.Members[1].Ports);
 
         Assert.Equal(4, await cli.Run("cluster", "up", "--state", "old.json"));
-        Assert.EndsWith(
-            $"has to keep its addresses; end what listens at 127.0.0.1:{taken}", Assert.Single(cli.ErrorLines),
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(cli.ErrorLines));
         Assert.True(state.HasKeptData);
     }
 
@@ -90,8 +88,7 @@ public sealed class ClusterStateTests
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "old.json"));
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "none.json", "--data", "mine/"));
         Assert.Equal(3, cli.ErrorLines.Length);
-        Assert.All(cli.ErrorLines, line => Assert.Equal(
-            $"the cluster in {state.DirectoryPath} is up already, with another state file; end that one first", line));
+        Assert.All(cli.ErrorLines, line => Wording.Hold(line));
         Assert.True(Directory.Exists(data));
     }
 
@@ -128,8 +125,7 @@ public sealed class ClusterStateTests
         var state = Ended(Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName);
         state.Save(Path.Combine(cli.DirectoryPath, "old.json"));
         Assert.Equal(4, await cli.Run("get", "k", "--state", "old.json"));
-        Assert.Equal(
-            [$"no node runs; to go on with the data in {state.DirectoryPath}: harness cluster up"], cli.ErrorLines);
+        Wording.Hold(cli.ErrorLines);
     }
 
     [Theory]
@@ -142,9 +138,7 @@ public sealed class ClusterStateTests
         Ended(Directory.CreateDirectory(Path.Combine(cli.DirectoryPath, "mine", "data")).FullName)
             .Save(Path.Combine(cli.DirectoryPath, "old.json"));
         Assert.Equal(64, await cli.Run("cluster", "up", "--state", "old.json", option, value));
-        Assert.StartsWith(
-            $"{option} {value} contradicts raft (1 node) at level os", Assert.Single(cli.ErrorLines),
-            StringComparison.Ordinal);
+        Wording.Hold(Assert.Single(cli.ErrorLines));
     }
 
     private static ClusterState Ended(string data) => new()
@@ -154,20 +148,18 @@ public sealed class ClusterStateTests
     };
 
     [Theory]
-    [InlineData("""{ "schema": "testbed.cluster/9", "nodes": 3 }""",
-        "is of the form testbed.cluster/9, this program reads testbed.cluster/1; use the version of harness that "
-        + "wrote it")]
-    [InlineData("""{ "schema": "something else" }""", "is not the state of a cluster")]
-    [InlineData("""{ "schema": "testbed.cluster/1" }""", "is not the state of a cluster")]
-    [InlineData("[]", "is not the state of a cluster")]
-    [InlineData("", "is not the state of a cluster")]
-    public void What_is_no_state_of_this_version_is_refused_with_one_line(string text, string expected)
+    [InlineData("""{ "schema": "testbed.cluster/9", "nodes": 3 }""")]
+    [InlineData("""{ "schema": "something else" }""")]
+    [InlineData("""{ "schema": "testbed.cluster/1" }""")]
+    [InlineData("[]")]
+    [InlineData("")]
+    public void What_is_no_state_of_this_version_is_refused_with_one_line(string text)
     {
         using var directory = new ScratchDirectory();
         var path = Path.Combine(directory.FullPath, "cluster.json");
         File.WriteAllText(path, text);
         var refused = Assert.Throws<ClusterStartException>(() => ClusterState.Load(path));
-        Assert.StartsWith($"{path} {expected}", refused.Message, StringComparison.Ordinal);
+        Wording.Hold(refused.Message);
         Assert.DoesNotContain('\n', refused.Message);
     }
 }

@@ -86,9 +86,7 @@ public sealed class ProcessHostTests
         Assert.Equal("n0 is already running", (await Assert.ThrowsAsync<NodeControlException>(
             () => cluster.StartAsync(0, Cancel))).Message);
         await cluster.KillAsync(0, Cancel);
-        Assert.Equal(
-            "n0 is already down and cannot be killed", (await Assert.ThrowsAsync<NodeControlException>(
-            () => cluster.KillAsync(0, Cancel))).Message);
+        Wording.Hold((await Assert.ThrowsAsync<NodeControlException>(() => cluster.KillAsync(0, Cancel))).Message);
     }
 
     [Fact]
@@ -127,7 +125,7 @@ public sealed class ProcessHostTests
         using var nodes = new ScriptedNodes("echo first line; echo 'no such disk' >&2; exit 3");
         var e = await Assert.ThrowsAsync<ClusterStartException>(
             () => nodes.StartAsync(nodes.Options(1), Cancel));
-        Assert.Equal("n0 did not start: exit code 3; its log ends with: no such disk", e.Message);
+        Wording.Hold(e.Message);
         Assert.False(Directory.Exists(nodes.Options(1).DataDirectory));
     }
 
@@ -150,7 +148,7 @@ public sealed class ProcessHostTests
         using var nodes = new ScriptedNodes("exit 69");
         var e = await Assert.ThrowsAsync<ClusterStartException>(
             () => nodes.StartAsync(nodes.Options(1) with { BasePort = 0 }, Cancel));
-        Assert.Contains("exit code 69 (port in use)", e.Message, StringComparison.Ordinal);
+        Wording.Hold(e.Message);
     }
 
     [Theory]
@@ -181,7 +179,7 @@ public sealed class ProcessHostTests
         };
         var e = await Assert.ThrowsAsync<ClusterStartException>(
             () => Cluster.StartAsync(options, each => new ProcessHost(each), Cancel));
-        Assert.Equal("n0 did not start: exit code 1; its log ends with: address already in use", e.Message);
+        Wording.Hold(e.Message);
         Assert.Equal(starts, launches);
     }
 
@@ -194,9 +192,7 @@ public sealed class ProcessHostTests
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         var e = await Assert.ThrowsAsync<ClusterStartException>(
             () => nodes.StartAsync(nodes.Options(1) with { BasePort = port }, Cancel));
-        Assert.Equal(
-            $"port {port} is in use; choose another --base-port or leave it out to get free ports",
-            e.Message);
+        Wording.Hold(e.Message);
     }
 
     [Fact]
@@ -210,7 +206,7 @@ public sealed class ProcessHostTests
         Process.GetProcessById(((NodeProcess)cluster[1].Running!).Pid).Kill();
         var (who, text) = await reported.Task.WaitAsync(TimeSpan.FromSeconds(10), Cancel);
         Assert.Equal(1, who);
-        Assert.StartsWith("n1 ended by itself with exit code 137", text, StringComparison.Ordinal);
+        Wording.Hold(text);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class StartRightsTests : IDisposable
 
         var refused = Assert.Throws<ClusterStartException>(() => StartRights.Copy(Program, noDirectory));
 
-        Assert.StartsWith($"you may not start {Program}", refused.Message, StringComparison.Ordinal);
+        Wording.Hold(refused.Message);
         Assert.EndsWith($"chmod a+x {Program}", refused.Message, StringComparison.Ordinal);
     }
 

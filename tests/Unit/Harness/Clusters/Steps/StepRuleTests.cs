@@ -54,8 +54,7 @@ public sealed class StepRuleTests
         Assert.Equal((Ruling.Allowed, ""), (ruling, why));
         (ruling, why) = StepRule.Judge(Picture(Raft, "os", "wwssw"), Step.End, 0);
         Assert.Equal(Ruling.Allowed, ruling);
-        Assert.Equal(
-            "an outage, no loss: 2 other nodes have caught up, 3 are needed (n2 is down, n3 is down)", why);
+        Wording.Hold(why);
     }
 
     [Theory]
