@@ -123,8 +123,7 @@ public static class TrendReport
 
     /// <summary>The store's commit, or else its version; empty rather than the harness's commit.</summary>
     private static string CommitOf(Manifest m) =>
-        m.NodeSource != "unknown" ? m.NodeSource
-        : m.SystemFacts.HidesStored ? m.StoreCommit ?? RunWords.Version(m) ?? "" : m.Commit;
+        m.KnownNodeSource ?? (m.SystemFacts.HidesStored ? m.StoreCommit ?? RunWords.Version(m) ?? "" : m.Commit);
 
     private static string Short(string commit) =>
         commit.Split('.')[0].Length == 40 ? commit[..7] + commit[40..] : commit;

@@ -79,7 +79,7 @@ public sealed record GateFindings
     /// <summary>The same with the version that a run of one side has recorded.</summary>
     public GateFindings Ran(bool isBaseline, Manifest run)
     {
-        string? version = RunWords.Version(run) ?? (run.NodeSource is "" or "unknown" ? null : run.NodeSource);
+        string? version = RunWords.Version(run) ?? run.KnownNodeSource;
         return version is null ? this
             : isBaseline ? this with { Baseline = Baseline with { Version = version } }
             : this with { Candidate = Candidate with { Version = version } };

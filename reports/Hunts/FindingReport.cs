@@ -90,7 +90,7 @@ public static class FindingReport
         text.StartsWith(m.SystemFacts.Title, StringComparison.Ordinal) ? text : m.SystemFacts.Title + between + text;
 
     private static string Version(Manifest m) => RunWords.Version(m)
-        ?? (m.NodeSource == "unknown" ? "version unknown (start.version asks for it)" : "built from " + m.NodeSource);
+        ?? (m.KnownNodeSource is { } source ? "built from " + source : "version unknown (start.version asks for it)");
 
     /// <summary>The faults, the operations of the example, and what the nodes wrote meanwhile.</summary>
     private static IEnumerable<string> Events(Finding finding, ReportClock clock)

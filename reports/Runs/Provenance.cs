@@ -118,7 +118,7 @@ internal static class Provenance
     [
         ("run", m.RunId), ("started", m.StartedUtc), ("setting", RunWords.Setting(m)),
         ("commit", m.Commit + (m.Dirty ? " with uncommitted changes" : "")),
-        ("source of the nodes", m.NodeSource == "unknown" ? null : m.NodeSource),
+        ("source of the nodes", m.KnownNodeSource),
         ("kernel of the code", m.CodecKernel),
         .. Group("cluster", m.ClusterFacts), .. Group("machine", m.Machine), .. Group("version", m.Versions),
     ];

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Testbed.Results;
 
 /// <summary>
@@ -108,6 +110,10 @@ public sealed record Manifest
     /// source differed from the commit's; "unknown" where they do not tell.
     /// </summary>
     public string NodeSource { get => field ?? "unknown"; init; }
+
+    /// <summary>Null where the nodes do not tell.</summary>
+    [JsonIgnore]
+    public string? KnownNodeSource => NodeSource is "" or "unknown" ? null : NodeSource;
 
     /// <summary>
     /// For an external store, the commit of the repository that holds its description, or else the working

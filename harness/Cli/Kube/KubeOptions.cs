@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
 
@@ -12,12 +13,13 @@ internal sealed class KubeOptions
     private readonly Option<string?> _namespace = Values.Text("--namespace", "NAME", Flags.Namespace.Describe());
 
     public Option<string> Cluster { get; } = Values.Word(
-        "--cluster", "docker", "Where clusters are looked for.", "docker", "kubernetes");
+        "--cluster", ClusterKind.Docker.Name(), "Where clusters are looked for.", ClusterKind.Docker.Name(),
+        ClusterKind.Kubernetes.Name());
 
     public Option[] OfPlace => [_context, _namespace];
 
     /// <summary>True where a Kubernetes was named by <see cref="Cluster"/>.</summary>
-    public bool IsChosen(ParseResult parse) => parse.GetValue(Cluster) == "kubernetes";
+    public bool IsChosen(ParseResult parse) => parse.GetValue(Cluster) == ClusterKind.Kubernetes.Name();
 
     public KubePlace Read(ParseResult parse) => new()
     {

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters.Packets;
 using Testbed.Results;
 using Testbed.Tests.EndToEnd.Harness;
@@ -70,7 +71,7 @@ public sealed class DockerRunTests
     {
         DockerEngine.Require();
         var lack = faults[0].StartsWith("lossy", StringComparison.Ordinal)
-            ? TrafficControl.Missing("docker") : null;
+            ? TrafficControl.Missing(ClusterKind.Docker) : null;
         Assert.SkipWhen(lack is not null, lack ?? "");
         using var results = new ResultsDirectory();
         await RunFaultsAsync(results, strategy, options, faults);

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Clusters.Packets;
@@ -44,14 +45,14 @@ internal static class PacketRights
 
     /// <summary>What this machine's kernel lacks, with what to do; null: nothing that is known.</summary>
     /// <param name="cluster">Processes need a queue that tells them apart, too.</param>
-    public static string? Lacks(string program, string cluster)
+    public static string? Lacks(string program, ClusterKind cluster)
     {
-        if (cluster == "docker" && IsEngineElsewhere)
+        if (cluster == ClusterKind.Docker && IsEngineElsewhere)
         {
             return null;
         }
 
-        string[] queues = cluster == "process" ? ["netem", "prio"] : ["netem"];
+        string[] queues = cluster == ClusterKind.Process ? ["netem", "prio"] : ["netem"];
         return queues.Select(queue => LackOf(queue, Complaint(
                 "unshare", $"--map-root-user --net {program} qdisc add dev lo root {queue}")))
             .FirstOrDefault(lack => lack is not null);

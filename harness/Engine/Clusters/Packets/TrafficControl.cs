@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using Testbed.Faults;
 using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 
@@ -16,10 +17,10 @@ internal static class TrafficControl
     /// <summary>
     /// Why the packets of such a cluster cannot be lost here, with what to do; null: they can.
     /// </summary>
-    public static string? Missing(string cluster) =>
+    public static string? Missing(ClusterKind cluster) =>
         Program is not { } program ? NotThere
         : PacketRights.Lacks(program, cluster)
-        ?? (cluster == "process" && !PacketRights.HasOwnNetwork(program)
+        ?? (cluster == ClusterKind.Process && !PacketRights.HasOwnNetwork(program)
             ? "processes share this machine's network, whose packets are others' too; add --cluster docker, or run in a "
                 + "network of your own: unshare --map-root-user --net sh -c 'ip link set lo up; harness run ...'"
             : null);

@@ -29,7 +29,7 @@ internal static class FaultSupport
     /// <summary>Why a run cannot have a kind of fault on this machine; null: it can.</summary>
     public static string? WhyNot(FaultKind kind, RunOptions run) =>
         WhyNot(kind, run.System, run.Kind, run.Level)
-        ?? (kind.ActsOnPackets ? TrafficControl.Missing(run.Kind.Name())
+        ?? (kind.ActsOnPackets ? TrafficControl.Missing(run.Kind)
             : MountsData(kind, run) && (!OperatingSystem.IsLinux() || PacketRights.IsEngineElsewhere)
                 ? $"{kind} needs an engine that shares this machine's files; leave --cluster out"
             : MountsData(kind, run) && run.NodeDiskBytes is not null

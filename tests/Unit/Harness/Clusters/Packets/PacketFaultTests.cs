@@ -41,13 +41,9 @@ public sealed class PacketFaultTests
     {
         var queue = new FakeQueue([default, new(12, 0, 0), new(31, 2, 0), new(100, 6, 0)]);
         var (fault, provider) = (PlanOf("lossy-link:1@1s").Faults[0], new PacketFaults(() => queue).Provider);
-        Assert.Equal(
-            "of 33 packets 2 (6.1 %) were lost, 0 overtook others; asked for: loss 5%",
-            Assert.IsType<PacketsHit>(await provider.Inject(fault, 1, Cancel)).ToString());
+        Wording.Hold(Assert.IsType<PacketsHit>(await provider.Inject(fault, 1, Cancel)).ToString());
         Assert.Equal("loss 5%", queue.Netem);
-        Assert.Equal(
-            "netem removed; of 106 packets 6 (5.7 %) were lost, 0 overtook others; asked for: loss 5%",
-            Assert.IsType<PacketsHit>(await provider.Heal(fault, 1, Cancel)).ToString());
+        Wording.Hold(Assert.IsType<PacketsHit>(await provider.Heal(fault, 1, Cancel)).ToString());
         Assert.Null(queue.Netem);
     }
 
@@ -59,9 +55,7 @@ public sealed class PacketFaultTests
         await Assert.ThrowsAsync<NodeControlException>(
             () => provider.Inject(PlanOf("lossy-link:1@1s").Faults[0], 1, Cancel));
         Assert.Null(queue.Netem);
-        Assert.Equal(
-            "the kernel's netem cannot be used: tc says RTNETLINK answers: Operation not permitted",
-            TrafficControl.Refusal("RTNETLINK answers: Operation not permitted\n").Message);
+        Wording.Hold(TrafficControl.Refusal("RTNETLINK answers: Operation not permitted\n").Message);
     }
 
     [Fact]
@@ -79,8 +73,7 @@ public sealed class PacketFaultTests
     [InlineData("unshare: unshare failed: Operation not permitted", null)]
     [InlineData("RTNETLINK answers: Operation not permitted", null)]
     [InlineData("", null)]
-    public void A_kernel_that_cannot_lose_packets_is_told_from_one_that_was_not_asked(
-        string complaint, string? advice)
+    public void A_kernel_that_cannot_lose_packets_is_told_from_one_that_was_not_asked(string complaint, string? advice)
     {
         var lack = PacketRights.LackOf("netem", complaint);
         Assert.Equal(advice is null, lack is null);
@@ -93,7 +86,7 @@ public sealed class PacketFaultTests
         Assert.SkipWhen(
             TrafficControl.Program is { } program && PacketRights.HasOwnNetwork(program),
             "the tests run in a network of their own");
-        Assert.NotNull(TrafficControl.Missing("process"));
+        Assert.NotNull(TrafficControl.Missing(ClusterKind.Process));
     }
 
     private static FaultPlan PlanOf(string fault) => FaultPlanCompiler.Compile(
