@@ -1,5 +1,3 @@
-using System.IO.Compression;
-
 namespace Testbed.Results;
 
 /// <summary>
