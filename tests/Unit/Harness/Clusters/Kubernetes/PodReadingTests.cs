@@ -116,7 +116,7 @@ public sealed class PodReadingTests
         pod.See(PodWith(status), isGone: true);
         var fate = pod.Fate!;
 
-        Assert.Equal(false, fate.IsOfMachine);
+        Assert.False(fate.IsOfMachine);
         Wording.Hold(fate.Text);
         Wording.Hold(pod.EndText());
     }
