@@ -13,6 +13,7 @@ internal sealed class GzipPieces : IDisposable
     private readonly Stream _file;
     private readonly MemoryStream _piece = new();
     private readonly Crc32 _checksum = new();
+    private DeflateStream? _deflate;
     private long _length;
 
     public GzipPieces(Stream file)
@@ -26,17 +27,20 @@ internal sealed class GzipPieces : IDisposable
     {
         Count(text);
         _piece.SetLength(0);
-        using var deflate = new DeflateStream(_piece, CompressionLevel.Fastest, leaveOpen: true);
-        deflate.Write(text);
+        _deflate ??= new DeflateStream(_piece, CompressionLevel.Fastest, leaveOpen: true);
+        _deflate.Write(text);
 
         // A flush ends on a byte boundary. The final block, which disposing adds, stays out of the file.
-        deflate.Flush();
+        _deflate.Flush();
         _piece.WriteTo(_file);
     }
 
     /// <summary>Adds a piece as it is, in stored blocks (RFC 1951, 3.2.4).</summary>
     public void Store(ReadOnlySpan<byte> text)
     {
+        // Deflate refers back by distance, so it must not go on across text that it has not seen.
+        _deflate?.Dispose();
+        _deflate = null;
         Count(text);
         for (int length; (length = Math.Min(text.Length, ushort.MaxValue)) > 0; text = text[length..])
         {
@@ -54,7 +58,11 @@ internal sealed class GzipPieces : IDisposable
         _file.Write(end);
     }
 
-    public void Dispose() => _piece.Dispose();
+    public void Dispose()
+    {
+        _deflate?.Dispose();
+        _piece.Dispose();
+    }
 
     private void Count(ReadOnlySpan<byte> text)
     {

@@ -41,45 +41,33 @@ internal static class HistoryLine
     /// <summary>Writes an event into at least <see cref="MaxBytesOf"/>; returns how many it took.</summary>
     public static int Write(in HistoryEvent e, Span<byte> line)
     {
-        var rest = line;
-        Add(ref rest, "{\"process\":"u8, e.Process);
-        Add(ref rest, Part(e.Type));
+        // The usual parts are named as constants, which are copied without a call.
+        var rest = line.Add("{\"process\":"u8).Add(e.Process);
+        rest = e.Type switch
+        {
+            HistoryEventType.Invoke => rest.Add(Part(HistoryEventType.Invoke)),
+            HistoryEventType.Ok => rest.Add(Part(HistoryEventType.Ok)),
+            _ => rest.Add(Part(e.Type)),
+        };
         if (e.Steps is { } steps)
         {
-            AddSteps(ref rest, steps);
-        }
-        else if (e.Kind == HistoryKind.Cas)
-        {
-            Add(ref rest, Part(e.Kind), e.Key);
-            Add(ref rest, ",\"value\":["u8);
-            AddValue(ref rest, e.Expected);
-            Add(ref rest, ","u8);
-            AddValue(ref rest, e.Value);
-            Add(ref rest, "]"u8);
+            rest = rest.AddSteps(steps);
         }
         else
         {
-            Add(ref rest, Part(e.Kind), e.Key);
-            Add(ref rest, ",\"value\":"u8);
-            AddValue(ref rest, e.Value);
+            rest = e.Kind == HistoryKind.Read ? rest.Add(Part(HistoryKind.Read)) : rest.Add(Part(e.Kind));
+            rest = rest.Add(e.Key).Add(",\"value\":"u8);
+            rest = e.Kind == HistoryKind.Cas ? rest.AddPair(e.Expected, e.Value) : rest.AddValue(e.Value);
         }
 
-        Add(ref rest, ",\"time\":"u8, e.TimeNanos);
-        if (e.Session is { } session)
-        {
-            Add(ref rest, ",\"session\":"u8, session);
-        }
-
-        if (e.Node is { } node)
-        {
-            Add(ref rest, ",\"node\":\"n"u8, node);
-            Add(ref rest, "\""u8);
-        }
-
-        Add(ref rest, e.IsCorrupt ? ",\"error\":\"corrupt\"}\n"u8 : "}\n"u8);
-        return line.Length - rest.Length;
+        rest = rest.Add(",\"time\":"u8).Add(e.TimeNanos);
+        rest = e.Session is { } session ? rest.Add(",\"session\":"u8).Add(session) : rest;
+        rest = e.Node is { } node ? rest.Add(",\"node\":\"n"u8).Add(node).Add("\""u8) : rest;
+        rest = e.IsCorrupt ? rest.Add(",\"error\":\"corrupt\""u8) : rest;
+        return line.Length - rest.Add("}\n"u8).Length;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Part(HistoryEventType type) => type switch
     {
         HistoryEventType.Invoke => ",\"type\":\"invoke\""u8,
@@ -89,6 +77,7 @@ internal static class HistoryLine
     };
 
     /// <summary>The part that says what was done, up to the key.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Part(HistoryKind kind) => kind switch
     {
         HistoryKind.Read => ",\"f\":\"read\",\"key\":"u8,
@@ -149,67 +138,55 @@ internal static class HistoryLine
         }
     }
 
-    private static void AddSteps(ref Span<byte> rest, IReadOnlyList<ListStep> steps)
+    private static Span<byte> AddSteps(this Span<byte> rest, IReadOnlyList<ListStep> steps)
     {
-        Add(ref rest, ",\"f\":\"txn\",\"value\":["u8);
+        rest = rest.Add(",\"f\":\"txn\",\"value\":["u8);
         for (var i = 0; i < steps.Count; i++)
         {
             var step = steps[i];
-            Add(ref rest, i == 0 ? "["u8 : ",["u8);
-            Add(ref rest, step.Appended is null ? "\"r\","u8 : "\"append\","u8, step.Key);
-            if (step.Appended is { } value)
-            {
-                Add(ref rest, ","u8, value);
-            }
-            else
-            {
-                Add(ref rest, step.Found is null ? ",null"u8 : ",["u8);
-                for (var at = 0; at < step.Found?.Count; at++)
-                {
-                    Add(ref rest, at == 0 ? [] : ","u8, step.Found[at]);
-                }
-
-                Add(ref rest, step.Found is null ? [] : "]"u8);
-            }
-
-            Add(ref rest, "]"u8);
+            rest = rest.Add(i == 0 ? "["u8 : ",["u8).Add(step.Appended is null ? "\"r\","u8 : "\"append\","u8);
+            rest = rest.Add(step.Key).Add(","u8);
+            rest = step.Appended is { } value ? rest.Add(value)
+                : step.Found is { } found ? rest.AddList(found) : rest.Add("null"u8);
+            rest = rest.Add("]"u8);
         }
 
-        Add(ref rest, "]"u8);
+        return rest.Add("]"u8);
     }
 
-    private static void AddValue(ref Span<byte> rest, ulong value)
+    private static Span<byte> AddList(this Span<byte> rest, IReadOnlyList<long> numbers)
+    {
+        rest = rest.Add("["u8);
+        for (var i = 0; i < numbers.Count; i++)
+        {
+            rest = rest.Add(i == 0 ? [] : ","u8).Add(numbers[i]);
+        }
+
+        return rest.Add("]"u8);
+    }
+
+    private static Span<byte> AddPair(this Span<byte> rest, ulong expected, ulong value) =>
+        rest.Add("["u8).AddValue(expected).Add(","u8).AddValue(value).Add("]"u8);
+
+    private static Span<byte> AddValue(this Span<byte> rest, ulong value)
     {
         var (writer, sequence) = (ValueIdentity.Writer(value), (long)ValueIdentity.Sequence(value));
-        if (value == 0)
-        {
-            Add(ref rest, "null"u8);
-        }
-        else if (writer == ValueIdentity.WholeNumbers)
-        {
-            Add(ref rest, [], sequence);
-        }
-        else
-        {
-            Add(ref rest, "\""u8, writer);
-            Add(ref rest, "."u8, sequence);
-            Add(ref rest, "\""u8);
-        }
+        return value == 0 ? rest.Add("null"u8)
+            : writer == ValueIdentity.WholeNumbers ? rest.Add(sequence)
+            : rest.Add("\""u8).Add(writer).Add("."u8).Add(sequence).Add("\""u8);
     }
 
-    // Inlined, a constant text is copied without a call.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Add(ref Span<byte> rest, scoped ReadOnlySpan<byte> text, long number)
+    private static Span<byte> Add(this Span<byte> rest, long number)
     {
-        Add(ref rest, text);
         Utf8Formatter.TryFormat(number, rest, out var digits);
-        rest = rest[digits..];
+        return rest[digits..];
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Add(ref Span<byte> rest, scoped ReadOnlySpan<byte> text)
+    private static Span<byte> Add(this Span<byte> rest, scoped ReadOnlySpan<byte> text)
     {
         text.CopyTo(rest);
-        rest = rest[text.Length..];
+        return rest[text.Length..];
     }
 }

@@ -5,9 +5,9 @@ namespace Testbed.Results;
 /// one thread at a time, so that their lines stay in order. A thread of its own formats and compresses.
 /// </summary>
 /// <remarks>
-/// At most <see cref="QueueLength"/> events wait. A writer that falls behind stores lines without compression, which
-/// takes most of its time. When the queue is full the producer waits until there is room: nothing is dropped, but
-/// the load then runs late, which shows as schedule lag.
+/// At most <see cref="QueueLength"/> events wait. Compression takes most of the writer's time, so a writer that falls
+/// behind stores lines as they are. When the queue is full the producer waits until there is room: nothing is
+/// dropped, but the load then runs late, which shows as schedule lag.
 /// </remarks>
 public sealed class HistoryWriter : IDisposable
 {
@@ -191,8 +191,13 @@ public sealed class HistoryWriter : IDisposable
 
     private void Write(ReadOnlySpan<byte> lines, GzipPieces zip)
     {
+        if (lines.IsEmpty)
+        {
+            return;
+        }
+
         // A batch begins at half the queue, so compression gets a quarter of the time at most.
-        if (lines.IsEmpty || Volatile.Read(ref _count) >= QueueLength / 8)
+        if (Volatile.Read(ref _count) >= QueueLength / 8)
         {
             zip.Store(lines);
         }

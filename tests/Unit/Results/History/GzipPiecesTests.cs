@@ -11,8 +11,10 @@ public sealed class GzipPiecesTests
     [Fact]
     public void Compressed_and_stored_pieces_are_one_gzip_member_with_their_text()
     {
+        // Few seeds, so that pieces repeat and deflate refers back to earlier ones.
         var piece = Gen.Select(
-            Gen.OneOf(Gen.Int[1, 40], Gen.Int[60_000, 140_000]), Gen.Int[1, 256], Gen.Int, Gen.Bool);
+            Gen.OneOf(Gen.Int[1, 40], Gen.Int[60_000, 140_000]), Gen.OneOf(1, 3, 256), Gen.Int[0, 2],
+            Gen.Bool);
         piece.Array[1, 6].Sample(pieces =>
         {
             using MemoryStream file = new(), expected = new();
