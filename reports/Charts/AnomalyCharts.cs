@@ -58,7 +58,8 @@ internal static class AnomalyCharts
             [.. summary.Staleness.Where(row => row.Phase != PhaseNames.Measured && PhaseNames.IsMeasured(row.Phase))];
         bool hasNodes = rows.Any(row => row is { StaleReads: > 0, Node: not StalenessRow.AllNodes });
         rows = [.. rows.Where(row => hasNodes == (row.Node != StalenessRow.AllNodes))];
-        return BytesChart.Bars("Share of stale reads", "percent of reads",
+        string which = rows.Length > MaxShares ? $": the {MaxShares} largest of {rows.Length}" : "";
+        return BytesChart.Bars("Share of stale reads" + which, "percent of reads",
             [.. rows.Intersect(rows.OrderByDescending(row => row.StaleShare).Take(MaxShares)).Select(row =>
                 (hasNodes ? $"{row.Phase}: {row.Node}" : row.Phase, (double?)row.StaleShare * 100, Of(row.Node).Tone))],
             percent => Units.Percent(percent / 100), [], 0) with { Height = 130 };
