@@ -154,14 +154,14 @@ public static class RecordValue
 
         var states = Vector.CreateSequence(state + WordStep, WordStep);
         var step = new Vector<ulong>(WordStep * (ulong)width);
-        var at = 0;
-        for (; at <= words.Length - width; at += width)
+        var vectors = MemoryMarshal.Cast<ulong, Vector<ulong>>(words);
+        foreach (ref var vector in vectors)
         {
-            ((states ^ (states >>> 32)) * WordFactor).CopyTo(words[at..]);
+            vector = (states ^ (states >>> 32)) * WordFactor;
             states += step;
         }
 
-        return at;
+        return vectors.Length * width;
     }
 
     private static uint Checksum(ReadOnlySpan<byte> value)

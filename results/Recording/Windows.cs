@@ -30,6 +30,18 @@ internal sealed class Window
 
     public void Add(int cell, in WindowSample sample) => (_cells[cell] ??= []).Add(sample);
 
+    /// <summary>A window with room for what this one holds: lists that grow touch three times the memory.</summary>
+    public Window Successor()
+    {
+        var next = new Window();
+        for (var i = 0; i < CellCount; i++)
+        {
+            next._cells[i] = _cells[i] is { Count: > 0 and var count } ? new(count + (count / 4)) : null;
+        }
+
+        return next;
+    }
+
     public void Clear()
     {
         foreach (var cell in _cells)
@@ -106,7 +118,7 @@ internal sealed class OpenWindows
         var windows = index < _writtenBefore ? _late : _open;
         if (!windows.TryGetValue(index, out var window))
         {
-            window = _spare.Count > 0 ? _spare.Pop() : new Window();
+            window = _spare.Count > 0 ? _spare.Pop() : windows.GetValueOrDefault(index - 1)?.Successor() ?? new();
             window.Index = index;
             windows.Add(index, window);
         }

@@ -13,7 +13,7 @@ public sealed class WorkerRecorder
     private List<CompletedOperation> _waiting = [];
     private List<CompletedOperation> _taken = [];
 
-    public void Record(in CompletedOperation operation)
+    public void Record(params ReadOnlySpan<CompletedOperation> operations)
     {
         while (Volatile.Read(ref _waiting).Count >= MaxWaiting)
         {
@@ -22,7 +22,7 @@ public sealed class WorkerRecorder
 
         lock (_gate)
         {
-            _waiting.Add(operation);
+            _waiting.AddRange(operations);
         }
     }
 

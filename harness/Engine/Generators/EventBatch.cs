@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Testbed.Checker;
@@ -63,11 +64,13 @@ internal sealed class EventBatch
     /// <summary>Hands over what a batch holds.</summary>
     public static void Read(ReadOnlySpan<byte> from, IOperationSink sink)
     {
+        var events = new List<HistoryEvent>();
+        var operations = new List<CompletedOperation>();
         while (!from.IsEmpty)
         {
             if ((from[0] & OperationMark) == 0)
             {
-                sink.History(new HistoryEvent(
+                events.Add(new HistoryEvent(
                     BinaryPrimitives.ReadInt32LittleEndian(from[2..]), (HistoryEventType)from[0],
                     (HistoryKind)from[1], BinaryPrimitives.ReadInt64LittleEndian(from[6..]),
                     BinaryPrimitives.ReadUInt64LittleEndian(from[14..]),
@@ -83,7 +86,7 @@ internal sealed class EventBatch
             }
 
             int reason = from[3];
-            sink.Completed(new CompletedOperation
+            operations.Add(new CompletedOperation
             {
                 Type = (OperationType)from[1],
                 Outcome = (Outcome)from[2],
@@ -95,6 +98,8 @@ internal sealed class EventBatch
             });
             from = from[(OperationBytes + reason)..];
         }
+
+        sink.Take(CollectionsMarshal.AsSpan(events), CollectionsMarshal.AsSpan(operations));
     }
 
     private Span<byte> Take(int bytes)

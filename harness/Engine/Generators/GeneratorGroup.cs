@@ -298,16 +298,19 @@ internal sealed class GeneratorGroup(
         GeneratorTrail trail, Action<long> written, WorkerRecorder recorder, HistoryWriter history)
         : IOperationSink
     {
-        public void History(in HistoryEvent e)
+        public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
         {
-            if (e is { Type: HistoryEventType.Invoke, Kind: not HistoryKind.Read })
+            foreach (ref readonly var e in events)
             {
-                written(e.Key);
+                if (e is { Type: HistoryEventType.Invoke, Kind: not HistoryKind.Read })
+                {
+                    written(e.Key);
+                }
+
+                history.Add(trail.Follow(e));
             }
 
-            history.Add(trail.Follow(e));
+            recorder.Record(operations);
         }
-
-        public void Completed(in CompletedOperation operation) => recorder.Record(operation);
     }
 }

@@ -10,23 +10,24 @@ namespace Testbed.Harness.Generators;
 /// </summary>
 internal sealed class OwnSink(IOperationSink sink, IReadOnlyList<GeneratorTrail> trails) : IOperationSink
 {
-    public void Completed(in CompletedOperation op) => sink.Completed(op);
-
-    public void Flush() => sink.Flush();
-
-    public void History(in HistoryEvent e)
+    public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
     {
-        if (e is { Kind: HistoryKind.Read, Type: HistoryEventType.Ok })
+        foreach (ref readonly var e in events)
         {
-            foreach (var trail in trails)
+            if (e is { Kind: HistoryKind.Read, Type: HistoryEventType.Ok })
             {
-                if (trail.Untold(e.Key, e.Value) is { } untold)
+                foreach (var trail in trails)
                 {
-                    sink.History(untold);
+                    if (trail.Untold(e.Key, e.Value) is { } untold)
+                    {
+                        sink.Take([untold], []);
+                    }
                 }
             }
+
+            sink.Take([e with { Process = GeneratorTrail.OfHarness(e.Process, trails.Count) }], []);
         }
 
-        sink.History(e with { Process = GeneratorTrail.OfHarness(e.Process, trails.Count) });
+        sink.Take([], operations);
     }
 }

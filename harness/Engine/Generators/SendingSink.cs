@@ -21,19 +21,19 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
 
     public bool IsFull => Volatile.Read(ref _filling).Length > MaxBytes;
 
-    public void Completed(in CompletedOperation op)
+    public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
     {
         lock (_gate)
         {
-            _filling.Add(op);
-        }
-    }
+            foreach (ref readonly var e in events)
+            {
+                _filling.Add(e);
+            }
 
-    public void History(in HistoryEvent e)
-    {
-        lock (_gate)
-        {
-            _filling.Add(e);
+            foreach (ref readonly var operation in operations)
+            {
+                _filling.Add(operation);
+            }
         }
     }
 

@@ -12,17 +12,10 @@ internal interface IOperationSink
     /// <summary>True while the load is to stand still, since too much of what it reported waits.</summary>
     bool IsFull => false;
 
-    /// <summary>An operation of the workload ended, or was shed.</summary>
-    void Completed(in CompletedOperation op);
-
-    /// <summary>
-    /// A request for one key is about to be sent, or has ended. An invocation's time is never before that of an
-    /// end reported earlier.
-    /// </summary>
-    void History(in HistoryEvent e);
-
-    /// <summary>The generator has nothing more to report for now: pass on what was held back.</summary>
-    void Flush()
-    {
-    }
+    /// <summary>Takes what happened since the last call; the spans are used again afterwards.</summary>
+    /// <param name="events">
+    /// Requests that were sent, or have ended. An invocation's time is never before that of an earlier end.
+    /// </param>
+    /// <param name="operations">Operations of the workload that ended, or were shed.</param>
+    void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations);
 }

@@ -220,7 +220,7 @@ internal sealed class LoadEngine
             try
             {
                 busy |= _failure is null && _phase is { } phase && phase.Dispatch();
-                _sink.Flush();
+                _reporter.Flush();
             }
             catch (Exception exception)
             {

@@ -12,6 +12,13 @@ namespace Testbed.Harness.Load;
 internal sealed class OperationReporter(IOperationSink sink)
 {
     private const string NeverEnded = "the client never ended it";
+    private const int BatchLength = 128;
+
+    // A sink's lock costs more than what is added under it, so all goes in batches.
+    private readonly HistoryEvent[] _events = new HistoryEvent[BatchLength];
+    private readonly CompletedOperation[] _operations = new CompletedOperation[BatchLength];
+    private int _eventCount;
+    private int _operationCount;
 
     /// <summary>Counters of the phase under way.</summary>
     public LoadReport Counters { get; set; } = new();
@@ -62,21 +69,51 @@ internal sealed class OperationReporter(IOperationSink sink)
 
     /// <summary>An operation was not sent because too many are in flight.</summary>
     public void Shed(in WorkloadOperation operation, long intendedNanos, long nowNanos) =>
-        sink.Completed(new CompletedOperation
+        NextOperation() = new CompletedOperation
         {
             Type = operation.Type,
             Outcome = Outcome.Shed,
             IntendedNanos = intendedNanos,
             StartNanos = nowNanos,
             EndNanos = nowNanos,
-        });
+        };
+
+    /// <summary>Hands the sink what was held back.</summary>
+    public void Flush()
+    {
+        (var events, var operations, _eventCount, _operationCount) = (_eventCount, _operationCount, 0, 0);
+        if (events + operations > 0)
+        {
+            sink.Take(_events.AsSpan(0, events), _operations.AsSpan(0, operations));
+        }
+    }
+
+    private ref CompletedOperation NextOperation()
+    {
+        if (_operationCount == BatchLength)
+        {
+            Flush();
+        }
+
+        return ref _operations[_operationCount++];
+    }
+
+    private ref HistoryEvent NextEvent()
+    {
+        if (_eventCount == BatchLength)
+        {
+            Flush();
+        }
+
+        return ref _events[_eventCount++];
+    }
 
     private void Metrics(LoadSlot slot, Outcome outcome, long endNanos, bool degraded, string? reason)
     {
         Counters.Ok += outcome == Outcome.Ok ? 1 : 0;
         Counters.NotFound += outcome == Outcome.NotFound ? 1 : 0;
         Counters.EndNanos = Math.Max(Counters.EndNanos, endNanos);
-        sink.Completed(new CompletedOperation
+        NextOperation() = new CompletedOperation
         {
             Type = slot.Work.Type,
             Outcome = outcome,
@@ -87,7 +124,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             Reason = outcome == Outcome.Corrupt
                 ? slot.Check == RecordCheck.OtherKey ? "value of another key" : "value fails its checksum"
                 : outcome == Outcome.NotFound ? null : reason,
-        });
+        };
     }
 
     private void Record(LoadSlot slot, long nanos, HistoryEventType type)
@@ -96,14 +133,14 @@ internal sealed class OperationReporter(IOperationSink sink)
         {
             // A read that gave no answer says nothing.
             var value = kind == HistoryKind.Read && type != HistoryEventType.Ok ? 0 : slot.Identity;
-            sink.History(new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
+            NextEvent() = new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
             {
                 Expected = slot.ExpectedIdentity,
                 Steps = slot.Work.Steps is not null && type == HistoryEventType.Ok ? slot.Steps : slot.Work.Steps,
                 Session = slot.Session,
                 Node = (byte?)(type == HistoryEventType.Invoke || slot.Abandoned ? null : slot.Node),
                 IsCorrupt = type == HistoryEventType.Fail && slot.Check == RecordCheck.Corrupt,
-            });
+            };
         }
     }
 

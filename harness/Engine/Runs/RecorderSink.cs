@@ -6,27 +6,9 @@ namespace Testbed.Harness.Runs;
 /// <summary>Hands what the load generator reports to the recorder and the history.</summary>
 internal sealed class RecorderSink(WorkerRecorder recorder, HistoryWriter history) : IOperationSink
 {
-    // The writer's lock costs more than an event does, so events go in batches.
-    private readonly HistoryEvent[] _events = new HistoryEvent[128];
-    private int _count;
-
-    public void Completed(in CompletedOperation op) => recorder.Record(op);
-
-    public void History(in HistoryEvent e)
+    public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
     {
-        _events[_count++] = e;
-        if (_count == _events.Length)
-        {
-            Flush();
-        }
-    }
-
-    public void Flush()
-    {
-        (var count, _count) = (_count, 0);
-        if (count > 0)
-        {
-            history.Add(_events.AsSpan(0, count));
-        }
+        recorder.Record(operations);
+        history.Add(events);
     }
 }

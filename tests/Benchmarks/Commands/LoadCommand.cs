@@ -122,14 +122,13 @@ internal static class LoadCommand
         /// <summary>From the intended start to the real one; null: not kept.</summary>
         public LongHistogram? Lag { get; set; }
 
-        void IOperationSink.Completed(in CompletedOperation op)
+        public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
         {
-            Completed++;
-            Lag?.RecordValue(op.StartNanos - op.IntendedNanos);
-        }
-
-        void IOperationSink.History(in HistoryEvent e)
-        {
+            Completed += operations.Length;
+            foreach (ref readonly var op in operations)
+            {
+                Lag?.RecordValue(op.StartNanos - op.IntendedNanos);
+            }
         }
     }
 }

@@ -40,7 +40,7 @@ public sealed class GeneratorTrailTests
 
                 var taken = new Kept();
                 EventBatch.Read(batch.Written.Span, taken);
-                Assert.Equal(sent, taken.All);
+                Assert.Equal(sent.OrderBy(each => each is CompletedOperation), taken.All);
             });
 
     [Fact]
@@ -125,8 +125,7 @@ public sealed class GeneratorTrailTests
     {
         public List<object> All { get; } = [];
 
-        public void History(in HistoryEvent e) => All.Add(e);
-
-        public void Completed(in CompletedOperation operation) => All.Add(operation);
+        public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations) =>
+            All.AddRange([.. events, .. operations]);
     }
 }

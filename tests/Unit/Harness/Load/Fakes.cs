@@ -35,16 +35,20 @@ internal sealed class RecordingSink : IOperationSink
 
     public bool IsFull { get; set; }
 
-    public void Completed(in CompletedOperation op)
+    public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
     {
         Overlapped |= Interlocked.Exchange(ref _inside, 1) != 0;
-        Operations.Add(op);
+        Operations.AddRange(operations);
+        foreach (var e in events)
+        {
+            Add(e);
+        }
+
         Volatile.Write(ref _inside, 0);
     }
 
-    public void History(in HistoryEvent e)
+    private void Add(HistoryEvent e)
     {
-        Overlapped |= Interlocked.Exchange(ref _inside, 1) != 0;
         Events.Add(e);
         if (!_begunNanos.TryAdd(e.Process, e.TimeNanos) && _begunNanos.Remove(e.Process, out var begun))
         {
@@ -53,8 +57,6 @@ internal sealed class RecordingSink : IOperationSink
                 Expected = e.Expected, Session = e.Session, Node = e.Node, IsCorrupt = e.IsCorrupt,
             });
         }
-
-        Volatile.Write(ref _inside, 0);
     }
 }
 
@@ -63,11 +65,8 @@ internal sealed class CountingSink : IOperationSink
 {
     public long Operations { get; private set; }
 
-    public void Completed(in CompletedOperation op) => Operations++;
-
-    public void History(in HistoryEvent e)
-    {
-    }
+    public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations) =>
+        Operations += operations.Length;
 }
 
 /// <summary>

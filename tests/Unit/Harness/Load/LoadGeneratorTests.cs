@@ -161,26 +161,20 @@ public sealed class LoadGeneratorTests
     {
         private int _count;
 
-        public void Completed(in CompletedOperation op)
+        public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)
         {
-            if (++_count == 20)
+            _count += operations.Length;
+            if (_count >= 20)
             {
                 cancel.Cancel();
             }
-        }
-
-        public void History(in HistoryEvent e)
-        {
         }
     }
 
     private sealed class ThrowingSink : IOperationSink
     {
-        public void Completed(in CompletedOperation op) => throw new IOException("disk full");
-
-        public void History(in HistoryEvent e)
-        {
-        }
+        public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations) =>
+            throw new IOException("disk full");
     }
 
     /// <summary>Ends operations on threads of the pool.</summary>
