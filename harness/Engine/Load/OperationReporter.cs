@@ -24,7 +24,13 @@ internal sealed class OperationReporter(IOperationSink sink)
     public LoadReport Counters { get; set; } = new();
 
     /// <summary>A request is about to be sent.</summary>
-    public void Sending(LoadSlot slot) => Record(slot, slot.RequestNanos, HistoryEventType.Invoke);
+    public void Sending(LoadSlot slot)
+    {
+        if (slot.RecordedAs is { } kind)
+        {
+            Record(slot, kind, slot.RequestNanos, HistoryEventType.Invoke);
+        }
+    }
 
     /// <summary>
     /// A request ended: appends it to the history. True when its effect is unknown, so its process is used
@@ -32,6 +38,11 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// </summary>
     public bool Answered(LoadSlot slot)
     {
+        if (slot.RecordedAs is not { } kind)
+        {
+            return false;
+        }
+
         // "Not found" is an answer. A value of another key has an identity, which the checker will trace.
         var type = OutcomeOf(slot) switch
         {
@@ -41,7 +52,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             Outcome.Unknown => HistoryEventType.Info,
             _ => HistoryEventType.Fail,
         };
-        Record(slot, slot.EndNanos, type);
+        Record(slot, kind, slot.EndNanos, type);
         return type == HistoryEventType.Info;
     }
 
@@ -63,7 +74,11 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// <summary>The client never ended the request: a write counts as unknown for good.</summary>
     public void Abandoned(LoadSlot slot, long nowNanos)
     {
-        Record(slot, nowNanos, slot.IsRead ? HistoryEventType.Fail : HistoryEventType.Info);
+        if (slot.RecordedAs is { } kind)
+        {
+            Record(slot, kind, nowNanos, slot.IsRead ? HistoryEventType.Fail : HistoryEventType.Info);
+        }
+
         Metrics(slot, Outcome.Unknown, nowNanos, degraded: false, NeverEnded);
     }
 
@@ -127,21 +142,18 @@ internal sealed class OperationReporter(IOperationSink sink)
         };
     }
 
-    private void Record(LoadSlot slot, long nanos, HistoryEventType type)
+    private void Record(LoadSlot slot, HistoryKind kind, long nanos, HistoryEventType type)
     {
-        if (slot.RecordedAs is { } kind)
+        // A read that gave no answer says nothing.
+        var value = kind == HistoryKind.Read && type != HistoryEventType.Ok ? 0 : slot.Identity;
+        NextEvent() = new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
         {
-            // A read that gave no answer says nothing.
-            var value = kind == HistoryKind.Read && type != HistoryEventType.Ok ? 0 : slot.Identity;
-            NextEvent() = new HistoryEvent(slot.Process, type, kind, slot.Work.Key, value, nanos)
-            {
-                Expected = slot.ExpectedIdentity,
-                Steps = slot.Work.Steps is not null && type == HistoryEventType.Ok ? slot.Steps : slot.Work.Steps,
-                Session = slot.Session,
-                Node = (byte?)(type == HistoryEventType.Invoke || slot.Abandoned ? null : slot.Node),
-                IsCorrupt = type == HistoryEventType.Fail && slot.Check == RecordCheck.Corrupt,
-            };
-        }
+            Expected = slot.ExpectedIdentity,
+            Steps = slot.Work.Steps is not null && type == HistoryEventType.Ok ? slot.Steps : slot.Work.Steps,
+            Session = slot.Session,
+            Node = (byte?)(type == HistoryEventType.Invoke || slot.Abandoned ? null : slot.Node),
+            IsCorrupt = type == HistoryEventType.Fail && slot.Check == RecordCheck.Corrupt,
+        };
     }
 
     private static Outcome OutcomeOf(LoadSlot slot) => slot.Outcome switch
