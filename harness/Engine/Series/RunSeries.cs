@@ -97,7 +97,8 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
             var summaries = runs.Select(run => run.Summary).ToList();
             var mustEnd = step.EndsWithBudget ? IsOver : Cancel.IsCancellationRequested;
             var retry = _retries.Decide(summaries, step.IsConclusive, mustEnd || attempts >= step.MaxAttempts);
-            host.View.StepEnds(label, Outcome(summaries) + (retry is null ? "" : "; once more"));
+            var givesUp = step.IsOptional && IsOver;
+            host.View.StepEnds(label, Outcome(summaries) + (retry is null || givesUp ? "" : "; once more"));
             if (retry is null)
             {
                 return Settle(new StepResult(runs, summaries.All(step.IsConclusive), attempts));
@@ -105,6 +106,10 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
 
             step.BeforeRetry?.Invoke(runs);
             PutAside(runs, retry.Value);
+            if (givesUp)
+            {
+                return new StepResult([], IsConclusive: false, attempts);
+            }
         }
     }
 

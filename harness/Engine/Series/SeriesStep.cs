@@ -30,6 +30,12 @@ internal sealed record SeriesStep(string Label, Func<int, IReadOnlyList<RunOptio
     /// <summary>True where no further attempt begins once the budget is spent.</summary>
     public bool EndsWithBudget { get; init; }
 
+    /// <summary>
+    /// The command can do without this step. Once the budget is spent, an attempt that would be made again is only put
+    /// aside, and the result has no runs.
+    /// </summary>
+    public bool IsOptional { get; init; }
+
     /// <summary>Is told the runs of an attempt before the next attempt replaces them.</summary>
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 

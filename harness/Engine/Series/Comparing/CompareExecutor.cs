@@ -67,7 +67,7 @@ internal static class CompareExecutor
         {
             last = await rounds.MakeAsync(kind).ConfigureAwait(false);
             worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
-            if (!last.All(run => Counts(run.Summary.ExitCode)))
+            if (last.Count == 0 || !last.All(run => Counts(run.Summary.ExitCode)))
             {
                 break;
             }

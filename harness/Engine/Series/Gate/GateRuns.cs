@@ -24,6 +24,11 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         while (rounds.Next is { } kind)
         {
             var runs = await rounds.MakeAsync(kind).ConfigureAwait(false);
+            if (runs.Count == 0)
+            {
+                break;
+            }
+
             if (Take(runs) is { } ended)
             {
                 return ended;

@@ -59,13 +59,18 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         return [];
     }
 
-    /// <summary>Returns the runs by side.</summary>
+    /// <summary>Returns the runs by side; none if they did not count and the budget is spent.</summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind)
     {
         var begun = series.Elapsed;
         var first = RunOf(0, kind);
         var label = Invariant($"round {_schedule.Count + 1}{Words(kind)}, seed {first.Seed}");
         var runs = await MakeAsync(label, kind).ConfigureAwait(false);
+        if (runs.Count == 0)
+        {
+            return runs;
+        }
+
         _schedule.Add(kind, series.Elapsed - begun);
         if (runs.All(run => run.Summary.Verdict.Counts()))
         {
@@ -84,9 +89,15 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         {
             MakeRuns = _plan.WhyWhole is null ? SlicedRound.MakeAsync : null,
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
+            IsOptional = _schedule.CountOf(kind) > 0,
             BeforeRetry = BeforeRetry,
         };
         var made = await series.MakeAsync(step).ConfigureAwait(false);
+        if (made.Runs.Count == 0)
+        {
+            return [];
+        }
+
         return [.. Enumerable.Range(0, sides).Select(side => made.Runs[order.IndexOf(side)])];
     }
 

@@ -49,6 +49,18 @@ public sealed class RoundTests : IDisposable
     }
 
     [Fact]
+    public async Task A_late_round_is_not_made_again_once_the_budget_is_spent()
+    {
+        _cpu = run => 100 + (_runs.Made.Count % 5 * 30);
+        _causes = _ => Main.Count > 2 * 6 ? [CauseKind.LoadLate] : [];
+
+        Assert.Equal(0, await CompareAsync("--budget", "170s"));
+
+        Assert.Equal(2 * 8, Main.Count);
+        Assert.Contains("6 pairs", _runs.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Kills_get_rounds_of_their_own_and_every_second_one_hits_the_leader()
     {
         Assert.Equal(0, await CompareAsync("--kill", "2", "--budget", "1h"));
