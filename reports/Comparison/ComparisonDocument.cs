@@ -59,7 +59,7 @@ internal static class ComparisonDocument
 
     /// <summary>One row per metric and pair, in base units: the raw data behind every claim.</summary>
     public static IEnumerable<ComparisonRow> Rows(ComparisonModel model) =>
-        from metric in model.Metrics
+        from metric in model.MetricsOfFile
         from pair in model.PairsOf(metric).Index()
         select new ComparisonRow(
             metric.Key, pair.Index + 1, pair.Item.Baseline.Run.Manifest.RunId,

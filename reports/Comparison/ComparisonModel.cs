@@ -51,7 +51,12 @@ internal sealed class ComparisonModel
     public string BaselineLabel { get; }
 
     public string CandidateLabel { get; }
+
     public IReadOnlyList<Metric> Metrics { get; }
+
+    /// <summary>The metrics as <c>compare.csv</c> names them.</summary>
+    public IEnumerable<Metric> MetricsOfFile =>
+        pairs.Contains(RoundKind.Kill) ? Metrics.SelectMany(RoundMetrics.WithAndWithoutKills) : Metrics;
 
     public IReadOnlyList<MetricOutcome> Outcomes { get; }
 

@@ -36,6 +36,20 @@ internal static class RoundMetrics
         return [.. all.SelectMany(metric => ByVictim(metric, pairs[metric.Round]))];
     }
 
+    /// <summary>
+    /// Programs read a key without a prefix as that of runs with the kills that they asked for. So in a file it stays
+    /// with the rounds that have kills, and the main rounds get a prefix.
+    /// </summary>
+    public static IEnumerable<Metric> WithAndWithoutKills(Metric metric)
+    {
+        if (metric.Round != RoundKind.Main)
+        {
+            return [metric];
+        }
+
+        return [metric with { Round = RoundKind.Kill }, Variant(metric, "healthy", "healthy")];
+    }
+
     private static Findings[] RunsOf(IEnumerable<RunPair> pairs) =>
         [.. pairs.SelectMany(pair => new[] { pair.Baseline, pair.Candidate })];
 

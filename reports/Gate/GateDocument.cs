@@ -8,6 +8,9 @@ internal static class GateDocument
 
     private const int MaxCosts = 40;
 
+    /// <summary>A share. A metric that must change by more to be seen is not measured, whatever the digits.</summary>
+    private const double MaxDetectable = 9;
+
     public static string Sentence(GateFindings gate) => gate.Verdict switch
     {
         GateVerdict.Passed => "no regression" + (gate.Reason is string why ? $": {why}" : RuledOut(gate)),
@@ -34,7 +37,7 @@ internal static class GateDocument
                 .Text("verdict", c => c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed"),
             gate.Series.Model is not { } model ? new Paragraphs([])
                 : ComparisonDocument.Ratios(model, gate.Deciding)
-                .Number("would be seen", o => o.Detectable is double min ? Units.WholePercent(min) : "")
+                .Number("would be seen", DetectableText)
                 .Text("verdict", o => CompareText.Word(o.Verdict)),
         ],
     };
@@ -60,7 +63,7 @@ internal static class GateDocument
         }
 
         cases.AddRange(gate.Deciding.Select(o => new JUnitCase(
-            "runs", o.Metric.Label, 0, o.Verdict == MetricVerdict.Worse ? Changed(o) : null,
+            "runs", CaseName(o), 0, o.Verdict == MetricVerdict.Worse ? Changed(o) : null,
             gate.Verdict == GateVerdict.Undecided && o.LooksWorse ? "not decided: " + Changed(o) : null)));
         cases.AddRange(gate.Series.Limits.Select(l => new JUnitCase(
             "limits", l.Limit, 0, l.IsMissed ? Kept(l) : null, null)));
@@ -68,6 +71,21 @@ internal static class GateDocument
             gate.Verdict == GateVerdict.Passed ? null : Sentence(gate), null));
         return cases;
     }
+
+    /// <summary>CI servers follow a case by its name, and the released one is that of the nodes' time.</summary>
+    private static string CaseName(MetricOutcome outcome) => outcome.Metric.Key switch
+    {
+        Metrics.NodeCpu => "CPU per operation",
+        Metrics.TotalCpu => "CPU per operation, nodes and client",
+        _ => outcome.Metric.Label,
+    };
+
+    private static string DetectableText(MetricOutcome outcome) => outcome.Detectable switch
+    {
+        null => "",
+        > MaxDetectable => $"over {Units.WholePercent(MaxDetectable)}",
+        double share => Units.WholePercent(share),
+    };
 
     /// <summary>What a pass has shown, and for which steady metrics the time was too short to show it.</summary>
     private static string RuledOut(GateFindings gate)

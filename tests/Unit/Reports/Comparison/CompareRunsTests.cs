@@ -131,6 +131,22 @@ public sealed class CompareRunsTests : IDisposable
     }
 
     [Fact]
+    public void Keys_without_a_prefix_in_the_file_describe_the_runs_with_kills()
+    {
+        static RunData[] Side(int seed)
+        {
+            RunData killed = Run(seed + 1, cpu: 90);
+            return [Run(seed, cpu: 60), killed with { Manifest = killed.Manifest with { Round = RoundKind.Kill } }];
+        }
+
+        ComparisonRow[] rows = [.. ComparisonDocument.Rows(Model(Side(0), Side(10)))];
+
+        Assert.Equal(90, rows.Single(row => row.Metric == "cpu_us_per_op").Baseline);
+        Assert.Equal(60, rows.Single(row => row.Metric == "healthy_cpu_us_per_op").Baseline);
+        Assert.Distinct(rows.Select(row => (row.Metric, row.Pair)));
+    }
+
+    [Fact]
     public void A_useless_interval_does_not_set_the_scale_of_the_chart()
     {
         RunData[] before = [.. Enumerable.Range(0, 3).Select(i => Run(2 * i, cpu: 60))];
