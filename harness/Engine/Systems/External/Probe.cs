@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -162,7 +163,11 @@ internal record Probe : JsonSection
         }
 
         await stream.WriteAsync(Encoding.UTF8.GetBytes(node.Expand(Send)), cancel).ConfigureAwait(false);
-        var (answer, filled, text) = (new byte[MaxBytes], 0, "");
+
+        // Nodes are probed all through a run, and new arrays of this size cause full collections.
+        var answer = ArrayPool<byte>.Shared.Rent(MaxBytes);
+        var filled = 0;
+        var text = "";
         try
         {
             while (filled < answer.Length && (filled == 0 || !Matches.IsMatch(text))
@@ -175,6 +180,10 @@ internal record Probe : JsonSection
         catch (OperationCanceledException) when (filled > 0)
         {
             // The node has answered, and keeps the connection open.
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(answer);
         }
 
         return (text, null);
