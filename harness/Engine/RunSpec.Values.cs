@@ -14,7 +14,7 @@ public sealed partial record RunSpec
     /// <summary>A derived value stands behind the one that it hides.</summary>
     internal IReadOnlyList<FlagValue> Values { get; private init; } = [];
 
-    /// <summary>Lists of a lower source that a higher one replaced; one line each.</summary>
+    /// <summary>What the user should know of how the options were read; one line each.</summary>
     internal IReadOnlyList<string> Notes { get; private init; } = [];
 
     /// <summary>The same without what was worked out.</summary>
@@ -107,6 +107,12 @@ public sealed partial record RunSpec
             new FlagValue(flag, value!, new Origin(OriginKind.Derived)),
         ],
     };
+
+    /// <summary>This spec with written faults in place of all options that schedule faults.</summary>
+    internal RunSpec WithFaults(IReadOnlyList<string> faults) =>
+        Without(Flags.Schedule).With(Flags.Fault, faults.Count > 0 ? faults : null);
+
+    internal RunSpec WithNotes(IReadOnlyList<string> notes) => this with { Notes = notes };
 
     internal RunSpec Without(params Flag[] flags) =>
         Where(value => !flags.Any(f => f.Name == value.Flag.Name));

@@ -16,15 +16,14 @@ public static class Runner
     /// A test looks for wrong answers, often beside other tests: it is short and light, and a late load does
     /// not void it at once. Lag counts in every latency all the same.
     /// </summary>
-    private static readonly RunSpec Defaults = new RunOptions
-    {
-        Workload = "a",
-        Records = 1000,
-        RatePerSecond = 200,
-        DurationNanos = 10_000_000_000,
-        WarmupNanos = 1_000_000_000,
-        MaxLagNanos = 2_000_000_000,
-    }.Spec.AsDefaults();
+    private static readonly RunSpec Defaults = RunSpec.Empty
+        .With(Flags.Workload, "a")
+        .With(Flags.Records, 1000)
+        .With(Flags.Rate, 200)
+        .With(Flags.Duration, 10_000_000_000)
+        .With(Flags.Warmup, 1_000_000_000)
+        .With(Flags.MaxLag, 2_000_000_000)
+        .AsDefaults();
 
     /// <summary>Starts the nodes, drives the load, injects the faults, and checks the history.</summary>
     /// <param name="spec">The run.</param>

@@ -43,7 +43,7 @@ internal static class DoctorCommand
             Diagnosis[] findings = spec.Get(Flags.Cluster) == ClusterKind.Kubernetes ?
             [
                 Writable(root),
-                .. (await KubeChecks.FindAsync(new RunOptions { Spec = spec }.Kube, cancel).ConfigureAwait(false))
+                .. (await KubeChecks.FindAsync(RunOptions.Unchecked(spec).Kube, cancel).ConfigureAwait(false))
                     .Select(found => new Diagnosis(
                         found.IsOk ? Severity.Ok : found.IsFatal ? Severity.Fail : Severity.Warn, found.Text)),
             ]

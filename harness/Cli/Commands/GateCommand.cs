@@ -25,7 +25,7 @@ internal static class GateCommand
             Flags.Kill, Flags.Seed, Flags.Results,
         ];
         command.With(GateFlags.All.Select(flag => flag with { Section = "Gate" }))
-            .With(ofRuns.Select(flag => flag with { Section = "Runs" }), GateOptions.TypicalRun.Spec)
+            .With(ofRuns.Select(flag => flag with { Section = "Runs" }), GateOptions.Defaults)
             .With([.. Flags.In(Flags.OfThresholds, Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File])
             .With(Init(context));
         return command.Does(context, (spec, parse, cancel) =>

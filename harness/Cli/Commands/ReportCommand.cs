@@ -26,7 +26,7 @@ internal static class ReportCommand
                 if (spec.Values.Count > 0)
                 {
                     OutputOptions.Check(spec);
-                    Print(RunData.Load(run.FullPath), new RunOptions { Spec = spec }, context);
+                    Print(RunData.Load(run.FullPath), RunOptions.Unchecked(spec), context);
                     return ExitCodes.Ok;
                 }
 

@@ -21,8 +21,8 @@ internal static class RerunCommand
             OptionsAsOf = "run",
         };
         return Does(command.With(Flags.All), context, (_, run, differences, cancel) => RunCommand.MakeAsync(
-            differences is null ? run : run with { Notes = [differences, .. run.Notes] }, context, null,
-            cancel));
+            differences is null ? run : run.With(run.Spec.WithNotes([differences, .. run.Notes])),
+            context, null, cancel));
     }
 
     /// <summary>

@@ -37,5 +37,5 @@ internal static class RunCommand
     public static Task<int> MakeAsync(
         RunOptions run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
         run, () => DryRun.ShowAsync(run, context, cancel),
-        view => context.Run(run with { Argv = context.Argv }, view, cancel), note);
+        view => context.Run(run.With(run.Context with { Argv = context.Argv }), view, cancel), note);
 }

@@ -22,7 +22,7 @@ internal static class WorkloadCommand
         dump.With([Flags.Workload, Flags.Properties]).With(count, seed).Does((parse, cancel) =>
         {
             var (spec, warnings) = WorkloadChoice.Resolve(
-                new RunOptions { Spec = OptionSources.Read(parse, context) }, context.DirectoryPath);
+                RunOptions.Unchecked(OptionSources.Read(parse, context)), context.DirectoryPath);
             foreach (var warning in warnings)
             {
                 context.Error.WriteLine("warning: " + warning);

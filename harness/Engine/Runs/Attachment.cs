@@ -61,9 +61,9 @@ internal static class Attachment
         UsageException.ThrowIf(spec.Find(Flags.Code) is { } code && code.DataElements != elements,
             $"--code: k = {spec.Get(Flags.Code).DataElements}: the cluster says {elements}; leave "
             + "the option out", Flags.Code);
-        return options with
+        var reported = options.Cluster with
         {
-            Strategy = strategy,
+            System = strategy == options.Strategy ? options.System : system,
             Nodes = options.AttachTo.Count,
             Founders = founders,
             DataElements = isCoded ? elements : options.DataElements,
@@ -72,6 +72,7 @@ internal static class Attachment
             NodeBuild = build,
             AttachTo = InNodeOrder(options.AttachTo, statuses),
         };
+        return options.With(options.Context with { RunningCluster = reported });
     }
 
     /// <summary>
@@ -100,7 +101,8 @@ internal static class Attachment
             }
         }
 
-        return options with { Level = options.Spec.Find(Flags.Level) };
+        var typed = options.Cluster with { Level = options.Spec.Find(Flags.Level) };
+        return options.With(options.Context with { RunningCluster = typed });
     }
 
     private static async Task<NodeStatus> AskAsync(

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
@@ -13,77 +12,68 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// A run as the engine reads it: its <see cref="RunSpec"/>, checked and with defaults, in base units.
-/// <see cref="Flags"/> says what each option means. Setting one changes the spec, so a run that was made
-/// from another can be made again alone.
+/// A resolved run: its <see cref="RunSpec"/> with defaults, in base units. <see cref="Flags"/> says what each option
+/// means, and <see cref="RunResolver"/> checks what a user gave. It is read-only. Every value follows from the spec
+/// and the context, so a run that was made from another by <see cref="With(RunSpec)"/> can be made again alone.
 /// </summary>
-internal sealed record RunOptions
+internal sealed class RunOptions(RunSpec spec, RunContext context)
 {
     public const int MaxGenerators = 100;
 
-    private readonly IReadOnlyList<string>? _argv;
-    private RunSpec _spec = RunSpec.Empty;
+    public RunSpec Spec { get; } = spec;
 
-    public RunSpec Spec { get => _spec; init => _spec = value; }
+    public RunContext Context { get; } = context;
+
+    public ResolvedCluster Cluster { get; } = context.RunningCluster ?? ResolvedCluster.Of(spec);
 
     /// <summary>The command line; of a run that another command made, <see cref="Arguments"/>.</summary>
-    public IReadOnlyList<string> Argv { get => _argv ?? Arguments; init => _argv = value; }
+    public IReadOnlyList<string> Argv => Context.Argv ?? Arguments;
 
     /// <summary>The arguments that make the run again, whatever file or variable says then.</summary>
-    public IReadOnlyList<string> Arguments => _argv is ["run", ..] && Spec.Places.Count == 0 ? _argv
-        : ["run", .. (SeedGiven ? Spec.With(Flags.Seed, Seed) : Spec).OfRun.Arguments];
+    public IReadOnlyList<string> Arguments =>
+        Context.Argv is ["run", ..] argv && Spec.Places.Count == 0 ? argv : ["run", .. Spec.OfRun.Arguments];
 
     /// <summary>Environment variables that say options: the spec holds what they say.</summary>
-    public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
+    public IReadOnlyCollection<string> OptionVariables => Context.OptionVariables;
 
     /// <summary>What the user should know of how the options were read; one line each.</summary>
-    public IReadOnlyList<string> Notes { get; init; } = [];
+    public IReadOnlyList<string> Notes => Spec.Notes;
 
-    // The cluster. One that runs already says these itself, see Attachment.
+    // The cluster.
+
+    public SystemDescription System => Cluster.System;
 
     /// <summary>Name of the system under test.</summary>
-    public string Strategy { get; init; } = KnownSystems.Default.Name;
+    public string Strategy => System.Name;
 
-    /// <summary>The description, as where a file gives it; null: the one known by the name.</summary>
-    public SystemDescription? Described { get; init; }
+    public SystemSettings Settings => Cluster.Settings;
 
-    public SystemSettings Settings { get; init; } = SystemSettings.None;
+    public int Nodes => Cluster.Nodes;
 
-    public int Nodes { get; init; } = 5;
+    public int DataElements => Cluster.DataElements;
 
-    /// <summary>k of an erasure code.</summary>
-    public int DataElements { get; init; } = 3;
+    public Durability? Level => Cluster.Level;
 
-    /// <summary>Null: an attached store does not say.</summary>
-    public Durability? Level { get; init; } = Durability.Memory;
-
-    public ClusterKind Kind { get => Spec.Get(Flags.Cluster); init => Set(Flags.Cluster, value); }
+    public ClusterKind Kind => Spec.Get(Flags.Cluster);
 
     /// <summary>What runs the nodes where <see cref="Kind"/> is Docker or Kubernetes.</summary>
-    public IPlatform? Platform { get; init; }
+    public IPlatform? Platform { get; } = context.Platforms(spec.Get(Flags.Cluster));
 
-    /// <summary>host:port of the nodes to attach to, in node order; empty otherwise.</summary>
-    public IReadOnlyList<string> AttachTo { get; init; } = [];
+    public IReadOnlyList<string> AttachTo => Cluster.AttachTo;
 
-    /// <summary>How many nodes founded the cluster to attach to, as they say; 0: all.</summary>
-    public int Founders { get; init; }
+    public int Founders => Cluster.Founders;
 
-    /// <summary>Build of the node program as the nodes say it; null: known from the program itself.</summary>
-    public string? NodeBuild { get; init; }
+    public string? NodeBuild => Cluster.NodeBuild;
 
     /// <summary>
     /// Of a built-in store; null: the one next to the harness. Others: <see cref="System"/>.
     /// </summary>
-    public string? NodeProgram
-    {
-        get => System.UsesBundledNode ? Spec.Get(Flags.NodeProgram) : null;
-        init => Set(Flags.NodeProgram, value);
-    }
+    public string? NodeProgram => System.UsesBundledNode ? Spec.Get(Flags.NodeProgram) : null;
 
     /// <summary>0 lets the operating system choose.</summary>
     public int BasePort => Spec.Get(Flags.BasePort);
 
-    public bool Tls { get => Spec.Get(Flags.Tls); init => Set(Flags.Tls, value); }
+    public bool Tls => Spec.Get(Flags.Tls);
 
     public string? Certificates => Spec.Get(Flags.Certificates);
 
@@ -107,135 +97,110 @@ internal sealed record RunOptions
 
     // The load.
 
-    public string Workload { get => Spec.Get(Flags.Workload); init => Set(Flags.Workload, value); }
+    public string Workload => Spec.Get(Flags.Workload);
 
-    public IReadOnlyDictionary<string, string> Properties
-    {
-        get => Spec.Get(Flags.Properties);
-        init => Set(Flags.Properties, value);
-    }
+    public IReadOnlyDictionary<string, string> Properties => Spec.Get(Flags.Properties);
 
     /// <summary>Null: see <see cref="WorkloadChoice"/>, as for <see cref="ValueBytes"/>.</summary>
-    public long? Records { get => Spec.Find(Flags.Records); init => _spec = Spec.With(Flags.Records, value); }
+    public long? Records => Spec.Find(Flags.Records);
 
     public int? ValueBytes => (int?)Spec.Find(Flags.ValueSize);
 
     /// <summary>Null: closed loop.</summary>
-    public double? RatePerSecond
-    {
-        get => Spec.Get(Flags.Rate) is var rate && double.IsFinite(rate) ? rate : null;
-        init => Set(Flags.Rate, value ?? double.PositiveInfinity);
-    }
+    public double? RatePerSecond => double.IsFinite(Spec.Get(Flags.Rate)) ? Spec.Get(Flags.Rate) : null;
 
     public string Arrival => Spec.Get(Flags.Arrival);
 
-    public int Clients { get => Spec.Get(Flags.Clients); init => Set(Flags.Clients, value); }
+    public int Clients => Spec.Get(Flags.Clients);
 
-    public int Connections { get => Spec.Get(Flags.Connections); init => Set(Flags.Connections, value); }
+    public int Connections => Spec.Get(Flags.Connections);
 
-    public bool PinsClients { get => Spec.Get(Flags.PinClients); init => Set(Flags.PinClients, value); }
+    public bool PinsClients => Spec.Get(Flags.PinClients);
 
     /// <summary>0: the load comes from the harness itself.</summary>
-    public int Generators { get => Spec.Get(Flags.Generators); init => Set(Flags.Generators, value); }
+    public int Generators => Spec.Get(Flags.Generators);
 
-    public long DurationNanos { get => Spec.Get(Flags.Duration); init => Set(Flags.Duration, value); }
+    public long DurationNanos => Spec.Get(Flags.Duration);
 
     /// <summary>Operations after which the measured time ends early; null: it does not.</summary>
-    public long? OperationCount { get; init; }
+    public long? OperationCount => Spec.Find(RunLength.OperationCount);
 
-    public long WarmupNanos { get => Spec.Get(Flags.Warmup); init => Set(Flags.Warmup, value); }
+    public long WarmupNanos => Spec.Get(Flags.Warmup);
 
-    /// <summary>How long the cluster is left alone after the measured time, before the final read.</summary>
-    public long QuietNanos { get; init; } = 1_000_000_000;
+    public long QuietNanos => Context.QuietNanos;
 
-    public long TimeoutNanos { get => Spec.Get(Flags.Timeout); init => Set(Flags.Timeout, value); }
+    public long TimeoutNanos => Spec.Get(Flags.Timeout);
 
-    public long MaxLagNanos { get => Spec.Get(Flags.MaxLag); init => Set(Flags.MaxLag, value); }
+    public long MaxLagNanos => Spec.Get(Flags.MaxLag);
 
-    public ulong Seed { get; init; }
+    public ulong Seed => Spec.Find(Flags.Seed) ?? Context.Seed;
 
     public bool SeedGiven => Spec.Has(Flags.Seed);
 
     // Faults.
 
-    public FaultRequest Faults
+    public FaultRequest Faults => new()
     {
-        get => new()
-        {
-            Kill = Spec.Get(Flags.Kill),
-            KillRole = Spec.Get(Flags.KillRole),
-            KillAtNanos = Spec.Find(Flags.KillAt),
-            RestartAtNanos = Spec.Find(Flags.RestartAt),
-            NoRestart = Spec.Get(Flags.NoRestart),
-            Pause = Spec.Get(Flags.Pause),
-            PauseAtNanos = Spec.Find(Flags.PauseAt),
-            ResumeAtNanos = Spec.Find(Flags.ResumeAt),
-            Faults = Spec.Get(Flags.Fault),
-        };
-        init => _spec = Spec.Without(Flags.Schedule)
-            .With(Flags.Kill, value.Kill > 0 ? value.Kill : null)
-            .With(Flags.KillRole, value.KillRole == Flags.KillRole.Default ? null : value.KillRole)
-            .With(Flags.KillAt, value.KillAtNanos).With(Flags.RestartAt, value.RestartAtNanos)
-            .With(Flags.NoRestart, value.NoRestart ? true : null)
-            .With(Flags.Pause, value.Pause > 0 ? value.Pause : null)
-            .With(Flags.PauseAt, value.PauseAtNanos).With(Flags.ResumeAt, value.ResumeAtNanos)
-            .With(Flags.Fault, value.Faults.Count > 0 ? value.Faults : null);
-    }
+        Kill = Spec.Get(Flags.Kill),
+        KillRole = Spec.Get(Flags.KillRole),
+        KillAtNanos = Spec.Find(Flags.KillAt),
+        RestartAtNanos = Spec.Find(Flags.RestartAt),
+        NoRestart = Spec.Get(Flags.NoRestart),
+        Pause = Spec.Get(Flags.Pause),
+        PauseAtNanos = Spec.Find(Flags.PauseAt),
+        ResumeAtNanos = Spec.Find(Flags.ResumeAt),
+        Faults = Spec.Get(Flags.Fault),
+    };
 
-    public bool AllowOutage { get => Spec.Get(Flags.AllowOutage); init => Set(Flags.AllowOutage, value); }
+    public bool AllowOutage => Spec.Get(Flags.AllowOutage);
 
-    public string? UpgradeTo { get => Spec.Get(Flags.UpgradeTo); init => Set(Flags.UpgradeTo, value); }
+    public string? UpgradeTo => Spec.Get(Flags.UpgradeTo);
 
     /// <summary>When the upgrade begins, from the start of the measured time; null: never.</summary>
     public long? UpgradeAtNanos => UpgradeTo is null ? null : DurationNanos / 6;
 
     /// <summary>Test-only: nodes that answer wrongly.</summary>
-    public IReadOnlyList<int> LyingNodes { get; init; } = [];
+    public IReadOnlyList<int> LyingNodes => Spec.Get(Flags.LyingNode) switch
+    {
+        "all" => [.. Enumerable.Range(0, Nodes)],
+        { } text when FaultText.TryTarget(text, out var target) && target.Kind == TargetKind.Node => [target.Index],
+        _ => [],
+    };
 
     /// <summary>Test-only: name of a bug planted in the nodes and the client.</summary>
     public string? Plant => Spec.Get(Flags.Plant);
 
-    /// <summary>Test-only: further arguments of the nodes.</summary>
-    public IReadOnlyList<string> TestArguments { get; init; } = [];
+    public IReadOnlyList<string> TestArguments => Context.TestArguments;
 
     // Results.
 
-    public string ResultsRoot { get; init; } = "";
+    public string ResultsRoot => Spec.Get(Flags.Results) ?? Context.ResultsRoot;
 
-    /// <summary>What a comparison or gate makes the run for.</summary>
-    public RoundKind Round { get; init; }
+    public RoundKind Round => Context.Round;
 
-    /// <summary>The clock on which the run takes turns with others; null: it has the machine to itself.</summary>
-    public SliceClock? Slices { get; init; }
+    public SliceClock? Slices => Context.Slices;
 
     public IReadOnlyList<string> Labels => Spec.Get(Flags.Label);
 
     /// <summary>False leaves the page and the charts out.</summary>
-    public bool Report { get => field && !Spec.Get(Flags.NoReport); init; } = true;
+    public bool Report => !Spec.Get(Flags.NoReport);
 
-    public bool FailFast { get => Spec.Get(Flags.FailFast); init => Set(Flags.FailFast, value); }
+    public bool FailFast => Spec.Get(Flags.FailFast);
 
     public bool CleansUp => Spec.Get(Flags.CleanUp);
 
-    /// <summary>Asks for the memory, and for the free space of a directory.</summary>
-    public Func<string, MachineRoom> RoomOf { get; init; } = MachineRoom.Now;
+    public Func<string, MachineRoom> RoomOf => Context.RoomOf;
 
     public Promises Promises => Spec.Get(Flags.Promises) ?? System.Facts.Promises;
 
-    public Thresholds Thresholds
+    public Thresholds Thresholds => new()
     {
-        get => new()
-        {
-            MaxReadP99Nanos = Spec.Find(Flags.MaxReadP99),
-            MaxWriteP99Nanos = Spec.Find(Flags.MaxWriteP99),
-            MinGoodput = Spec.Find(Flags.MinGoodput),
-            Limits = Spec.Get(Flags.Threshold),
-            LimitsFile = Spec.Get(Flags.ThresholdFiles) is [var file] ? file : null,
-        };
-        init => _spec = Spec.Without(Flags.ThresholdFiles)
-            .With(Flags.MaxReadP99, value.MaxReadP99Nanos).With(Flags.MaxWriteP99, value.MaxWriteP99Nanos)
-            .With(Flags.MinGoodput, value.MinGoodput).With(Flags.Threshold, value.Limits);
-    }
+        MaxReadP99Nanos = Spec.Find(Flags.MaxReadP99),
+        MaxWriteP99Nanos = Spec.Find(Flags.MaxWriteP99),
+        MinGoodput = Spec.Find(Flags.MinGoodput),
+        Limits = Spec.Get(Flags.Threshold),
+        LimitsFile = Spec.Get(Flags.ThresholdFiles) is [var file] ? file : null,
+    };
 
     public bool Quiet => Spec.Get(Flags.Quiet);
 
@@ -245,9 +210,6 @@ internal sealed record RunOptions
         : Spec.Get(Flags.Markdown) ? SummaryForm.Markdown : SummaryForm.Text;
 
     public string? JUnitPath => Spec.Get(Flags.JUnit);
-
-    public SystemDescription System =>
-        Described is { } own && own.Name == Strategy ? own : KnownSystems.Of(Strategy);
 
     /// <summary>The cluster as the system needs to know it.</summary>
     public ClusterLayout Layout => new(Nodes, DataElements, Settings);
@@ -277,6 +239,27 @@ internal sealed record RunOptions
         AllowOutage = AllowOutage,
         ClusterName = ClusterName,
     };
+
+    /// <summary>For callers that read some options of a spec, and make no run.</summary>
+    public static RunOptions Unchecked(RunSpec spec) => new(spec, RunContext.None);
+
+    /// <summary>
+    /// Resolves a changed spec in this run's context. Derived values stay in the spec, and the rules of
+    /// <see cref="RunRules"/> are not applied again: they are for what a user gives.
+    /// </summary>
+    public RunOptions With(RunSpec changed) => new(changed, Context);
+
+    public RunOptions With(RunContext changed) => new(Spec, changed);
+
+    /// <summary>A seed that the user gave is replaced in the spec, so that the arguments name the new one.</summary>
+    public RunOptions WithSeed(ulong seed) =>
+        SeedGiven ? With(Spec.With(Flags.Seed, seed)) : With(Context with { Seed = seed });
+
+    /// <summary>This run as a part of a series, kept in a directory that its arguments do not name.</summary>
+    public RunOptions KeptIn(string directory) => With(Spec.Derive(Flags.Results, directory));
+
+    /// <summary>This run without page and charts; its arguments stay as they are.</summary>
+    public RunOptions WithoutReport() => With(Spec.Derive(Flags.NoReport, true));
 
     /// <summary>
     /// The schedule of faults for these options; throws <see cref="FaultPlanException"/> with one line that
@@ -311,50 +294,4 @@ internal sealed record RunOptions
         LogDirectory = "",
         DataDirectory = "",
     };
-
-    /// <summary>Only for init accessors.</summary>
-    private void Set<T>(Flag<T> flag, T? value) => _spec = _spec.With(flag, value, null);
-}
-
-/// <summary>Limits a run must keep; null is no limit. A missed one makes the exit code 1.</summary>
-internal sealed record Thresholds
-{
-    /// <summary>Highest p99 latency of reads over the measured time.</summary>
-    public long? MaxReadP99Nanos { get; init; }
-
-    /// <summary>Highest p99 latency of writes over the measured time.</summary>
-    public long? MaxWriteP99Nanos { get; init; }
-
-    /// <summary>Lowest goodput (ok per second) over the measured time.</summary>
-    public double? MinGoodput { get; init; }
-
-    public IReadOnlyList<Threshold> Limits { get; init; } = [];
-
-    /// <summary>The file that some of them came from; null: none.</summary>
-    public string? LimitsFile { get; init; }
-
-    public bool IsEmpty => All.Count == 0;
-
-    /// <summary>
-    /// All limits; the three above are short for expressions, but kept where there are no such operations.
-    /// </summary>
-    public IReadOnlyList<Threshold> All =>
-    [
-        .. Short("reads.p99", "<=", MaxReadP99Nanos / 1e3, MaxReadP99Nanos),
-        .. Short("writes.p99", "<=", MaxWriteP99Nanos / 1e3, MaxWriteP99Nanos),
-        .. Short("goodput", ">=", MinGoodput, null),
-        .. Limits,
-    ];
-
-    private static IEnumerable<Threshold> Short(string metric, string comparison, double? bound, long? nanos)
-    {
-        if (bound is not { } value)
-        {
-            return [];
-        }
-
-        var shown = nanos is { } time
-            ? DurationText.Format(time) : value.ToString(CultureInfo.InvariantCulture);
-        return [Threshold.Of(metric, comparison, value, shown) with { MayLack = true }];
-    }
 }

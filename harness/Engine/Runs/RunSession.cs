@@ -107,7 +107,9 @@ internal sealed class RunSession(
         if (await options.System.IdentifyAsync(cluster.Addresses, facts.GetValueOrDefault("version"), cancel)
             .ConfigureAwait(false) is var (system, version))
         {
-            (options, facts["store"]) = (options with { Described = system }, version);
+            var identified = options.Cluster with { System = system };
+            options = options.With(options.Context with { RunningCluster = identified });
+            facts["store"] = version;
         }
 
         directory.Write(manifest with

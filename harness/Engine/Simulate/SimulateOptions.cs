@@ -111,7 +111,7 @@ internal sealed class SimulateOptions
     {
         Strategy = system.Simulated!.Value,
         Seed = seed,
-        Plan = Chaos is { } level ? Random(level, new RunOptions { Strategy = system.Name, Seed = seed }) : _plan,
+        Plan = Chaos is { } level ? Random(level, system, seed) : _plan,
         KeepFaults = _spec.Get(Keep),
         Clients = _spec.Find(Clients),
         Operations = _spec.Find(Operations),
@@ -126,8 +126,9 @@ internal sealed class SimulateOptions
             .Arguments.Select(ShellWord.Quote));
 
     /// <summary>The same on any machine, whatever programs it lacks.</summary>
-    private static FaultPlan Random(ChaosLevel level, RunOptions run)
+    private static FaultPlan Random(ChaosLevel level, SystemDescription system, ulong seed)
     {
+        var run = new RunOptions(RunSpec.Empty.With(Flags.Strategy, system), RunContext.None with { Seed = seed });
         var limits = run.FaultLimits with
         {
             WhyNot = kind => FaultSupport.WhyNot(kind, run.System, run.Kind, run.Level),

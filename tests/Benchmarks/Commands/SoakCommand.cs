@@ -2,8 +2,10 @@ using System.ComponentModel;
 using System.Diagnostics;
 using Testbed.Benchmarks.Support;
 using Testbed.Checker;
+using Testbed.Harness;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Workloads;
 
@@ -16,7 +18,8 @@ internal static class SoakCommand
     public static void Run(
         TextWriter output, string workload, int operations, string? baseline, CancellationToken cancel)
     {
-        var spec = WorkloadChoice.Resolve(new RunOptions { Workload = workload }, Environment.CurrentDirectory).Spec;
+        var run = RunOptions.Unchecked(RunSpec.Empty.With(Flags.Workload, workload));
+        var spec = WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec;
         var table = new MetricTable(1, "program", "seconds", "CPU s", "CPU ns/operation", "peak MB");
         CheckerCommand.WithFile(Draw(spec, operations, cancel), path =>
         {

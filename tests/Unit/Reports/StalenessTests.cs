@@ -1,5 +1,6 @@
 using Testbed.Checker;
 using Testbed.Harness;
+using Testbed.Harness.Runs;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -61,7 +62,7 @@ public sealed class StalenessTests
     {
         var spec = new RunSpec(StoreSpec.Named("raft")) { Promises = ["converges", "staleness<=1s"] };
         Assert.Equal(["staleness <= 1s", "converges"], spec.Promises);
-        Assert.Equal(Second, new Testbed.Harness.Runs.RunOptions { Spec = spec }.Promises.MaxStalenessNanos);
+        Assert.Equal(Second, RunOptions.Unchecked(spec).Promises.MaxStalenessNanos);
         Assert.Throws<UsageException>(() => spec with { Promises = ["causal"] });
     }
 

@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Runs.Planning;
@@ -9,14 +10,14 @@ internal static class Abilities
     /// <summary>Faults count even where the cluster does not tolerate them: an outage can be allowed.</summary>
     public static IEnumerable<(FaultKind Kind, string? WhyNot)> Faults(RunOptions run) =>
         FaultKinds.All.Select(kind => (kind, FaultSupport.WhyNot(kind, run) ?? WhyNot(() =>
-            (run with { AllowOutage = true, Faults = new() { Faults = [$"{kind}:any@0s"] } }).CompilePlan())));
+            run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompilePlan())));
 
     /// <param name="failed">Operations that were tried on the store, and did not work.</param>
     public static IEnumerable<(string Name, string? WhyNot)> Workloads(
         RunOptions run, params IReadOnlyList<OperationType> failed) =>
         WorkloadChoice.Names.Select(name => (name, WhyNot(() =>
         {
-            var with = run with { Workload = name };
+            var with = run.With(run.Spec.With(Flags.Workload, name));
             var workload = WorkloadChoice.Resolve(with, Environment.CurrentDirectory).Spec;
             RunRules.CheckLoad(with, workload);
             var needed = failed.Where(type => workload.Weights[(int)type] > 0).Select(OperationNames.Of).ToList();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -66,7 +67,7 @@ internal sealed record PreparedRun(
         {
             ["operationcount"] = count.ToString(CultureInfo.InvariantCulture),
         };
-        return options with { Properties = properties };
+        return options.With(options.Spec.With(Flags.Properties, properties));
     }
 
     private IEnumerable<string> Words()

@@ -21,11 +21,8 @@ internal static class RandomFaults
         UsageException.ThrowIf(options.UpgradeTo is not null,
             "--upgrade-to ends every node once; leave --chaos out", Flags.UpgradeTo, Flags.Chaos);
         var faults = Draw(level, options, options.FaultLimits);
-        return options with
-        {
-            Spec = options.Spec.Derive(Flags.Fault, faults),
-            Notes = [.. options.Notes, $"--chaos {level}: {faults.Count} random faults from seed {options.Seed}"],
-        };
+        var note = $"--chaos {level}: {faults.Count} random faults from seed {options.Seed}";
+        return options.With(options.Spec.Derive(Flags.Fault, faults).WithNotes([.. options.Notes, note]));
     }
 
     /// <summary>As somebody would write them; what may come is what nobody would be refused.</summary>

@@ -13,6 +13,10 @@ namespace Testbed.Harness.Runs.Planning;
 /// </summary>
 internal static class RunLength
 {
+    /// <summary>No option that a user can give: it is only ever derived, from the workload.</summary>
+    public static readonly Flag<long> OperationCount =
+        new("operationcount", Forms.Count(1, long.MaxValue), "Operations after which the measured time ends.");
+
     /// <summary>
     /// The options with both ends, and a note for whoever did not expect them. At a fixed rate the time is no
     /// longer than the operations take, so that faults are planned within it.
@@ -60,7 +64,12 @@ internal static class RunLength
         }
 
         var spec = nanos == options.DurationNanos ? options.Spec : options.Spec.Derive(Flags.Duration, nanos);
-        return options with { Spec = spec, OperationCount = count, Notes = notes };
+        if (count is { } limit)
+        {
+            spec = spec.Derive(OperationCount, limit);
+        }
+
+        return options.With(spec.WithNotes(notes));
     }
 
     private static string Overruled(string property, long value, long nanos) =>

@@ -1,27 +1,8 @@
 using Testbed.Faults;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs.Specs;
-using Testbed.Harness.Systems;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
-
-/// <summary>What a run takes from its caller, not from its spec.</summary>
-/// <param name="DirectoryPath">Where relative paths begin.</param>
-/// <param name="ResultsRoot">Where runs are kept unless the spec says so.</param>
-/// <param name="Seed">The seed unless the spec has one.</param>
-internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulong Seed)
-{
-    /// <summary>What <c>TESTBED_NODE_PROGRAM</c> says; it is for the built-in stores alone.</summary>
-    public string? NodeProgram { get; init; }
-
-    public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
-
-    public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
-
-    /// <summary>Small enough to be exact in every JSON reader.</summary>
-    public static ulong RandomSeed() => (ulong)Random.Shared.NextInt64(1L << 48);
-}
 
 /// <summary>
 /// Turns a spec into a run: works out what it leaves open, and applies <see cref="RunRules"/>.
@@ -55,12 +36,12 @@ internal static class RunResolver
         if (!spec.IsSaid(Flags.Records) && WorkloadFile.Shipped(run.Workload) is null)
         {
             // The file's own number comes before a command's default.
-            run = run with { Records = null };
+            run = run.With(run.Spec.Without(Flags.Records));
         }
 
         var workload = Blaming(
             run, each => WorkloadChoice.Resolve(each, context.DirectoryPath).Spec, Flags.In(Flags.OfWorkload));
-        run = RunLength.Resolve(run with { Spec = WithDefaults(run, workload) }, workload);
+        run = RunLength.Resolve(run.With(WithDefaults(run, workload)), workload);
         RunRules.CheckLoad(run, workload);
         if (RandomFaults.LevelOf(spec.Get(Flags.Chaos)) is { } level)
         {
@@ -71,20 +52,20 @@ internal static class RunResolver
         var refusal = plan.Faults.Select(fault => FaultSupport.WhyNot(fault, run)).OfType<string>().FirstOrDefault();
         UsageException.ThrowIf(refusal is not null, $"--fault: {refusal}", Flags.Fault);
         RunRules.CheckThresholds(run, workload, plan);
-        var fillsDisk = run.NodeDiskBytes is null && plan.Faults.Any(f => f.Kind == FaultKinds.DiskFull);
-        return run with
+        if (run.NodeDiskBytes is null && plan.Faults.Any(fault => fault.Kind == FaultKinds.DiskFull))
         {
-            Spec = fillsDisk ? run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes) : run.Spec,
-            LyingNodes = Lying(spec.Get(Flags.LyingNode), run.Nodes),
-        };
+            run = run.With(run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes));
+        }
+
+        RunRules.CheckLyingNode(run);
+        return run;
     }
 
     /// <summary>Only what it takes to start the cluster; throws likewise.</summary>
     public static RunOptions ResolveCluster(RunSpec spec, RunContext context)
     {
-        var (system, kind) = (spec.Get(Flags.Strategy), spec.Get(Flags.Cluster));
-        var (named, code, level) = (spec.Get(Flags.Nodes), spec.Find(Flags.Code), spec.Find(Flags.Level));
-        var nodes = named?.Count ?? code?.Nodes ?? system.DefaultNodes;
+        var system = spec.Get(Flags.Strategy);
+        var kind = spec.Get(Flags.Cluster);
 
         // Variables are set for many commands at once: those for another kind of cluster are passed over.
         Flag[] others =
@@ -104,23 +85,7 @@ internal static class RunResolver
                 .Derive(Flags.NodeProgram, Path.GetFullPath(program, context.DirectoryPath));
         }
 
-        var run = new RunOptions
-        {
-            Spec = spec,
-            OptionVariables = context.OptionVariables,
-            Notes = spec.Notes,
-            Strategy = system.Name,
-            Described = system.WithProgram(spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom)),
-            Nodes = nodes,
-            DataElements = code?.DataElements ?? Math.Max(1, nodes - ((nodes - 1) / 2)),
-            Settings = Flags.OfStores.Aggregate(SystemSettings.None,
-                (settings, own) => settings.With(own.Option, (string?)spec.Boxed(own.Flag))),
-            Level = level ?? system.DefaultDurability,
-            Platform = context.Platforms(kind),
-            AttachTo = named?.Addresses ?? [],
-            Seed = spec.Find(Flags.Seed) ?? context.Seed,
-            ResultsRoot = spec.Get(Flags.Results) ?? context.ResultsRoot,
-        };
+        var run = new RunOptions(spec, context);
         RunRules.CheckCluster(run);
         return run;
     }
@@ -164,7 +129,7 @@ internal static class RunResolver
         {
             try
             {
-                _ = check(run with { Spec = run.Spec.Without(flag) });
+                _ = check(run.With(run.Spec.Without(flag)));
                 return true;
             }
             catch (Exception e) when (e is FaultPlanException or UsageException)
@@ -173,10 +138,4 @@ internal static class RunResolver
             }
         }
     }
-
-    private static IReadOnlyList<int> Lying(string? text, int nodes) => text is null ? []
-        : text == "all" ? [.. Enumerable.Range(0, nodes)]
-        : FaultText.TryTarget(text, out var target) && target.Kind == TargetKind.Node && target.Index < nodes
-            ? [target.Index]
-            : throw new UsageException($"--test-lying-node: '{text}' is not a node number or all");
 }

@@ -199,6 +199,13 @@ internal static class RunRules
         }
     }
 
+    public static void CheckLyingNode(RunOptions run)
+    {
+        var text = run.Spec.Get(Flags.LyingNode);
+        var namesNodes = run.LyingNodes.Count > 0 && run.LyingNodes.All(node => node < run.Nodes);
+        ThrowIf(text is not null && !namesNodes, $"--test-lying-node: '{text}' is not a node number or all");
+    }
+
     /// <summary>
     /// Refuses thresholds on what the run cannot have. The three short ones are held against any run.
     /// </summary>

@@ -164,8 +164,8 @@ internal sealed class EarlierRun
             .. WorkloadChoice.Shorthands.Where(each => all.Has(each.Flag)).Select(each => each.Property),
         ];
         var kept = before.Where(p => said.Contains(p.Key)).ToDictionary();
-        var now = WorkloadChoice.Resolve(new RunOptions { Workload = file, Properties = kept }, _directory)
-            .Spec.Properties;
+        var workload = RunSpec.Empty.With(Flags.Workload, file).With(Flags.Properties, kept);
+        var now = WorkloadChoice.Resolve(RunOptions.Unchecked(workload), _directory).Spec.Properties;
         var changed = now
             .Where(p => !said.Contains(p.Key) && before.GetValueOrDefault(p.Key, p.Value) != p.Value
                 && (p.Key != "operationcount" || Recorded("operation_count") is not null))

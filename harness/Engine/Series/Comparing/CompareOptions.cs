@@ -75,11 +75,7 @@ internal sealed record CompareOptions
             {
                 Baseline = baseline,
                 Candidate = candidate,
-                Run = new RunOptions
-                {
-                    Spec = ThresholdFile.Load(spec.Without(Flags.ValueSize), context.DirectoryPath),
-                    ResultsRoot = spec.Get(Flags.Results) ?? context.ResultsRoot,
-                },
+                Run = new RunOptions(ThresholdFile.Load(spec.Without(Flags.ValueSize), context.DirectoryPath), context),
             };
     }
 

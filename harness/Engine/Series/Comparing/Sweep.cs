@@ -1,4 +1,3 @@
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -19,12 +18,11 @@ internal static class Sweep
     private const long MaxRecords = 300_000;
     private const double BytesPerSecond = 32 << 20;
 
-    public static RunSpec DefaultsOf(long valueBytes) => new RunOptions
-    {
-        Workload = "a",
-        DurationNanos = 10_000_000_000,
-        WarmupNanos = 3_000_000_000,
-        Records = Math.Clamp(LoadedBytes / valueBytes, FewestRecords, MaxRecords),
-        RatePerSecond = Math.Min(Flags.Rate.Default, BytesPerSecond / valueBytes),
-    }.Spec.AsDefaults();
+    public static RunSpec DefaultsOf(long valueBytes) => RunSpec.Empty
+        .With(Flags.Workload, "a")
+        .With(Flags.Duration, 10_000_000_000)
+        .With(Flags.Warmup, 3_000_000_000)
+        .With(Flags.Records, Math.Clamp(LoadedBytes / valueBytes, FewestRecords, MaxRecords))
+        .With(Flags.Rate, Math.Min(Flags.Rate.Default, BytesPerSecond / valueBytes))
+        .AsDefaults();
 }

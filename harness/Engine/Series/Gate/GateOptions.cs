@@ -10,6 +10,9 @@ namespace Testbed.Harness.Series.Gate;
 
 internal sealed record GateOptions
 {
+    /// <summary>Nodes are left alone for a moment only before the final read, since nothing is measured then.</summary>
+    private const long QuietNanos = 200_000_000;
+
     /// <summary>Path of a node program, or <c>git:REF</c>.</summary>
     public required string Baseline { get; init; }
 
@@ -47,19 +50,17 @@ internal sealed record GateOptions
     /// length; reads and writes alike; no more load than two CPUs carry with ease, for what waits for a
     /// CPU says little of a build; and a kill that takes no leader, whose loss some runs would feel in
     /// their p99 and others not. A run whose generator was late by more than usual met a busy machine, and is
-    /// made again. Nodes are left alone for a moment only: nothing is measured then.
+    /// made again.
     /// </summary>
-    public static RunOptions TypicalRun { get; } = new()
-    {
-        Workload = "a",
-        RatePerSecond = 1000,
-        Records = 1000,
-        WarmupNanos = 1_000_000_000,
-        DurationNanos = 6_000_000_000,
-        Faults = new FaultRequest { Kill = 1, KillRole = "follower" },
-        MaxLagNanos = 25_000_000,
-        QuietNanos = 200_000_000,
-    };
+    public static RunSpec Defaults { get; } = RunSpec.Empty
+        .With(Flags.Workload, "a")
+        .With(Flags.Rate, 1000)
+        .With(Flags.Records, 1000)
+        .With(Flags.Warmup, 1_000_000_000)
+        .With(Flags.Duration, 6_000_000_000)
+        .With(Flags.Kill, 1)
+        .With(Flags.KillRole, "follower")
+        .With(Flags.MaxLag, 25_000_000);
 
     /// <summary>
     /// Checks a spec that has <see cref="GateFlags"/>; throws <see cref="UsageException"/>.
@@ -85,9 +86,16 @@ internal sealed record GateOptions
             spec = spec.Derive(Flags.NodeProgram, "{baseline or candidate}");
         }
 
-        var defaults = RunResolver.ResolveCluster(spec, context).Tolerance == 0
-            ? TypicalRun.Spec.Without(Flags.Schedule)
-            : system.Facts.HasLeader ? TypicalRun.Spec : TypicalRun.Spec.Without(Flags.KillRole);
+        var defaults = Defaults;
+        if (RunResolver.ResolveCluster(spec, context).Tolerance == 0)
+        {
+            defaults = defaults.Without(Flags.Schedule);
+        }
+        else if (!system.Facts.HasLeader)
+        {
+            defaults = defaults.Without(Flags.KillRole);
+        }
+
         return new GateOptions
         {
             Baseline = baseline,
@@ -96,10 +104,7 @@ internal sealed record GateOptions
             AllowedCosts = spec.Get(GateFlags.Allow).GroupBy(rise => rise.Name)
                 .ToDictionary(rises => rises.Key, rises => rises.Last().Percent / 100),
             Force = spec.Get(GateFlags.Force),
-            Run = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context) with
-            {
-                QuietNanos = TypicalRun.QuietNanos,
-            },
+            Run = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context with { QuietNanos = QuietNanos }),
             TestCandidate =
             [
                 .. spec.Get(GateFlags.Slow) is > 0 and var percent ? [$"--test-slow={percent}"] : (string[])[],

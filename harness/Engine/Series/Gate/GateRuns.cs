@@ -1,4 +1,5 @@
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Reports;
 using Testbed.Results;
@@ -105,14 +106,10 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     private RunOptions RunOf(int side, int round)
     {
         var program = side == 0 ? gate.Baseline.Program : gate.Candidate.Program;
-        return options.Run with
-        {
-            NodeProgram = program,
-            Described = options.Run.System.WithProgram(program),
-            Seed = options.Run.Seed + (ulong)round,
-            ResultsRoot = Path.Combine(series.DirectoryPath, Sides[side]),
-            MaxLagNanos = _lag.Nanos,
-            TestArguments = side == 0 ? [] : options.TestCandidate,
-        };
+        var spec = options.Run.Spec.With(Flags.NodeProgram, program).With(Flags.MaxLag, _lag.Nanos);
+        var context = options.Run.Context with { TestArguments = side == 0 ? [] : options.TestCandidate };
+        return new RunOptions(spec, context)
+            .WithSeed(options.Run.Seed + (ulong)round)
+            .KeptIn(Path.Combine(series.DirectoryPath, Sides[side]));
     }
 }

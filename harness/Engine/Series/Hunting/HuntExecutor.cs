@@ -192,7 +192,8 @@ internal sealed class HuntExecutor : IDisposable
     private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView view, CancellationToken cancel)
     {
         var watch = new HuntView(view);
-        var placed = run with { ResultsRoot = Path.Combine(_series.DirectoryPath, "runs"), Report = false, Notes = [] };
+        var directory = Path.Combine(_series.DirectoryPath, "runs");
+        var placed = run.With(run.Spec.WithNotes([])).KeptIn(directory).WithoutReport();
         var result = await _host.MakeRun(placed, watch, cancel).ConfigureAwait(false);
         if (Suspects.In(result.Summary).Any())
         {

@@ -125,7 +125,7 @@ internal sealed class HuntOptions
     private List<HuntCluster> Clusters(RunSpec any)
     {
         var system = Run.System;
-        var small = Run with { Nodes = SmallCluster, DataElements = SmallCluster - 1 };
+        var small = Run.With(Run.Spec.With(Flags.Nodes, new NodeChoice(SmallCluster, [])));
         var isSmallFine = !_spec.Has(Flags.Nodes) && !_spec.Has(Flags.Code) && Run.Nodes > SmallCluster
             && system.MinNodes <= SmallCluster && small.Tolerance > 0;
         return

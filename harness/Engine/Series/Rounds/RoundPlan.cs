@@ -70,7 +70,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)
     {
-        run = run with { Round = kind, Report = false };
+        run = run.With(run.Context with { Round = kind }).WithoutReport();
         var isShort = IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.IsEmpty));
         if (kind == RoundKind.Main && !isShort)
         {
@@ -78,29 +78,30 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         }
 
         var isSliced = WhyWhole is null;
-        var healthy = run with { Faults = FaultRequest.None, Thresholds = new(), QuietNanos = QuietNanos };
+        var healthy = run.Spec.Without([.. Flags.Schedule, .. Flags.In(Flags.OfThresholds)]);
         if (!run.Spec.IsSaid(Flags.Warmup))
         {
-            healthy = healthy with { WarmupNanos = isSliced ? WarmupNanos : LongWarmupNanos };
+            healthy = healthy.With(Flags.Warmup, isSliced ? WarmupNanos : LongWarmupNanos);
         }
 
-        return kind switch
+        var spec = kind switch
         {
-            RoundKind.Trial => healthy with { DurationNanos = Math.Min(run.DurationNanos, SlicedNanos) },
-            RoundKind.Kill => WithKills(healthy, run.Faults.Kill, killsLeader: HitsLeader && index % 2 == 0),
-            RoundKind.Saturation => healthy with
-            {
-                Spec = healthy.Spec.Without(Flags.Arrival),
-                RatePerSecond = null,
-                DurationNanos = isSliced ? SaturatedNanos : SlicedNanos,
-            },
-            _ => healthy with { DurationNanos = isSliced ? SlicedNanos : WholeNanos },
+            RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
+            RoundKind.Kill => WithKills(healthy, run, killsLeader: HitsLeader && index % 2 == 0),
+            RoundKind.Saturation => healthy
+                .Without(Flags.Arrival)
+                .With(Flags.Rate, double.PositiveInfinity)
+                .With(Flags.Duration, isSliced ? SaturatedNanos : SlicedNanos),
+            _ => healthy.With(Flags.Duration, isSliced ? SlicedNanos : WholeNanos),
         };
+        return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
     }
 
     /// <summary>The leader goes last, since followers can be found only while there is one.</summary>
-    private RunOptions WithKills(RunOptions run, int kills, bool killsLeader)
+    private RunSpec WithKills(RunSpec healthy, RunOptions run, bool killsLeader)
     {
+        var kills = run.Faults.Kill;
+
         // The built-in stores elect and restart within a fraction of a second; others may take several.
         var isQuick = !HitsLeader || Sides.All(side => side.System.UsesBundledNode);
         var downNanos = PhaseTracker.TransientNanos + (kills * BetweenKillsNanos) + ((isQuick ? 700 : 6_000) * Milli);
@@ -114,10 +115,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         }
 
         var lastRestartNanos = FirstKillNanos + ((kills - 1) * BetweenKillsNanos) + downNanos;
-        return run with
-        {
-            Faults = new FaultRequest { Faults = faults },
-            DurationNanos = lastRestartNanos + ((isQuick ? 500 : 2_000) * Milli),
-        };
+        var durationNanos = lastRestartNanos + ((isQuick ? 500 : 2_000) * Milli);
+        return healthy.WithFaults(faults).With(Flags.Duration, durationNanos);
     }
 }

@@ -104,7 +104,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private RunOptions RunOf(int side, RoundKind kind)
     {
         var run = _plan.Shape(runOf(side, _schedule.Count), kind, _schedule.CountOf(kind));
-        return kind == RoundKind.Trial ? run with { ResultsRoot = Path.Combine(series.DirectoryPath, "first") } : run;
+        return kind == RoundKind.Trial ? run.KeptIn(Path.Combine(series.DirectoryPath, "first")) : run;
     }
 
     private string Words(RoundKind kind) => kind switch

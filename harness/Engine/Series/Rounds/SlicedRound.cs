@@ -28,7 +28,8 @@ internal static class SlicedRound
         {
             try
             {
-                return await host.MakeRun(run with { Slices = clock }, own, host.Cancel).ConfigureAwait(false);
+                var sliced = run.With(run.Context with { Slices = clock });
+                return await host.MakeRun(sliced, own, host.Cancel).ConfigureAwait(false);
             }
             finally
             {

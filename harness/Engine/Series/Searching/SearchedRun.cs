@@ -1,4 +1,3 @@
-using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
@@ -19,13 +18,13 @@ internal static class SearchedRun
     /// </summary>
     public static RunOptions Of(RunSpec spec, RunContext context)
     {
-        var defaults = new RunOptions
+        var defaults = RunSpec.Empty.With(Flags.Duration, 10_000_000_000).With(Flags.Warmup, 2_000_000_000);
+        if (spec.Get(Flags.Kill) > 0)
         {
-            DurationNanos = 10_000_000_000,
-            WarmupNanos = 2_000_000_000,
-            Faults = new FaultRequest { NoRestart = spec.Get(Flags.Kill) > 0 },
-        };
-        var options = RunResolver.Resolve(spec.Over(defaults.Spec.AsDefaults()), context);
+            defaults = defaults.With(Flags.NoRestart, true);
+        }
+
+        var options = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context);
         UsageException.ThrowIf(options.RatePerSecond is null,
             "find-rate offers operations by a schedule; --rate says where to begin", Flags.Rate);
         UsageException.ThrowIf(options.OperationCount is not null,
@@ -57,15 +56,14 @@ internal static class SearchedRun
     /// <summary>The options of a run; its arguments make it alone.</summary>
     /// <param name="rate">Operations offered per second.</param>
     /// <param name="number">How many runs were before it.</param>
-    public static RunOptions At(RunOptions options, double rate, int number, string directory) => options with
+    public static RunOptions At(RunOptions options, double rate, int number, string directory)
     {
-        Spec = options.Spec.Without(Flags.Results),
-        RatePerSecond = rate,
-        Seed = options.Seed + (ulong)number,
-        Thresholds = new Thresholds { Limits = LimitsOf(options) },
-        ResultsRoot = directory,
-        Report = false,
-    };
+        var spec = options.Spec
+            .Without(Flags.Results, Flags.ThresholdFiles, Flags.MaxReadP99, Flags.MaxWriteP99, Flags.MinGoodput)
+            .With(Flags.Rate, rate)
+            .With(Flags.Threshold, LimitsOf(options));
+        return options.With(spec).WithSeed(options.Seed + (ulong)number).KeptIn(directory).WithoutReport();
+    }
 
     private static Threshold In(Threshold threshold, string phase) =>
         threshold with { Text = $"{threshold.Text} in {phase}", Phase = phase };

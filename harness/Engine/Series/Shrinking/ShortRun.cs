@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Series.Shrinking;
 
@@ -13,10 +14,8 @@ internal static class ShortRun
     public static RunOptions Of(RunOptions run, IReadOnlyList<PlannedFault> faults)
     {
         var (placed, nanos) = Shorten(faults, run.DurationNanos);
-        return run with
-        {
-            Faults = new FaultRequest { Faults = [.. placed.Select(FaultText.Of)] }, DurationNanos = nanos,
-        };
+        var spec = run.Spec.WithFaults([.. placed.Select(FaultText.Of)]);
+        return run.With(spec.With(Flags.Duration, nanos));
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
 using Testbed.Simulator;
 using static System.FormattableString;
@@ -17,10 +18,10 @@ internal static class ShrinkExecutor
     {
         using var series = new RunSeries("shrink", options.Run.ResultsRoot, SeriesPurpose.FindingFailures, host);
         series.StartBudget(options.BudgetNanos);
-        var run = options.Run with { ResultsRoot = series.DirectoryPath, Report = false, Notes = [] };
+        var run = options.Run.With(options.Run.Spec.WithNotes([])).KeptIn(series.DirectoryPath).WithoutReport();
         if (options.Symptom.AllowsFailFast)
         {
-            run = run with { FailFast = true };
+            run = run.With(run.Spec.With(Flags.FailFast, true));
         }
 
         var repeater = new Repeater(series, run, options.Symptom.IsIn);

@@ -6,6 +6,7 @@ using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;
 using Testbed.Operations;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Cli;
 
@@ -92,7 +93,7 @@ public sealed class RunOptionTests
     [InlineData("ecc", 3, 3, 0)]
     public void Tolerance_is_what_the_protocols_give(
         string strategy, int nodes, int elements, int tolerance) => Assert.Equal(
-        tolerance, new RunOptions { Strategy = strategy, Nodes = nodes, DataElements = elements }.Tolerance);
+        tolerance, new TestRun { Strategy = strategy, Nodes = nodes, DataElements = elements }.Resolve().Tolerance);
 
     [Theory]
     [InlineData("run", "/set/node")]

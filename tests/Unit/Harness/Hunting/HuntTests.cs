@@ -177,9 +177,9 @@ public sealed class HuntTests : IDisposable
         var time = new FakeTimeProvider();
         var host = new FakeHost(time);
         var store = new MemoryStore(host, time);
-        var tiny = new RunOptions
+        var tiny = new TestRun
         {
-            Strategy = store.Name, Described = store, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
+            Described = store, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
             WarmupNanos = 0, DurationNanos = 100_000_000, QuietNanos = 0, ResultsRoot = results, Report = false,
         };
         return time.Run(() => RunExecutor.MakeAsync(tiny, view, time, _ => host, CancellationToken.None));

@@ -21,7 +21,7 @@ public sealed class AgainTests
             ["DOTNET_ROOT"] = "/usr", ["DOTNET_CLI_HOME"] = "/home", ["PATH"] = "/bin", ["TESTBED_EMPTY"] = "",
             ["DOCKER_HOST"] = "unix:///run/docker.sock", ["SECRET"] = "x",
         };
-        var options = new RunOptions { Spec = RunSpec.Empty.Derive(Flags.NodeProgram, "/whole/node") };
+        var options = new TestRun { Spec = RunSpec.Empty.Derive(Flags.NodeProgram, "/whole/node") };
         Assert.Equal(
             ["DOTNET_TieredPGO=0", "TESTBED_NODE_PROGRAM=/whole/node", "TESTBED_SIMD=ssse3"],
             Names(options));

@@ -7,6 +7,7 @@ using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.Ecc;
 using Testbed.Injectors;
 using Testbed.Operations;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -152,7 +153,7 @@ public sealed class AttachmentTests
         public Task<RunOptions> ResolveAsync(
             string[] addresses, RunSpec? typed = null, string? width = null) =>
             Attachment.ResolveAsync(
-                new RunOptions
+                new TestRun
                 {
                     Spec = typed ?? RunSpec.Empty, Kind = ClusterKind.Attach, AttachTo = addresses,
                     Settings = SystemSettings.None.With(EccSystem.Width, width),

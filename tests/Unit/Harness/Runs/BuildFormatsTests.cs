@@ -66,7 +66,7 @@ public sealed class BuildFormatsTests
         using var other = new ScriptedNodes("cat <<'E'\n"
             + """{"schema":"testbed.formats/1","wire":7,"stored":{"ecc":{"log":[3]}}}""" + "\nE");
         using var stranger = new ScriptedNodes("echo hello");
-        var options = new RunOptions { Level = Durability.Os, NodeProgram = first.Program };
+        var options = new TestRun { Level = Durability.Os, NodeProgram = first.Program };
 
         await BuildFormats.RequireAsync(options with { UpgradeTo = alike.Program }, Cancel);
         var why = await Assert.ThrowsAsync<UsageException>(

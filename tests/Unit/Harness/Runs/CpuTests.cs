@@ -154,7 +154,7 @@ public sealed class CpuTests
     public void The_generator_is_named_as_the_limit_where_it_was_busy_and_the_store_was_not(
         int clients, int lagMillis, int cpus, double? nodes, double busiest, double generator, string? certainty)
     {
-        var options = new RunOptions { MaxLagNanos = 10 * Second };
+        var options = new TestRun { MaxLagNanos = 10 * Second };
         options = clients == 0 ? options : options with { RatePerSecond = null, Clients = clients };
         var usage = new CpuUsage(cpus, nodes, generator) { BusiestNode = busiest };
 
@@ -168,8 +168,8 @@ public sealed class CpuTests
     {
         var usage = new CpuUsage(2, 0.03, 0.34) { Disturbance = new(2, 1.6, 0, [new(0, Second, 1.6, 0)]) };
 
-        Assert.NotNull(usage.Warning(new RunOptions { RatePerSecond = null, Clients = 64 }, null));
-        Assert.Null(usage.Warning(new RunOptions(), Second));
+        Assert.NotNull(usage.Warning(new TestRun { RatePerSecond = null, Clients = 64 }, null));
+        Assert.Null(usage.Warning(new TestRun(), Second));
         Wording.Hold(usage.WhyLate("ECC"));
     }
 

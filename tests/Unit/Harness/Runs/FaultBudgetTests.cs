@@ -119,7 +119,7 @@ public sealed class FaultBudgetTests
             },
             Node = 4, State = FaultState.Requested, RequestedNanos = 2,
         };
-        var watch = new BudgetWatch(new RunOptions { Strategy = "raft" }, () => said, () => [fault]);
+        var watch = new BudgetWatch(new TestRun { Strategy = "raft" }, () => said, () => [fault]);
         for (var now = 0; now < 60; now++)
         {
             fault = now switch
@@ -209,7 +209,7 @@ public sealed class FaultBudgetTests
         NodeStatus?[] said, string level, FaultRecord fault)
     {
         var watch = new BudgetWatch(
-            new RunOptions { Strategy = "raft", Level = DurabilityWords.Parse(level) }, () => said, () => [fault]);
+            new TestRun { Strategy = "raft", Level = DurabilityWords.Parse(level) }, () => said, () => [fault]);
         watch.Add([.. said.Select((status, node) => NodeStatus.Row($"n{node}", "up", default, status))]);
         return Text(Assert.Single(watch.Finish()));
     }
@@ -219,7 +219,7 @@ public sealed class FaultBudgetTests
 
     private static FaultBudget Budget(string strategy, string level)
     {
-        var options = new RunOptions { Strategy = strategy };
+        var options = new TestRun { Strategy = strategy }.Resolve();
         return new FaultBudget(options.System, options.Layout, isVolatile: level == "memory");
     }
 

@@ -22,7 +22,7 @@ public sealed class FindRateTests : IDisposable
 
     private string[] Said => _said.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    private RunOptions Options => new()
+    private TestRun Options => new()
     {
         RatePerSecond = 1000, ResultsRoot = _temporary.FullPath,
         Thresholds = new Thresholds { Limits = [Threshold.Of("reads.p99", "<", 10_000, "10ms")] },
@@ -140,7 +140,7 @@ public sealed class FindRateTests : IDisposable
             {
                 Limits =
                 [
-                    .. Options.Thresholds.Limits, Threshold.Of("stored_per_byte", "<", 2, "2"),
+                    .. Options.Resolve().Thresholds.Limits, Threshold.Of("stored_per_byte", "<", 2, "2"),
                     Threshold.Of("writes.max", "<", 1_000_000, "1s in fault") with { Phase = PhaseNames.Fault },
                 ],
             },

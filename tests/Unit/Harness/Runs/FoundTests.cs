@@ -77,11 +77,11 @@ public sealed class FoundTests
     public void What_a_loss_of_power_took_is_held_against_the_level_of_durability(
         string level, bool wrongBefore, VerdictKind verdict)
     {
-        var options = new RunOptions
+        var options = new TestRun
         {
             Level = DurabilityWords.Parse(level), Faults = new FaultRequest { Faults = ["power-off:1@1s"] },
         };
-        var plan = options.CompilePlan();
+        var plan = options.Resolve().CompilePlan();
         var found = Findings() with
         {
             Faults =
@@ -106,7 +106,7 @@ public sealed class FoundTests
     [Fact]
     public void Beside_corrupt_values_no_write_is_said_to_be_kept()
     {
-        var judged = Findings().Judge(new RunOptions(), HistoryCheck.Run(LostWrite[..2], corruptReads: 1));
+        var judged = Findings().Judge(new TestRun(), HistoryCheck.Run(LostWrite[..2], corruptReads: 1));
 
         Assert.Null(judged.Findings.Single(finding => finding.Promise == Promise.NoLostWrites).Held);
     }
@@ -129,7 +129,7 @@ public sealed class FoundTests
             { "title": "Redis-like", "promises": "{{promises}}", "start": { "program": "x" }, "client": "etcd" }
             """);
         return Judge(
-            new RunOptions { Strategy = "mystore", Described = new ExternalSystem(file) }, history,
+            new TestRun { Described = new ExternalSystem(file) }, history,
             found ?? Findings(), corrupt, failedUpdates);
     }
 

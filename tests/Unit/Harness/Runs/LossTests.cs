@@ -142,7 +142,7 @@ public sealed class LossTests : IDisposable
     public void Keys_without_an_answer_and_without_a_declaration_leave_it_undecided_even_where_an_outage_was_allowed()
     {
         var summary = Build(
-            new RunOptions { AllowOutage = true }, new RunFindings { FinalRead = Read(990, 10) });
+            new TestRun { AllowOutage = true }, new RunFindings { FinalRead = Read(990, 10) });
         Assert.Equal((VerdictKind.Unknown, ExitCodes.Undecided), (summary.Verdict, summary.ExitCode));
         Wording.Hold(summary.VerdictReason);
         Assert.Null(summary.DeclaredLost);
@@ -153,11 +153,11 @@ public sealed class LossTests : IDisposable
     {
         string[] losses = ["n1 went down with its machine h2, and did not come back"];
 
-        var outage = Build(new RunOptions(), new RunFindings { FinalRead = Read(990, 10), Losses = losses });
+        var outage = Build(new TestRun(), new RunFindings { FinalRead = Read(990, 10), Losses = losses });
         Wording.Hold(outage.VerdictReason);
 
         var borne = Build(
-            new RunOptions { AllowOutage = true },
+            new TestRun { AllowOutage = true },
             new RunFindings { FinalRead = Read(0, 1000), Losses = losses });
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (borne.Verdict, borne.ExitCode));
         Assert.Contains(losses[0], borne.Notes);
@@ -165,9 +165,9 @@ public sealed class LossTests : IDisposable
 
     private async Task<Summary> LostAsync(bool allowOutage)
     {
-        var options = new RunOptions { AllowOutage = allowOutage };
+        var options = new TestRun { AllowOutage = allowOutage };
         var plan =
-            (options with { AllowOutage = true, Faults = new FaultRequest { Kill = 3 } }).CompilePlan();
+            (options with { AllowOutage = true, Faults = new FaultRequest { Kill = 3 } }).Resolve().CompilePlan();
         var directory = RunDirectory.Create(_temporary.FullPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill3");
         var tracker = new PhaseTracker(plan, PlainView.Quiet(TextWriter.Null), (_, _) => { }, directory, _ => { },
             () => 0);

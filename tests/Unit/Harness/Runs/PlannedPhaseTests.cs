@@ -15,7 +15,7 @@ public sealed class PlannedPhaseTests
     [InlineData("kill:n1@29s", "warm-up -5, steady 0, fault 29")]
     public void Phases_follow_the_faults(string faults, string phases)
     {
-        var options = new RunOptions
+        var options = new TestRun
         {
             Faults = new() { Faults = faults.Split('|', StringSplitOptions.RemoveEmptyEntries) },
         };
@@ -25,11 +25,11 @@ public sealed class PlannedPhaseTests
     [Fact]
     public void An_upgrade_is_a_phase_that_ends_when_nobody_knows_and_limits_may_name_it()
     {
-        var options = new RunOptions { UpgradeTo = "node", DurationNanos = 60_000_000_000 };
+        var options = new TestRun { UpgradeTo = "node", DurationNanos = 60_000_000_000 };
         Assert.Equal("warm-up -5, steady 0, upgrade 10", Planned(options));
         var (workload, _) = WorkloadChoice.Resolve(options, Environment.CurrentDirectory);
         Assert.Equal(["steady", "upgrade", "recovered"],
-            RunScope.Of(workload, options.CompilePlan(), options).Phases);
+            RunScope.Of(workload, options.Resolve().CompilePlan(), options).Phases);
     }
 
     private static string Planned(RunOptions options) => string.Join(", ", PlannedPhases

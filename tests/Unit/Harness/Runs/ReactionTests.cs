@@ -21,7 +21,7 @@ public sealed class ReactionTests
     public void A_refusal_to_start_is_unfair_after_a_power_failure_at_level_fsync_alone(
         string kinds, bool isUnfair, Durability level = Durability.Fsync)
     {
-        var options = new RunOptions { Level = level };
+        var options = new TestRun { Level = level };
         var found = Reactions.Add(options, After(kinds, FaultState.NotHealed), [Refusal, Refusal]);
         var reaction = Assert.Single(found.Reactions);
         Assert.Equal((ReactionKind.RefusedToStart, isUnfair), (reaction.Kind, reaction.IsUnfair));
@@ -31,7 +31,7 @@ public sealed class ReactionTests
     [Fact]
     public void A_node_that_starts_at_the_second_try_has_not_refused()
     {
-        var found = Reactions.Add(new RunOptions(), After("power-off", FaultState.Healed), [Refusal]);
+        var found = Reactions.Add(new TestRun(), After("power-off", FaultState.Healed), [Refusal]);
         Assert.Equal((0, 0), (found.Reactions.Count, found.Causes.Count));
     }
 

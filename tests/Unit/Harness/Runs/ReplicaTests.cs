@@ -37,7 +37,7 @@ public sealed class ReplicaTests
             """);
 
         Assert.Equal(waits, ReplicaCheck.MayChangeData(
-            new RunOptions { Strategy = store.Name, Described = store, PinsClients = isPinned }));
+            new TestRun { Described = store, PinsClients = isPinned }));
     }
 
     [Fact]

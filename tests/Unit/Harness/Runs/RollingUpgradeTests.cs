@@ -78,7 +78,7 @@ public sealed class RollingUpgradeTests : IDisposable
 
     private (RollingUpgrade Upgrade, PhaseTracker Tracker) Upgrade(Nodes nodes, long until)
     {
-        var options = new RunOptions { Nodes = 3, DataElements = 2, UpgradeTo = "new", DurationNanos = 6 };
+        var options = new TestRun { Nodes = 3, DataElements = 2, UpgradeTo = "new", DurationNanos = 6 };
         var watch = new CatchUpWatch(nodes, _clock);
         var tracker = new PhaseTracker(
             RollingUpgrade.PlanOf(options), PlainView.Quiet(TextWriter.Null), (phase, _) => _phases.Add(phase),

@@ -52,7 +52,7 @@ public sealed class ShrinkTests
     [Fact]
     public void A_run_with_fewer_faults_takes_no_longer_than_they_do_and_can_be_made_again()
     {
-        var run = new RunOptions
+        var run = new TestRun
         {
             Faults = new FaultRequest { Kill = 2, NoRestart = true }, RatePerSecond = 300,
             DurationNanos = 600 * Second, FailFast = true,

@@ -24,22 +24,22 @@ public sealed class VerdictTests : IDisposable
     public void A_run_in_which_nothing_succeeded_proves_nothing_unless_an_outage_was_allowed()
     {
         var silent = Reads(ok: 0, failed: 5009, p99Us: null);
-        var summary = Summarise(new RunOptions(), silent);
+        var summary = Summarise(new TestRun(), silent);
         Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
         Wording.Hold(summary.VerdictReason);
 
-        var allowed = Summarise(new RunOptions { AllowOutage = true }, silent);
+        var allowed = Summarise(new TestRun { AllowOutage = true }, silent);
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (allowed.Verdict, allowed.ExitCode));
         Assert.Equal(new Standing("VALID, NO SUCCESS", Look.Open), Standing.Of(allowed));
 
-        var one = Summarise(new RunOptions(), Reads(ok: 1, failed: 5008, p99Us: 400));
+        var one = Summarise(new TestRun(), Reads(ok: 1, failed: 5008, p99Us: 400));
         Assert.Equal(new Standing("VALID", Look.Good), Standing.Of(one));
     }
 
     [Fact]
     public void A_run_that_offered_nothing_says_so()
     {
-        var summary = Summarise(new RunOptions(), null);
+        var summary = Summarise(new TestRun(), null);
         Assert.Equal(ExitCodes.Void, summary.ExitCode);
         Wording.Hold(summary.VerdictReason);
     }
@@ -52,7 +52,7 @@ public sealed class VerdictTests : IDisposable
     public void A_run_whose_load_did_not_come_as_offered_is_void(int lagMillis, int attempted, string? why)
     {
         var summary = Summarise(
-            new RunOptions { RatePerSecond = 100 }, Reads(attempted, 0, 100),
+            new TestRun { RatePerSecond = 100 }, Reads(attempted, 0, 100),
             change: f => f with { ScheduleLagP99Ns = lagMillis * 1_000_000L, Offered = 1000 });
         Assert.Equal(why is null ? VerdictKind.Valid : VerdictKind.Void, summary.Verdict);
         Assert.Equal(why ?? summary.VerdictReason, summary.VerdictReason);
@@ -66,7 +66,7 @@ public sealed class VerdictTests : IDisposable
     {
         var found = new RunFindings { FinalRead = Final, Cpus = new CpuUsage(2, nodes, generator) };
         var summary = Summarise(
-            new RunOptions(), Reads(1000, 0, 100), found, f => f with { ScheduleLagP99Ns = 60_000_000 });
+            new TestRun(), Reads(1000, 0, 100), found, f => f with { ScheduleLagP99Ns = 60_000_000 });
         Wording.Hold(summary.VerdictReason);
     }
 
@@ -106,7 +106,7 @@ public sealed class VerdictTests : IDisposable
     [Fact]
     public void A_missed_limit_is_in_exit_code_first_words_and_reason()
     {
-        var options = new RunOptions { Thresholds = new Thresholds { MinGoodput = 80 } };
+        var options = new TestRun { Thresholds = new Thresholds { MinGoodput = 80 } };
         var summary = Summarise(options, Reads(100, 0, 100) with { GoodputPerSecond = 79.96 });
         Assert.Equal(ExitCodes.Missed, summary.ExitCode);
         Wording.Hold(summary.VerdictReason);
@@ -119,7 +119,7 @@ public sealed class VerdictTests : IDisposable
     public void A_comparison_of_a_run_that_was_cut_short_says_whether_its_answers_were_wrong(
         VerdictKind verdict, int expected)
     {
-        var summary = Summarise(new RunOptions(), Reads(100, 0, 100)) with
+        var summary = Summarise(new TestRun(), Reads(100, 0, 100)) with
         {
             Verdict = verdict, Complete = false, ExitCode = ExitCodes.Interrupted,
         };
@@ -132,7 +132,7 @@ public sealed class VerdictTests : IDisposable
         var disk = new DiskGuard();
         disk.Try(() => throw new IOException("No space left on device"));
         disk.Try(() => throw new IOException("a second one"));
-        var summary = Summarise(new RunOptions(), Reads(100, 0, 100), disk: disk);
+        var summary = Summarise(new TestRun(), Reads(100, 0, 100), disk: disk);
         Assert.Equal((VerdictKind.Void, ExitCodes.Void), (summary.Verdict, summary.ExitCode));
         Wording.Hold(summary.VerdictReason);
         Assert.Equal(100, summary.Operations[0].Ok);
@@ -188,7 +188,7 @@ public sealed class VerdictTests : IDisposable
     public void Logical_bytes_are_those_read_back_and_theory_follows_their_lengths(
         string strategy, string width, double theory)
     {
-        var options = new RunOptions
+        var options = new TestRun
         {
             Strategy = strategy, Settings = SystemSettings.None.With(EccSystem.Width, width),
         };
@@ -230,7 +230,7 @@ public sealed class VerdictTests : IDisposable
     private (Func<Func<long>, PhaseTracker> Tracker, List<string> Phases, Func<FaultState, FaultRecord> Fault)
         Track()
     {
-        var plan = new RunOptions { Faults = new FaultRequest { Kill = 1 } }.CompilePlan();
+        var plan = new TestRun { Faults = new FaultRequest { Kill = 1 } }.Resolve().CompilePlan();
         List<string> phases = [];
         return (
             successes => new PhaseTracker(plan, PlainView.Quiet(TextWriter.Null),

@@ -75,7 +75,7 @@ public sealed partial class WholeRunTests
         Assert.Contains($"{words} {_store.Data.Records.Count} ", note, StringComparison.Ordinal);
     }
 
-    private RunOptions AsGuest(bool cleansUp)
+    private TestRun AsGuest(bool cleansUp)
     {
         _store.OutlivesRuns = true;
         return Options with { Spec = Options.Spec.With(Flags.CleanUp, cleansUp), Workload = "set" };

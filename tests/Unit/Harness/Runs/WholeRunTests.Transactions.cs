@@ -17,7 +17,7 @@ public sealed partial class WholeRunTests
 
     private readonly Dictionary<string, long[]> _lists = [];
 
-    private RunOptions Appends => Options with
+    private TestRun Appends => Options with
     {
         Spec = Options.Spec.With(Flags.Promises, Strict), Workload = "append", Records = 5, DurationNanos = 4 * Second,
     };

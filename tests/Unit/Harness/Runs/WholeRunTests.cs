@@ -35,10 +35,10 @@ public sealed partial class WholeRunTests : IDisposable
         _store = new MemoryStore(_host, _time);
     }
 
-    private RunOptions Options => new()
+    private TestRun Options => new()
     {
         Spec = RunSpec.Empty.With(Flags.ValueSize, 64).With(Flags.Arrival, "constant"),
-        Strategy = _store.Name, Described = _store, Nodes = 3, Workload = "a", Records = Records,
+        Described = _store, Nodes = 3, Workload = "a", Records = Records,
         RatePerSecond = 100, WarmupNanos = Second, DurationNanos = 8 * Second, Seed = 7,
         ResultsRoot = _results.FullPath, Report = false,
     };
@@ -360,9 +360,9 @@ public sealed partial class WholeRunTests : IDisposable
         return (measured.Sum(o => o.Offered), measured.Sum(o => o.Ok));
     }
 
-    private RunOptions With(string fault) => Options with { Faults = new FaultRequest { Faults = [fault] } };
+    private TestRun With(string fault) => Options with { Faults = new FaultRequest { Faults = [fault] } };
 
-    private RunOptions OnDisk(string fault)
+    private TestRun OnDisk(string fault)
     {
         _host.DataRoot = Path.Combine(_results.FullPath, "data");
         foreach (var node in (string[])["n0", "n1", "n2"])

@@ -4,6 +4,7 @@ using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Series;
 
@@ -121,7 +122,7 @@ public sealed class RoundTests : IDisposable
     [Fact]
     public void Clusters_that_do_not_fit_into_memory_together_are_not_sliced()
     {
-        var run = new RunOptions { Records = 1_000_000 };
+        var run = new TestRun { Records = 1_000_000 };
 
         Assert.NotNull(SliceRules.WhyNot([run, run], memoryBytes: 16L << 30));
         Assert.Null(SliceRules.WhyNot([run, run], memoryBytes: 64L << 30));

@@ -1,6 +1,7 @@
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
 using Testbed.Results;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Series;
 
@@ -9,7 +10,7 @@ public sealed class RunSeriesTests : IDisposable
 {
     private readonly FakeRuns _runs = new();
 
-    private RunOptions Run => new() { ResultsRoot = _runs.Root };
+    private TestRun Run => new() { ResultsRoot = _runs.Root };
 
     private SeriesStep Step => new("a run", Run);
 

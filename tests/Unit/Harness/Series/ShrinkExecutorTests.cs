@@ -4,6 +4,7 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Shrinking;
 using Testbed.Results;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Series;
 
@@ -63,7 +64,7 @@ public sealed class ShrinkExecutorTests : IDisposable
         var options = new ShrinkOptions
         {
             RunId = "first",
-            Run = new RunOptions { Faults = faults, ResultsRoot = _runs.Root, Report = false },
+            Run = new TestRun { Faults = faults, ResultsRoot = _runs.Root, Report = false },
             Symptom = new Symptom(new Cause(CauseKind.CorruptRead, ""), "corrupt values"),
         };
         return ShrinkExecutor.ExecuteAsync(options, _runs.Host(causesOf));

@@ -128,19 +128,19 @@ public sealed class SlicedRoundTests : IDisposable
     private static IEnumerable<OperationSummary> Measured(Summary run) =>
         run.Operations.Where(row => row.Phase == PhaseNames.Measured);
 
-    private List<Summary> Round(Func<RunOptions, RunOptions> change)
+    private List<Summary> Round(Func<TestRun, TestRun> change)
     {
         List<RunOptions> sides = [change(OptionsOf(0)), change(OptionsOf(1))];
         var host = new SeriesHost(new PlainView(TextWriter.Null, TextWriter.Null), _ctrlC.Token)
         {
             Time = _time,
             MakeRun = (run, view, cancel) => RunExecutor.MakeAsync(
-                run, view, _time, _ => _hosts[sides.FindIndex(side => side.Described == run.Described)], cancel),
+                run, view, _time, _ => _hosts[sides.FindIndex(side => side.System == run.System)], cancel),
         };
         return [.. _time.Run(() => SlicedRound.MakeAsync(sides, host.View, host)).Select(run => run.Summary)];
     }
 
-    private RunOptions OptionsOf(int side)
+    private TestRun OptionsOf(int side)
     {
         var store = new MemoryStore(_hosts[side], _time)
         {
@@ -151,10 +151,10 @@ public sealed class SlicedRoundTests : IDisposable
                 return millis;
             },
         };
-        return new RunOptions
+        return new TestRun
         {
             Spec = RunSpec.Empty.With(Flags.ValueSize, 64).With(Flags.Arrival, "constant"),
-            Strategy = store.Name, Described = store, Nodes = 3, Workload = "a", Records = 10, RatePerSecond = 100,
+            Described = store, Nodes = 3, Workload = "a", Records = 10, RatePerSecond = 100,
             WarmupNanos = 0, DurationNanos = 1_000 * Milli, QuietNanos = 0, Seed = 7, ResultsRoot = _results.FullPath,
             Report = false,
         };

@@ -6,6 +6,7 @@ using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Tests.Unit.Results;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Systems;
 
@@ -109,7 +110,7 @@ public sealed class RoleTests
     public void Nodes_can_be_parted_only_where_they_are_told_of_the_proxy_and_clients_always(string start, bool isTold)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the proxy knows a node by its processes");
-        var faults = Abilities.Faults(new RunOptions { Strategy = "mine", Described = Read(start) }).ToDictionary();
+        var faults = Abilities.Faults(new TestRun { Described = Read(start) }).ToDictionary();
         Assert.Equal(
             (isTold, true, true),
             (faults[FaultKinds.Partition] is null, faults[FaultKinds.Isolate] is null,

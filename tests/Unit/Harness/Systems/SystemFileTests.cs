@@ -8,6 +8,7 @@ using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Tests.Unit.Architecture;
 using Testbed.Tests.Unit.Results;
+using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Systems;
 
@@ -230,9 +231,9 @@ public sealed class SystemFileTests
     public void Keys_are_kept_apart_where_the_store_may_outlive_the_run()
     {
         const string start = "\"start\": { \"program\": \"x\" },";
-        Assert.True(OptionsWith("").MayHoldOthersKeys);
-        Assert.False(OptionsWith(start).MayHoldOthersKeys);
-        Assert.True((OptionsWith(start) with { Kind = ClusterKind.Attach }).MayHoldOthersKeys);
+        Assert.True(OptionsWith("").Resolve().MayHoldOthersKeys);
+        Assert.False(OptionsWith(start).Resolve().MayHoldOthersKeys);
+        Assert.True((OptionsWith(start) with { Kind = ClusterKind.Attach }).Resolve().MayHoldOthersKeys);
     }
 
     [Theory]
@@ -264,7 +265,7 @@ public sealed class SystemFileTests
         Assert.True(Path.GetExtension(name) != ".json" || ExternalSystems.Load(path).Facts.Title.Length > 0);
     }
 
-    private static RunOptions OptionsWith(string part) => new()
+    private static TestRun OptionsWith(string part) => new()
     {
         Strategy = "mine",
         Described = new ExternalSystem(Read("{ \"promises\": \"nothing\", " + part + " \"client\": \"etcd\" }")),

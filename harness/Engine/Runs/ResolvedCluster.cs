@@ -1,0 +1,39 @@
+using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Systems;
+using Testbed.Operations;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>The cluster of a run, as its spec describes it or as its running nodes report it.</summary>
+/// <param name="DataElements">k of an erasure code.</param>
+/// <param name="Level">Null: an attached store does not say.</param>
+internal sealed record ResolvedCluster(
+    SystemDescription System, int Nodes, int DataElements, SystemSettings Settings, Durability? Level)
+{
+    /// <summary>host:port of the nodes to attach to, in node order; empty otherwise.</summary>
+    public IReadOnlyList<string> AttachTo { get; init; } = [];
+
+    /// <summary>How many nodes founded the cluster to attach to, as they say; 0: all.</summary>
+    public int Founders { get; init; }
+
+    /// <summary>Build of the node program as the nodes say it; null: known from the program itself.</summary>
+    public string? NodeBuild { get; init; }
+
+    public static ResolvedCluster Of(RunSpec spec)
+    {
+        var program = spec.Get(Flags.NodeProgram) ?? spec.Get(Flags.UpgradeFrom);
+        var system = spec.Get(Flags.Strategy).WithProgram(program);
+        var named = spec.Get(Flags.Nodes);
+        var code = spec.Find(Flags.Code);
+        var nodes = named?.Count ?? code?.Nodes ?? system.DefaultNodes;
+        var dataElements = code?.DataElements ?? Math.Max(1, nodes - ((nodes - 1) / 2));
+        var level = spec.Find(Flags.Level) ?? system.DefaultDurability;
+        var settings = SystemSettings.None;
+        foreach (var (option, flag) in Flags.OfStores)
+        {
+            settings = settings.With(option, (string?)spec.Boxed(flag));
+        }
+
+        return new ResolvedCluster(system, nodes, dataElements, settings, level) { AttachTo = named?.Addresses ?? [] };
+    }
+}
