@@ -32,6 +32,8 @@ internal sealed partial record NodeOptions
           --certificates DIR    TLS for all but the metrics: the directory's cert.pem, with its key.pem, is what this
                                 node shows, and it takes only nodes and clients that show the same
           --transport NAME      raw: streams need no HTTP (default); grpc: all are gRPC calls
+          --log-bytes BYTES     least growth of the log between checkpoints, and how much of it raft keeps for a
+                                follower before it sends a snapshot (default 67108864)
           --metrics HOST:PORT   Prometheus text under http://HOST:PORT/metrics (default off)
           --exit-with-parent    end when standard input ends
           --allow-faults        let everybody who reaches this node slow its disk, change its clocks and take its

@@ -41,6 +41,7 @@ internal sealed partial record NodeOptions
         Seed = given.Number<ulong>("--seed", 1, 0, ulong.MaxValue);
         Listen = new IPEndPoint(Address("--listen", given["--listen"] ?? "127.0.0.1"), ports[Id.Index]);
         Metrics = MetricsOf(given["--metrics"] ?? "off");
+        LogBytes = given.Number("--log-bytes", 64L << 20, 1024, long.MaxValue / 16);
         TestSlow = given.Number("--test-slow", 0, 0, MaxSlowPercent);
         TestPlant = given.Has("--test-plant") ? given.OneOf("--test-plant", null, [.. Core.Plants]) : null;
         foreach (var other in KnownCores.All.Where(core => core != Core))
@@ -81,6 +82,10 @@ internal sealed partial record NodeOptions
     public ulong Seed { get; }
     public IPEndPoint Listen { get; init; }
     public IPEndPoint? Metrics { get; }
+
+    /// <summary>The least growth of the log between checkpoints, and how much Raft keeps for a follower.</summary>
+    public long LogBytes { get; }
+
     public int TestSlow { get; }
     public string? TestPlant { get; }
     public bool ExitWithParent => Given.Has("--exit-with-parent");

@@ -43,6 +43,7 @@ internal sealed class EccDescription : CoreDescription
         Nonce = options.Nonce,
         Amnesia = options.Amnesia,
         RebuildBytesPerSecond = options.Given.Number("--rebuild-rate", 128L << 20, 1, long.MaxValue),
+        CheckpointBytes = options.LogBytes,
         OrphanAgeMicros = 1_000_000L * options.Given.Number("--orphan-age", 60, 1, 365 * 24 * 3600),
         FixedWidth = IsFixedWidth(options.Given),
         MinHedgeMicros = 1_000L * HedgeMillis(options.Given),

@@ -43,6 +43,8 @@ internal sealed class RaftDescription : CoreDescription
             Amnesia = options.Amnesia,
             FormerNote = options.FormerNote,
             LeaseReads = HasLeases(options.Given),
+            CheckpointBytes = options.LogBytes,
+            RetainedLogBytes = options.LogBytes,
             TestLie = options.TestLie,
             TestChatter = options.Given.Has("--test-chatter"),
         }.WithPlant(options.TestPlant),
