@@ -27,7 +27,7 @@ internal static class TrendSetup
         ("arrival", "poisson"), ("clients", "64"), ("connections", "1"), ("generators", "0"),
         ("timeout_ns", "1000000000"), ("tls", "false"), ("transport", "raw"), ("node_cpus", ""),
         ("node_memory_bytes", ""), ("reads", "index"), ("width", ""), ("rebuild_bytes_per_second", ""),
-        ("pin_clients", "false"),
+        ("pin_clients", "false"), ("settings", ""),
     ];
 
     public static string Of(RunData run)

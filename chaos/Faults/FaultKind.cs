@@ -101,6 +101,12 @@ public sealed class FaultKind
     /// <summary>It is none of the catalogue: commands of a store's description do it.</summary>
     public bool IsDescribed { get; init; }
 
+    /// <summary>It is an action of a store's description: a request to a node, and no failure.</summary>
+    public bool IsAction { get; init; }
+
+    /// <summary>It stops a node where it is, so a node that was held for it need not go on until then.</summary>
+    public bool StopsAtOnce { get; init; }
+
     /// <summary>What it leaves untested, for a reader who might think otherwise; null for nothing.</summary>
     public string? Untested { get; init; }
 

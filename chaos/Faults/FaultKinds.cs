@@ -24,6 +24,13 @@ public static partial class FaultKinds
         Fate = takesAway ? NodeFate.CutOff : NodeFate.Answers, IsDescribed = true,
     };
 
+    /// <summary>An action that a description names, such as a compaction. It is scheduled like a fault.</summary>
+    public static FaultKind Action(string name) => new()
+    {
+        Name = name, Does = "", Means = "", Evidence = "", Undo = "", Word = $"asked for {name}",
+        Fate = NodeFate.Answers, EndsAtOnce = true, IsDescribed = true, IsAction = true,
+    };
+
     /// <summary>
     /// Since when a node was certainly away. One that ends or falls silent may answer until that was seen,
     /// but a cut is in force long before it can be shown. Null: the fault never came.

@@ -10,6 +10,11 @@ public static class FaultPairs
     public static bool GoTogether(FaultKind one, FaultKind other) =>
         one.NeedsLinkProxy != other.NeedsLinkProxy && LetsWork(one) && LetsWork(other);
 
+    /// <summary>True where a fault at an event may hit a node that is still starting after an earlier one.</summary>
+    public static bool InterruptsStart(FaultKind earlier, FaultKind next) =>
+        earlier is { EndsNode: true, Empties: false, Harm: not DataHarm.Damages }
+        && (next == FaultKinds.Kill || next == FaultKinds.PowerOff);
+
     private static bool LetsWork(FaultKind kind) =>
         kind.Fate is NodeFate.Answers or NodeFate.CutOff && !kind.IsMembership && !kind.RunsOut;
 }

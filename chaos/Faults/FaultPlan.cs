@@ -51,6 +51,11 @@ public sealed record FaultPlan
                     writer.WriteNumber("heal_at_ns", heal);
                 }
 
+                if (fault.Trigger is { } trigger)
+                {
+                    writer.WriteString("trigger", trigger.ToString());
+                }
+
                 foreach (var argument in fault.Kind.Arguments)
                 {
                     writer.WriteNumber(argument.Field, fault[argument]);
@@ -61,7 +66,11 @@ public sealed record FaultPlan
                     writer.WriteString("damage", corruption.ToString());
                 }
 
-                if (fault.Kind.IsDescribed)
+                if (fault.Kind.IsAction)
+                {
+                    writer.WriteBoolean("action", true);
+                }
+                else if (fault.Kind.IsDescribed)
                 {
                     writer.WriteBoolean("away", fault.Kind.TakesAway);
                 }
@@ -106,9 +115,18 @@ public sealed record FaultPlan
     {
         // Whom and what it is for is said as where somebody writes it.
         var damage = fault.TryGetProperty("damage", out _) ? Text("damage") : "";
-        FaultKind[] described = fault.TryGetProperty("away", out var away)
-            ? [FaultKinds.Described(Text("kind"), away.GetBoolean())] : [];
-        var words = FaultText.Parse($"{Text("kind")}:{Text("target")}@0s {damage}", described).First;
+        var trigger = fault.TryGetProperty("trigger", out _) ? Text("trigger") : "";
+        List<FaultKind> described = [];
+        if (fault.TryGetProperty("action", out _))
+        {
+            described.Add(FaultKinds.Action(Text("kind")));
+        }
+        else if (fault.TryGetProperty("away", out var away))
+        {
+            described.Add(FaultKinds.Described(Text("kind"), away.GetBoolean()));
+        }
+
+        var words = FaultText.Parse($"{Text("kind")}:{Text("target")}@0s {trigger} {damage}", described).First;
         return words with
         {
             Id = fault.GetProperty("id").GetInt32(),

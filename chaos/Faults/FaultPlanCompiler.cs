@@ -45,9 +45,14 @@ public static class FaultPlanCompiler
         }
 
         DrawGroups(drafts, limits, random);
-        CheckTogether(drafts, limits);
+
+        // Which faults an event brings together shows only during the run, unless they wait for the same one.
+        var atOnce = drafts.Where(draft => !draft.Fault.Kind.IsAction)
+            .GroupBy(draft => draft.Fault.Trigger is { } trigger ? (trigger, draft.Fault.AtNanos) : default)
+            .Select(group => group.ToList()).ToList();
+        atOnce.ForEach(group => CheckTogether(group, limits));
         DrawNodes(drafts, limits.Nodes, random);
-        CheckOverlap(drafts);
+        atOnce.ForEach(CheckOverlap);
         return new FaultPlan
         {
             Seed = seed,
@@ -143,6 +148,21 @@ public static class FaultPlanCompiler
             $"{draft.Source}: {limits.Strategy} has no leader and no followers; use any or a node number");
         Refuse(target.Kind == TargetKind.Node && target.Index >= limits.Nodes, FormattableString.Invariant(
             $"{draft.Source}: there is no node {target.Index}; the cluster has n0 to n{limits.Nodes - 1}"));
+        Refuse(limits.IsSimulated && draft.Fault.NeedsRealNodes,
+            $"{draft.Source}: the simulator knows neither events nor {FaultTarget.AgainstOthers}; use harness run");
+        CheckEvent(draft, limits);
+    }
+
+    private static void CheckEvent(Draft draft, FaultLimits limits)
+    {
+        var trigger = draft.Fault.Trigger;
+        Refuse(trigger?.Kind == EventKind.NewLeader && !limits.HasLeader,
+            $"{draft.Source}: {limits.Strategy} has no leader; wait for another event");
+        if (trigger is { Kind: EventKind.FaultStart or EventKind.FaultEnd, Pattern: not "*" })
+        {
+            Refuse(!limits.Described.Concat(FaultKinds.All).Any(kind => kind.Name == trigger.Pattern),
+                $"{draft.Source}: '{trigger.Pattern}' is no kind of fault; write one such as kill, or * for any");
+        }
     }
 
     private static void CheckTogether(List<Draft> drafts, FaultLimits limits)
@@ -150,7 +170,7 @@ public static class FaultPlanCompiler
         foreach (var draft in drafts)
         {
             // A node that is named may be under two of them, and links between several are no single one's.
-            var met = drafts.FindAll(d => d.Covers(draft.Fault.AtNanos) && d.Target is not { IsGroup: true });
+            var met = drafts.FindAll(d => d.Covers(draft.Fault.AtNanos) && d.Fault.OccupiesNode);
             var named = met.FindAll(d => d.Target is { Kind: TargetKind.Node });
             var needed = met.Count - named.Count + named.DistinctBy(d => d.Target).Count();
             Refuse(needed > limits.Nodes, FormattableString.Invariant(
@@ -182,7 +202,7 @@ public static class FaultPlanCompiler
         {
             var free = Enumerable.Range(0, nodes)
                 .Where(n => !drafts.Exists(
-                    d => d.Target is { Kind: TargetKind.Node } t && t.Index == n && d.Overlaps(draft)))
+                    d => d.Target == FaultTarget.Node(n) && d.Excludes(draft)))
                 .ToList();
             Refuse(free.Count == 0, $"{draft.Source}: no node is left for it");
             // Nodes not yet in any fault come first: a second fault on the same node shows less.
@@ -238,6 +258,10 @@ public static class FaultPlanCompiler
         public string Source => source;
 
         public bool Covers(long time) => Fault.AtNanos <= time && time < (Fault.HealAtNanos ?? long.MaxValue);
+
+        /// <summary>Both need their node, and at times that are known to overlap.</summary>
+        public bool Excludes(Draft other) =>
+            Fault.OccupiesNode && other.Fault.OccupiesNode && Fault.Trigger == other.Fault.Trigger && Overlaps(other);
 
         public bool Overlaps(Draft other) => Covers(other.Fault.AtNanos) || other.Covers(Fault.AtNanos);
     }

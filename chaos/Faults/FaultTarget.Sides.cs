@@ -8,6 +8,9 @@ public readonly partial record struct FaultTarget
     /// <summary>Given in the place of a node's number where a fault is for several.</summary>
     public const int NoNode = -1;
 
+    /// <summary>Follows a role, as in <c>leader|others</c>.</summary>
+    internal const string AgainstOthers = "|others";
+
     private const int MaxNodes = 64;
 
     /// <summary>Bit by bit, the nodes of the one side.</summary>
@@ -16,7 +19,17 @@ public readonly partial record struct FaultTarget
     /// <summary>Those of the other side; 0: everybody else.</summary>
     private ulong OtherSide { get; init; }
 
+    /// <summary>
+    /// The fault is for the links between the node that the role names and all other nodes. Clients still reach
+    /// that node, and any other fault may come to it meanwhile.
+    /// </summary>
+    public bool IsAgainstOthers { get; init; }
+
     public bool IsGroup => Kind >= TargetKind.Sides;
+
+    /// <summary>The links between one node and all others of a cluster of so many.</summary>
+    public static FaultTarget Apart(int node, int nodes) =>
+        Between(1UL << node, (ulong.MaxValue >> (MaxNodes - nodes)) & ~(1UL << node));
 
     /// <summary>True when the links between two nodes of a cluster of so many are at fault.</summary>
     public bool AreApart(int one, int other, int nodes)
@@ -105,7 +118,7 @@ public readonly partial record struct FaultTarget
     /// <summary>Why a kind of fault cannot be done to several nodes so; null: it can.</summary>
     internal string? Misfit(FaultKind kind, FaultLimits limits)
     {
-        if (!IsGroup)
+        if (!IsGroup && !IsAgainstOthers)
         {
             return null;
         }
@@ -113,6 +126,11 @@ public readonly partial record struct FaultTarget
         if (kind.WordBetween is null)
         {
             return $"{kind} is for one node; give it once for each";
+        }
+
+        if (IsAgainstOthers)
+        {
+            return limits.Nodes < 2 ? "no node is left on the other side" : null;
         }
 
         var last = BitOperations.Log2(Side | OtherSide | 1);

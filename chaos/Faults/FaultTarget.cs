@@ -19,6 +19,9 @@ public enum TargetKind : byte
     /// <summary>A node that is still to be drawn; a plan names the one it drew.</summary>
     Any,
 
+    /// <summary>The node of the event that the fault waits for.</summary>
+    Same,
+
     /// <summary>No single node: the links between nodes on one side and nodes on the other.</summary>
     Sides,
 
@@ -48,6 +51,9 @@ public readonly partial record struct FaultTarget(TargetKind Kind, int Index)
 
     public static FaultTarget Any => new(TargetKind.Any, 0);
 
+    /// <summary>The node of the event that the fault waits for.</summary>
+    public static FaultTarget Same => new(TargetKind.Same, 0);
+
     public static FaultTarget Node(int index) => new(TargetKind.Node, index);
 
     /// <summary>
@@ -57,6 +63,6 @@ public readonly partial record struct FaultTarget(TargetKind Kind, int Index)
     {
         TargetKind.Node => FormattableString.Invariant($"n{Index}"),
         TargetKind.Sides => OtherSide == 0 ? Names(Side) : $"{Names(Side)}|{Names(OtherSide)}",
-        _ => Kind.ToString().ToLowerInvariant(),
+        _ => Kind.ToString().ToLowerInvariant() + (IsAgainstOthers ? AgainstOthers : ""),
     };
 }

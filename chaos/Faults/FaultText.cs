@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Testbed.Faults;
 
@@ -7,9 +8,9 @@ namespace Testbed.Faults;
 /// <c>pause:leader@10s for 5s</c>. KIND is one of <see cref="FaultKinds"/>; TARGET is a node (<c>2</c> or
 /// <c>n2</c>), any, all, leader or follower; AT counts from the start of the measured time. Without a
 /// duration the fault lasts until the measured time ends, and a restart as short as it can. What may follow
-/// besides is said by the kind's arguments.
+/// besides is said by <see cref="WrittenFault"/> and the kind's arguments.
 /// </summary>
-public static class FaultText
+public static partial class FaultText
 {
     internal const string Form = "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"";
 
@@ -23,8 +24,17 @@ public static class FaultText
             return true;
         }
 
+        if (text.EndsWith(FaultTarget.AgainstOthers, StringComparison.Ordinal))
+        {
+            var isRole = TryTarget(text[..^FaultTarget.AgainstOthers.Length], out var role)
+                && role.Kind is TargetKind.Leader or TargetKind.Follower or TargetKind.Same && !role.IsAgainstOthers;
+            target = role with { IsAgainstOthers = true };
+            return isRole;
+        }
+
         target = text switch
         {
+            "same" => FaultTarget.Same,
             "leader" => FaultTarget.Leader,
             "follower" => FaultTarget.Follower,
             "all" => FaultTarget.All,
@@ -67,17 +77,19 @@ public static class FaultText
         {
             target = TryTarget(targetText, out var known)
                 ? known
-                : throw Bad(text, $"'{targetText}' is not a node number, any, all, leader or follower"
-                    + (kind.WordBetween is null ? "" : ", nor several nodes such as n0,n1|n2,n3,n4, halves, bridge or ring"));
+                : throw Bad(text, $"'{targetText}' is not a node number, any, all, leader, follower or same"
+                    + (kind.WordBetween is null ? "" : ", nor several nodes such as n0,n1|n2,n3,n4, leader|others, halves, bridge or ring"));
         }
 
-        return new WrittenFault(text, kind, target, text[(at + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        var words = Word().Matches(text[(at + 1)..]).Select(word => word.Value);
+        return new WrittenFault(text, kind, target, words);
     }
 
     /// <summary>A fault as somebody would write it; read again it is the same.</summary>
     public static string Of(PlannedFault fault)
     {
         List<string> words = [$"{fault.Kind}:{fault.Target}@{DurationText.Format(fault.AtNanos)}"];
+        words.AddRange(fault.Trigger is { } trigger ? [trigger.ToString()] : []);
         if (fault.HealAtNanos - fault.AtNanos is { } lasts && !(fault.Kind.EndsAtOnce && lasts == 1))
         {
             words.Add("for " + DurationText.Format(lasts));
@@ -90,4 +102,8 @@ public static class FaultText
     }
 
     internal static FaultPlanException Bad(string text, string why) => new($"--fault \"{text}\": {why}");
+
+    // No shell takes the quotes away within a fault's text.
+    [GeneratedRegex("""'[^']*'(?!\S)|"[^"]*"(?!\S)|\S+""")]
+    private static partial Regex Word();
 }

@@ -24,11 +24,23 @@ public sealed record PlannedFault
     /// </summary>
     public bool IfPossible { get; init; }
 
+    /// <summary>
+    /// The event that it waits for from <see cref="AtNanos"/> on. Both of its times move by as long as it waited.
+    /// Null: it comes by the clock.
+    /// </summary>
+    public FaultTrigger? Trigger { get; init; }
+
     /// <summary>Values of the kind's arguments, in their order.</summary>
     public IReadOnlyList<double> Amounts { get; init; } = [];
 
     /// <summary>Of <see cref="FaultKinds.Corrupt"/> alone.</summary>
     public Corruption? Corruption { get; init; }
+
+    /// <summary>It keeps most other faults away from its node. Actions and faults between nodes do not.</summary>
+    public bool OccupiesNode => !Kind.IsAction && Target is { IsGroup: false, IsAgainstOthers: false };
+
+    /// <summary>The simulator cannot carry it out.</summary>
+    public bool NeedsRealNodes => Trigger is not null || Target.IsAgainstOthers;
 
     /// <summary>Its arguments as they are written, those that were not said left out.</summary>
     public string Asked => Corruption?.ToString() ?? string.Join(
@@ -49,7 +61,10 @@ public sealed record PlannedFault
         other is not null && Id == other.Id && Kind == other.Kind && Target == other.Target
         && AtNanos == other.AtNanos && HealAtNanos == other.HealAtNanos
         && Phase == other.Phase && IfPossible == other.IfPossible && Amounts.SequenceEqual(other.Amounts)
-        && Corruption == other.Corruption;
+        && Corruption == other.Corruption && Trigger == other.Trigger;
+
+    /// <summary>The fault with its beginning and its end moved by so long.</summary>
+    public PlannedFault Later(long nanos) => this with { AtNanos = AtNanos + nanos, HealAtNanos = HealAtNanos + nanos };
 
     public override int GetHashCode() => Id;
 }

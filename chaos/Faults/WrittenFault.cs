@@ -1,8 +1,11 @@
+using System.Globalization;
+
 namespace Testbed.Faults;
 
 /// <summary>
 /// A fault with the words behind its time: its kind's arguments, <c>for TIME</c>, <c>every TIME</c> and
-/// <c>until TIME</c>, <c>in PHASE</c> and <c>if possible</c>. Throws <see cref="FaultPlanException"/>.
+/// <c>until TIME</c>, <c>in PHASE</c>, <c>if possible</c>, and <c>on EVENT</c> with <c>nth N</c>, <c>after TIME</c> and
+/// <c>within TIME</c>. Throws <see cref="FaultPlanException"/>.
 /// </summary>
 internal sealed class WrittenFault
 {
@@ -17,9 +20,10 @@ internal sealed class WrittenFault
     private long? _every;
     private long? _until;
 
-    public WrittenFault(string text, FaultKind kind, FaultTarget target, string[] words)
+    public WrittenFault(string text, FaultKind kind, FaultTarget target, IEnumerable<string> words)
     {
-        (_text, _words) = (text, new Queue<string>(words));
+        _text = text;
+        _words = new Queue<string>(words);
         var at = Duration();
         First = new PlannedFault
         {
@@ -32,7 +36,9 @@ internal sealed class WrittenFault
         }
 
         Require(_until is null || _every is not null, "until TIME needs every TIME; write for TIME where it comes once");
-        Require(!target.IsGroup || !_amounts.ContainsKey(FaultKinds.NodeRate),
+        Require(target.Kind != TargetKind.Same || First.Trigger is not null,
+            "same is the node of an event; add one, such as: on new-leader");
+        Require(target is { IsGroup: false, IsAgainstOthers: false } || !_amounts.ContainsKey(FaultKinds.NodeRate),
             "node-rate is for one node, or for all; between groups use rate");
         First = First with
         {
@@ -63,13 +69,17 @@ internal sealed class WrittenFault
         Require(heal - at < every || First.Target.Kind is not (TargetKind.Node or TargetKind.All),
             "it would come again before it is over");
         Require(!(_until < heal), "the first one would not be over by then");
+
+        // Or two occurrences could wait for one and the same event.
+        var trigger = First.Trigger is { WithinNanos: null } open ? open with { WithinNanos = every } : First.Trigger;
         var room = Math.Min(length, _until ?? length) - heal;
         return Enumerable.Range(0, (int)Math.Clamp((room / every) + 1, 1, FaultPlan.MaxFaults + 1))
             .Select(i => First with
             {
                 AtNanos = at + (i * every),
                 HealAtNanos = heal + (i * every),
-                // Nobody knows how often a phase has room for it that lasts as long as its work takes.
+                Trigger = trigger,
+                // Load and drain last as long as their work takes, so they may end before a later occurrence.
                 IfPossible = First.IfPossible || (i > 0 && FaultPhases.IsOpen(First.Phase)),
             });
     }
@@ -105,6 +115,12 @@ internal sealed class WrittenFault
             case "until":
                 _until = Duration();
                 break;
+            case "on":
+                First = First with { Trigger = TakeEvent() };
+                break;
+            case "nth" or "after" or "within":
+                First = First with { Trigger = TakeWaiting(word) };
+                break;
             case "in":
                 var name = Value();
                 First = First with
@@ -122,12 +138,51 @@ internal sealed class WrittenFault
         }
     }
 
+    private FaultTrigger TakeEvent()
+    {
+        Require(_words.TryDequeue(out var word), "on needs an event: " + EventKinds.Forms);
+        var kind = EventKinds.Find(word!.ToLowerInvariant())
+            ?? throw FaultText.Bad(_text, $"'{word}' is not an event: {EventKinds.Forms}");
+        if (!kind.HasSubject())
+        {
+            return new FaultTrigger(kind);
+        }
+
+        var pattern = _words.TryDequeue(out var next) ? Unquoted(next) : "";
+        Require(pattern.Length > 0, $"{word} needs more; the events are {EventKinds.Forms}");
+        Require(!kind.IsOnFile() || pattern[0] != '/',
+            $"{word} takes a name or a path within the node's data directory, such as *.wal");
+        return new FaultTrigger(kind, pattern);
+    }
+
+    private FaultTrigger TakeWaiting(string word)
+    {
+        var trigger = First.Trigger ?? throw FaultText.Bad(_text, $"{word} belongs behind on EVENT");
+        if (word == "after")
+        {
+            return trigger with { AfterNanos = Duration() };
+        }
+
+        if (word == "within")
+        {
+            return trigger with { WithinNanos = Duration() };
+        }
+
+        var value = Value();
+        var isNumber = int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var nth);
+        Require(isNumber && nth is >= 1 and <= FaultTrigger.MaxNth,
+            FormattableString.Invariant($"'{value}' is not a number from 1 to {FaultTrigger.MaxNth}"));
+        return trigger with { Nth = nth };
+    }
+
+    private static string Unquoted(string word) =>
+        word is ['\'', .., '\''] or ['"', .., '"'] ? word[1..^1] : word;
+
     private void TakeCorruption(string word)
     {
         Require(First.Kind == FaultKinds.Corrupt, $"only a {FaultKinds.Corrupt} takes \"{word}\"");
         if (word == "files")
         {
-            // No shell takes the quotes away within a fault's text.
             _files = Value().Trim('\'', '"');
             Require(_files is not ("" or ['/', ..]) && !_files.Split('/').Contains(".."),
                 "files takes a pattern within the node's data directory, such as *.wal");

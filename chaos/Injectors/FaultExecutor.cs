@@ -3,7 +3,7 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Carries out a plan on a cluster: applies each fault at its time, keeps the evidence, undoes it at its
+/// Carries out a plan on a cluster: applies each fault at its time or event, keeps the evidence, undoes it at its
 /// time. One object per run. A fault that could not be applied is recorded as such and stops nothing; the run
 /// then proves nothing about it.
 /// </summary>
@@ -21,15 +21,20 @@ public sealed class FaultExecutor(
     private const long CatchUpTimeoutNanos = 30_000_000_000;
     private const long LeaderTimeoutNanos = 5_000_000_000;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(15);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
 
+    /// <summary>Enough to put a fault in force. Most show their effect only once the node works again.</summary>
+    private static readonly TimeSpan ShortHold = TimeSpan.FromMilliseconds(50);
+
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-    private readonly FaultRandom _random = new(plan.Seed);
+    private readonly EventHub _events = control.Events ?? new EventHub();
+    private readonly NodeClaims _claims = new(plan.Seed);
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, FaultRecord> _records = [];
 
-    // Which faults nodes are under, or about to be.
-    private readonly List<(int Node, FaultKind Kind)> _taken = [];
+    /// <summary>When the phase ends, on the run's clock. No fault waits for its event, or lasts, beyond that.</summary>
+    public long EndNanos { get; init; } = long.MaxValue;
 
     /// <summary>What became of the faults so far, by id; those whose time has not come are missing.</summary>
     public IReadOnlyList<FaultRecord> Records
@@ -67,40 +72,122 @@ public sealed class FaultExecutor(
     private async Task RunOneAsync(PlannedFault fault, CancellationToken cancel)
     {
         await WaitUntilAsync(originNanos + fault.AtNanos, cancel).ConfigureAwait(false);
-        var record = new FaultRecord
-        {
-            Fault = fault,
-            State = FaultState.Requested,
-            RequestedNanos = originNanos + fault.AtNanos,
-            HealRequestedNanos = originNanos + fault.HealAtNanos,
-        };
-        Update(record);
-        record = await ApplyAsync(record, cancel).ConfigureAwait(false);
-        if (record.State != FaultState.Applied || fault.HealAtNanos is not { } heal)
+        var record = fault.Trigger is { } trigger
+            ? await ApplyAtEventAsync(fault, trigger, cancel).ConfigureAwait(false)
+            : await ApplyAsync(Request(fault), null, null, cancel).ConfigureAwait(false);
+        if (record is not { State: FaultState.Applied, HealRequestedNanos: { } heal })
         {
             return;
         }
 
-        await WaitUntilAsync(originNanos + heal, cancel).ConfigureAwait(false);
+        await WaitUntilAsync(heal, cancel).ConfigureAwait(false);
         // A restart is undone as soon as it is done, whenever that is.
-        var wanted = Math.Max(originNanos + heal, record.ObservedNanos ?? 0);
+        var wanted = Math.Max(heal, record.ObservedNanos ?? 0);
         await HealAsync(record with { HealRequestedNanos = wanted }, cancel).ConfigureAwait(false);
     }
 
-    private async Task<FaultRecord> ApplyAsync(FaultRecord record, CancellationToken cancel)
+    private FaultRecord Request(PlannedFault fault) => new()
     {
+        Fault = fault,
+        State = FaultState.Requested,
+        RequestedNanos = originNanos + fault.AtNanos,
+        HealRequestedNanos = fault.HealAtNanos is { } heal ? Math.Min(originNanos + heal, EndNanos) : null,
+    };
+
+    private async Task<FaultRecord> ApplyAtEventAsync(
+        PlannedFault fault, FaultTrigger trigger, CancellationToken cancel)
+    {
+        using var wait = new EventWait(trigger, _events, seen => Claim(fault, seen));
+        var plannedNanos = originNanos + fault.AtNanos;
+        var limit = Math.Min(EndNanos - trigger.AfterNanos, plannedNanos + trigger.WithinNanos ?? long.MaxValue);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var leaders = trigger.Kind == EventKind.NewLeader ? WatchLeadersAsync(wait, over.Token) : Task.CompletedTask;
+        await Task.WhenAny(wait.Ended, WaitUntilAsync(limit, over.Token)).ConfigureAwait(false);
+        wait.GiveUp();
+        var seenNanos = nowNanos();
+        await over.CancelAsync().ConfigureAwait(false);
+        await leaders.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (await wait.Ended.ConfigureAwait(false) is not { } came)
+        {
+            var missed = Request(fault) with
+            {
+                State = FaultState.NotApplied, HealRequestedNanos = null, Evidence = wait.WhyNone,
+            };
+            Update(missed);
+            return missed;
+        }
+
+        if (trigger.AfterNanos > 0)
+        {
+            wait.Release();
+            await WaitUntilAsync(seenNanos + trigger.AfterNanos, cancel).ConfigureAwait(false);
+        }
+
+        var moved = fault.Later(seenNanos + trigger.AfterNanos - plannedNanos);
+        return await ApplyAsync(Request(moved), came, wait, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>A node cannot be held while it waits for its turn, so the fault must be possible at once.</summary>
+    private bool Claim(PlannedFault fault, ClusterEvent seen)
+    {
+        if (fault.Target.Kind != TargetKind.Same)
+        {
+            return true;
+        }
+
+        if (seen.Node == FaultTarget.NoNode || _claims.Take([seen.Node], fault) is null)
+        {
+            return false;
+        }
+
+        if (guard?.TryAdmit(fault, seen.Node) == false)
+        {
+            _claims.Free(fault);
+            return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>A leader is new if another one led before, or none did when the wait began.</summary>
+    private async Task WatchLeadersAsync(EventWait wait, CancellationToken cancel)
+    {
+        var former = await control.LeaderAsync(cancel).ConfigureAwait(false);
+        while (true)
+        {
+            await Task.Delay(LeaderPoll, _time, cancel).ConfigureAwait(false);
+            if (await control.LeaderAsync(cancel).ConfigureAwait(false) is { } leader && leader != former)
+            {
+                former = leader;
+                _ = wait.Offer(new ClusterEvent(EventKind.NewLeader, leader));
+            }
+        }
+    }
+
+    /// <param name="seen">The event that the fault has waited for; null: it comes by the clock.</param>
+    /// <param name="wait">Holds the node at that event.</param>
+    private async Task<FaultRecord> ApplyAsync(
+        FaultRecord record, ClusterEvent? seen, EventWait? wait, CancellationToken cancel)
+    {
+        Update(record);
+        var occasion = seen is null ? "" : $"{seen.Describe(record.Fault.Trigger!.AfterNanos)}: ";
         try
         {
-            // Links between several nodes may be at fault whatever else these are under.
-            int? node = record.Fault.Target.IsGroup ? null
-                : await ResolveAsync(record.Fault, cancel).ConfigureAwait(false);
-            record = record with { Node = node };
-            await AdmitAsync(record.Fault, record.Away(control.Count), cancel).ConfigureAwait(false);
+            var isAdmitted = record.Fault.Target.Kind == TargetKind.Same;
+            record = await PlaceAsync(record, seen, cancel).ConfigureAwait(false);
+            if (!isAdmitted)
+            {
+                await AdmitAsync(record.Fault, record.Away(control.Count), cancel).ConfigureAwait(false);
+            }
+
             record = record with { AppliedNanos = nowNanos() };
+            using var release = wait is null || record.Fault.Kind.StopsAtOnce ? null
+                : _time.CreateTimer(_ => wait.Release(), null, ShortHold, Timeout.InfiniteTimeSpan);
+
             // Not cancelled half-way: a signal that was sent without its evidence would be a fault nobody
             // knows of. The cluster bounds each of these itself.
             var evidence = await control.InjectAsync(
-                record.Fault, node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
+                record.Fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
             var observed = nowNanos();
             record = record with
             {
@@ -108,22 +195,45 @@ public sealed class FaultExecutor(
                 // Memory and disk take a while to run out; until then nothing has happened to the node.
                 AppliedNanos = record.Fault.Kind.RunsOut ? observed : record.AppliedNanos,
                 ObservedNanos = observed,
-                Evidence = evidence.ToString(),
+                Evidence = occasion + evidence,
             };
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancel.IsCancellationRequested)
         {
-            Free(record.Node, record.Fault.Kind);
-            record = record with { State = FaultState.NotApplied, AppliedNanos = null, Evidence = e.Message };
+            _claims.Free(record.Fault);
+            record = record with
+            {
+                State = FaultState.NotApplied, AppliedNanos = null, Evidence = occasion + e.Message,
+            };
         }
 
         Update(record);
+        RaiseIf(record.State == FaultState.Applied, EventKind.FaultStart, record);
         return record;
+    }
+
+    /// <summary>Finds the nodes that the fault's target means now.</summary>
+    private async Task<FaultRecord> PlaceAsync(FaultRecord record, ClusterEvent? seen, CancellationToken cancel)
+    {
+        var fault = record.Fault;
+
+        // Links between several nodes may be at fault whatever else these are under.
+        if (fault.Target.IsGroup)
+        {
+            return record;
+        }
+
+        var node = fault.Target.Kind == TargetKind.Same
+            ? seen!.Node : await ResolveAsync(fault, cancel).ConfigureAwait(false);
+        return fault.Target.IsAgainstOthers
+            ? record with { Fault = fault with { Target = FaultTarget.Apart(node, control.Count) } }
+            : record with { Node = node };
     }
 
     private async Task HealAsync(FaultRecord record, CancellationToken cancel)
     {
         var node = record.Node ?? FaultTarget.NoNode;
+        _claims.BeginHealing(record.Fault);
         try
         {
             var evidence = await control.HealAsync(record.Fault, node, cancel).ConfigureAwait(false);
@@ -135,7 +245,7 @@ public sealed class FaultExecutor(
                 IsRefuted = evidence.Refutation is not null,
                 Evidence = evidence.Refutation ?? record.Evidence,
             };
-            Free(node, record.Fault.Kind);
+            _claims.Free(record.Fault);
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancel.IsCancellationRequested)
         {
@@ -143,6 +253,17 @@ public sealed class FaultExecutor(
         }
 
         Update(record);
+        RaiseIf(record.State == FaultState.Healed, EventKind.FaultEnd, record);
+    }
+
+    /// <summary>Of a fault between groups, a side with a single node is the node of the event.</summary>
+    private void RaiseIf(bool hasHappened, EventKind kind, FaultRecord record)
+    {
+        if (hasHappened)
+        {
+            var node = record.Away(control.Count) is [var single] ? single : FaultTarget.NoNode;
+            _ = _events.Raise(new ClusterEvent(kind, node, record.Fault.Kind.Name));
+        }
     }
 
     /// <summary>
@@ -151,11 +272,11 @@ public sealed class FaultExecutor(
     /// </summary>
     private async Task<int> ResolveAsync(PlannedFault fault, CancellationToken cancel)
     {
-        var limit = nowNanos() + LeaderTimeoutNanos;
+        var limit = Math.Min(nowNanos() + LeaderTimeoutNanos, fault.IfPossible ? EndNanos : long.MaxValue);
         while (true)
         {
             var candidates = await CandidatesAsync(fault.Target, cancel).ConfigureAwait(false);
-            if (Take(candidates, fault.Kind) is { } node)
+            if (_claims.Take(candidates, fault) is { } node)
             {
                 return node;
             }
@@ -198,40 +319,6 @@ public sealed class FaultExecutor(
         }
     }
 
-    /// <summary>One that is under no fault or, if there is none, under one that goes with this one.</summary>
-    private int? Take(int[] candidates, FaultKind kind)
-    {
-        lock (_lock)
-        {
-            int[] free = [.. candidates.Where(n => _taken.TrueForAll(taken => taken.Node != n))];
-            if (free.Length == 0)
-            {
-                free = [.. candidates.Where(n => _taken.TrueForAll(
-                    taken => taken.Node != n || FaultPairs.GoTogether(taken.Kind, kind)))];
-            }
-
-            if (free.Length == 0)
-            {
-                return null;
-            }
-
-            var node = free[_random.Below(free.Length)];
-            _taken.Add((node, kind));
-            return node;
-        }
-    }
-
-    private void Free(int? node, FaultKind kind)
-    {
-        lock (_lock)
-        {
-            if (node is { } taken)
-            {
-                _taken.Remove((taken, kind));
-            }
-        }
-    }
-
     private void Update(FaultRecord record)
     {
         lock (_lock)
@@ -247,7 +334,7 @@ public sealed class FaultExecutor(
         // In steps: one long delay would drift away from the run's clock.
         for (var left = atNanos - nowNanos(); left > 0; left = atNanos - nowNanos())
         {
-            var delay = TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, (left + 99) / 100));
+            var delay = TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, ((left - 1) / 100) + 1));
             await Task.Delay(delay < LongestDelay ? delay : LongestDelay, _time, cancel)
                 .ConfigureAwait(false);
         }

@@ -10,6 +10,9 @@ public interface INodeControl
     /// <summary>Why a node did not count as the leader, as a clause; null: nothing is known.</summary>
     string? WhyNoLeader => null;
 
+    /// <summary>Tells of the nodes' starts, logs and files; null: the cluster cannot.</summary>
+    EventHub? Events => null;
+
     /// <summary>
     /// Returns once the fault is seen to have taken effect; throws <see cref="NodeControlException"/> where
     /// it could not. Of a fault for several nodes the node is <see cref="FaultTarget.NoNode"/>.

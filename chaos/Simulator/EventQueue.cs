@@ -1,7 +1,7 @@
 namespace Testbed.Simulator;
 
 /// <summary>What happens at a moment of virtual time.</summary>
-internal enum EventKind : byte
+internal enum SimEventKind : byte
 {
     /// <summary>A process's timer; A process, C life.</summary>
     Tick,
@@ -69,7 +69,7 @@ internal enum EventKind : byte
     LateClaim,
 }
 
-internal readonly record struct SimEvent(long Time, EventKind Kind, int A, int B, long C, object? Subject);
+internal readonly record struct SimEvent(long Time, SimEventKind Kind, int A, int B, long C, object? Subject);
 
 /// <summary>Everything that will happen: by time, and at one time in the order of adding.</summary>
 internal sealed class EventQueue
@@ -85,7 +85,7 @@ internal sealed class EventQueue
 
     public int Count => _events.Count;
 
-    public void Add(long time, EventKind kind, int a, int b = 0, long c = 0, object? subject = null)
+    public void Add(long time, SimEventKind kind, int a, int b = 0, long c = 0, object? subject = null)
     {
         if (time > LatestMicros || _added == MaxAdded || Count == MaxWaiting)
         {

@@ -312,7 +312,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
             ? Cluster.Shape.Clients * Cluster.Shape.Slots * HealedThinkMicros
             : Cluster.Shape.ThinkMicros;
         Cluster.Queue.Add(
-            Cluster.Now + 500 + _slots[slot].Random.Below(think), EventKind.Submit, Index, slot, Life);
+            Cluster.Now + 500 + _slots[slot].Random.Below(think), SimEventKind.Submit, Index, slot, Life);
     }
 
     private void Handle(in SimInput input)

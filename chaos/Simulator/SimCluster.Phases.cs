@@ -73,7 +73,7 @@ internal sealed partial class SimCluster
 
     private void RunUntil(long time)
     {
-        Queue.Add(time, EventKind.Phase, 0);
+        Queue.Add(time, SimEventKind.Phase, 0);
         while (Now < time)
         {
             Step();

@@ -243,7 +243,7 @@ internal sealed partial class SimCluster
         TraceHash = SimRandom.Mix(TraceHash + ((ulong)Now * HashStep)
             ^ ((ulong)happened.Kind << 56) ^ ((ulong)(uint)happened.A << 32) ^ ((ulong)(uint)happened.B << 48)
             ^ content);
-        if (_trace is not null && happened.Kind is not (EventKind.Tick or EventKind.Wake))
+        if (_trace is not null && happened.Kind is not (SimEventKind.Tick or SimEventKind.Wake))
         {
             Say(TraceText.Of(this, happened));
         }
@@ -255,33 +255,33 @@ internal sealed partial class SimCluster
     {
         switch (happened.Kind)
         {
-            case EventKind.Tick or EventKind.Wake:
+            case SimEventKind.Tick or SimEventKind.Wake:
                 _processes[happened.A].Run(happened);
                 break;
-            case EventKind.DiskWrite or EventKind.DiskSync:
+            case SimEventKind.DiskWrite or SimEventKind.DiskSync:
                 _nodes[happened.A].DiskEvent(happened);
                 break;
-            case EventKind.Boot:
+            case SimEventKind.Boot:
                 _nodes[happened.A].Boot();
                 break;
-            case EventKind.Submit:
+            case SimEventKind.Submit:
                 _clients[happened.A - Shape.Nodes].Submit(happened);
                 break;
-            case EventKind.FaultBegin:
+            case SimEventKind.FaultBegin:
                 _faults.Begin(happened.A);
                 break;
-            case EventKind.FaultEnd:
+            case SimEventKind.FaultEnd:
                 _faults.End(happened.A);
                 break;
-            case EventKind.Hunt:
+            case SimEventKind.Hunt:
                 _faults.Again(happened.A);
                 break;
-            case EventKind.Phase:
+            case SimEventKind.Phase:
                 break;
-            case EventKind.Death:
+            case SimEventKind.Death:
                 _nodes[happened.A].DieOverRegistration(happened.C);
                 break;
-            case EventKind.LateClaim:
+            case SimEventKind.LateClaim:
                 _nodes[happened.A].ClaimLate();
                 break;
             default:

@@ -43,7 +43,7 @@ internal sealed partial class SimNode
 
         try
         {
-            if (happened.Kind == EventKind.DiskSync)
+            if (happened.Kind == SimEventKind.DiskSync)
             {
                 _log!.Sync();
             }
@@ -54,7 +54,7 @@ internal sealed partial class SimNode
                 if (Cluster.Shape.Fsync)
                 {
                     Cluster.Queue.Add(
-                        Cluster.Now + DiskDelay(Cluster.Shape.SyncMicros), EventKind.DiskSync,
+                        Cluster.Now + DiskDelay(Cluster.Shape.SyncMicros), SimEventKind.DiskSync,
                         Index, c: Life);
                     return;
                 }
@@ -155,7 +155,7 @@ internal sealed partial class SimNode
         (_handedUpTo, _handedRelease) = (_appended, _release);
         (_writingGroup, _groupWritten) = (true, false);
         Cluster.Queue.Add(
-            Cluster.Now + DiskDelay(Cluster.Shape.WriteMicros), EventKind.DiskWrite, Index, c: Life);
+            Cluster.Now + DiskDelay(Cluster.Shape.WriteMicros), SimEventKind.DiskWrite, Index, c: Life);
     }
 
     // Messages that waited for the disk leave before the core hears of it, so that they keep their place.

@@ -100,7 +100,7 @@ internal sealed partial class SimNode
         if (shape.KillsClaimants && Ecc is { IsClaiming: true } && !_nonces.OneIn(10))
         {
             Cluster.Queue.Add(
-                Cluster.Now + 1 + _nonces.Below(shape.LinkMicros), EventKind.Death, Index, c: Life);
+                Cluster.Now + 1 + _nonces.Below(shape.LinkMicros), SimEventKind.Death, Index, c: Life);
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed partial class SimNode
         {
             Cluster.Note("killed_claimants", $"n{Index} dies over its registration");
             Cluster.Queue.Add(
-                Cluster.Now + _nonces.Below(LongestClaimMicros), EventKind.LateClaim, Index);
+                Cluster.Now + _nonces.Below(LongestClaimMicros), SimEventKind.LateClaim, Index);
             Die(power: false, resets: true);
             PlanBoot(Cluster.Now + 1 + _nonces.Below(ReturnMicros));
         }

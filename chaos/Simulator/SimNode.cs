@@ -84,7 +84,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
     }
 
     /// <summary>Plans a start; void when the node lives by then.</summary>
-    public void PlanBoot(long at) => Cluster.Queue.Add(at, EventKind.Boot, Index);
+    public void PlanBoot(long at) => Cluster.Queue.Add(at, SimEventKind.Boot, Index);
 
     /// <summary>
     /// The process is gone; with its machine where power is lost, else perhaps with some of what it sent.

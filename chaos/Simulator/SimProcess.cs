@@ -144,7 +144,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
             return;
         }
 
-        if (happened.Kind == EventKind.Wake)
+        if (happened.Kind == SimEventKind.Wake)
         {
             _wakePlanned = false;
         }
@@ -153,12 +153,12 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         {
             // A pause ends with a wake-up, and the timer goes on from there.
             cluster.Queue.Add(PausedUntil + 1, happened.Kind, index, c: Life);
-            _wakePlanned |= happened.Kind == EventKind.Wake;
+            _wakePlanned |= happened.Kind == SimEventKind.Wake;
             return;
         }
 
         RunBatch(_inbox);
-        if (happened.Kind == EventKind.Tick && Alive)
+        if (happened.Kind == SimEventKind.Tick && Alive)
         {
             PlanTick();
         }
@@ -176,7 +176,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
     {
         Life++;
         Alive = true;
-        cluster.Queue.Add(cluster.Now + Random.Below(TickMicros), EventKind.Tick, index, c: Life);
+        cluster.Queue.Add(cluster.Now + Random.Below(TickMicros), SimEventKind.Tick, index, c: Life);
     }
 
     protected void End()
@@ -231,14 +231,14 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         : new FrameReader(frame);
 
     private void PlanTick() => cluster.Queue.Add(
-        cluster.Now + NextTickMicros + Random.Below(TickJitterMicros), EventKind.Tick, index, c: Life);
+        cluster.Now + NextTickMicros + Random.Below(TickJitterMicros), SimEventKind.Tick, index, c: Life);
 
     private void PlanWake(long at)
     {
         if (!_wakePlanned)
         {
             _wakePlanned = true;
-            cluster.Queue.Add(at, EventKind.Wake, index, c: Life);
+            cluster.Queue.Add(at, SimEventKind.Wake, index, c: Life);
         }
     }
 }

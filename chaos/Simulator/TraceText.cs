@@ -12,17 +12,17 @@ internal static class TraceText
     {
         switch (happened.Kind)
         {
-            case EventKind.Frame:
+            case SimEventKind.Frame:
                 var stream = cluster.Network.Streams[happened.A];
                 return $"{Name(cluster, stream.To(happened.B))} <- {Name(cluster, stream.From(happened.B))}: "
                     + Messages((byte[])happened.Subject!);
-            case EventKind.Unpark or EventKind.Attempt or EventKind.Accept or EventKind.Welcome
-                or EventKind.AttemptFailed or EventKind.LostAtOpener or EventKind.LostAtTarget
-                or EventKind.KeepAlive:
+            case SimEventKind.Unpark or SimEventKind.Attempt or SimEventKind.Accept or SimEventKind.Welcome
+                or SimEventKind.AttemptFailed or SimEventKind.LostAtOpener or SimEventKind.LostAtTarget
+                or SimEventKind.KeepAlive:
                 var about = cluster.Network.Streams[happened.A];
                 return $"{Name(cluster, about.Opener)} -> {Name(cluster, about.Target)}: {happened.Kind} "
                     + $"of stream {happened.C}";
-            case EventKind.FaultBegin or EventKind.FaultEnd or EventKind.Hunt or EventKind.Phase:
+            case SimEventKind.FaultBegin or SimEventKind.FaultEnd or SimEventKind.Hunt or SimEventKind.Phase:
                 return happened.Kind.ToString();
             default:
                 return $"{Name(cluster, happened.A)}: {happened.Kind}";

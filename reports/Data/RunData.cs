@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -17,6 +18,22 @@ public sealed record RunData
     public IReadOnlyList<LatencyRow> Latencies { get; init; } = [];
 
     public IReadOnlyList<FaultRow> Faults { get; init; } = [];
+
+    /// <summary>The faults as they were planned; none where the manifest has no plan that can be read.</summary>
+    public IReadOnlyList<PlannedFault> PlannedFaults
+    {
+        get
+        {
+            try
+            {
+                return FaultPlan.FromJson(Manifest.FaultPlan ?? "").Faults;
+            }
+            catch (FaultPlanException)
+            {
+                return [];
+            }
+        }
+    }
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 

@@ -3,12 +3,15 @@ namespace Testbed.Reports;
 /// <summary>What the counted runs of a hunt reached, and what never happened in them.</summary>
 internal static class HuntCoverage
 {
+    private const int MaxEvents = 12;
+
     public static Labelled[] Of(HuntResult hunt)
     {
         IReadOnlyList<HuntRow> runs = hunt.Counted;
         List<string> reached = [];
         List<string> never = [];
-        Tally("fault", run => run.Faults.Count);
+        double perMinute = runs.Sum(run => run.Faults.Count) / hunt.Took.TotalMinutes;
+        Tally("fault", run => run.Faults.Count, perMinute >= 1 ? $" ({Units.Count((long)perMinute)} a minute)" : "");
         Tally("restart", run => run.Restarts);
         if (runs.Any(run => run.LeaderChanges is not null))
         {
@@ -24,14 +27,23 @@ internal static class HuntCoverage
         Tally("write", run => run.UnknownWrites, " with unknown outcome");
         Tally("fault", run => run.OverlappingFaults, " during one of another kind");
 
+        List<(string Event, bool Came)> waits = [.. runs.SelectMany(run => run.Waits)];
+        List<KeyValuePair<string, int>> hit =
+            [.. waits.Where(wait => wait.Came).CountBy(wait => wait.Event).OrderByDescending(each => each.Value)];
+        IEnumerable<string> missed = waits.Select(wait => wait.Event).Except(hit.Select(each => each.Key));
+
         HuntChoices choices = hunt.Choices;
         return
         [
+            new Labelled("learned", Line("", Facts(hunt.Learned))),
             new Labelled("reached", Line("", reached)),
-            new Labelled("never", Line("", never)),
+            new Labelled("at events", Line("", Few(hit.Select(each => $"{each.Key} ({Units.Count(each.Value)})")))),
+            new Labelled("never", [.. Line("", never), .. Line("a fault at: ", Few(missed))]),
             new Labelled("untested",
             [
                 .. Line("faults: ", choices.Faults.Except(runs.SelectMany(run => run.Faults))),
+                .. Line("actions: ", choices.Actions.Except(runs.SelectMany(run => run.Actions))),
+                .. Line("settings: ", choices.Settings.Except(runs.SelectMany(run => run.Settings))),
                 .. Line("workloads: ", choices.Workloads.Except(runs.Select(run => run.Workload))),
                 .. Line("clients: ", choices.Clients.Except(runs.Select(run => run.Clients))),
                 .. Line("clusters: ", choices.Clusters.Except(runs.Select(run => run.Cluster))),
@@ -50,6 +62,34 @@ internal static class HuntCoverage
                 never.Add($"a {noun}{qualifier}");
             }
         }
+    }
+
+    private static IEnumerable<string> Facts(Learned learned)
+    {
+        if (learned.Goodput is double goodput)
+        {
+            yield return $"it bears {Units.Rate(goodput)}";
+        }
+
+        if (learned.FailoverNanos is long failover)
+        {
+            yield return $"a failover takes {Units.Nanos(failover)}";
+        }
+
+        if (learned.RestartNanos is long restart)
+        {
+            yield return $"a restart takes {Units.Nanos(restart)}";
+        }
+
+        yield return $"{Units.Count(learned.LogLines, "kind")} of log lines";
+        yield return $"{Units.Count(learned.FileEvents, "kind")} of file events";
+    }
+
+    /// <summary>Events hold the store's own text.</summary>
+    private static List<string> Few(IEnumerable<string> events)
+    {
+        List<string> all = [.. events.Select(TableLayout.Printable)];
+        return all.Count <= MaxEvents ? all : [.. all.Take(MaxEvents), $"and {Units.Count(all.Count - MaxEvents)} more"];
     }
 
     /// <summary>One line with all items, or no line if there are none.</summary>

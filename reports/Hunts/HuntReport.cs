@@ -40,6 +40,8 @@ public static class HuntReport
                     Counts("workloads", counted.Select(run => run.Workload)),
                     Counts("clients", counted.Select(run => run.Clients)),
                     Counts("faults", counted.SelectMany(run => run.Faults.Distinct())),
+                    Counts("actions", counted.SelectMany(run => run.Actions.Distinct())),
+                    Counts("settings", counted.SelectMany(run => run.Settings).Order(StringComparer.Ordinal)),
                     .. showsCoverage ? HuntCoverage.Of(hunt) : [],
                     WithCause("anomalies", "had some that break no promise", CauseKind.AllowedAnomaly, counted),
                     WithCause("stops", "had a node that stopped, as it may", CauseKind.AllowedStop, counted),

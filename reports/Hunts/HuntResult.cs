@@ -40,6 +40,8 @@ public sealed record HuntResult
     /// <summary>Panics and failed assertions in the logs of nodes that lived on.</summary>
     public required IReadOnlyList<KeptRun> Alarms { get; init; }
 
+    public Learned Learned { get; init; } = new(null, null, null, 0, 0);
+
     public bool IsInterrupted { get; init; }
 
     public Finding? Finding { get; init; }
@@ -57,7 +59,19 @@ public sealed record HuntResult
 /// <summary>All that a hunt could choose from for its store.</summary>
 public sealed record HuntChoices(
     IReadOnlyList<string> Clusters, IReadOnlyList<string> Workloads, IReadOnlyList<string> Clients,
-    IReadOnlyList<string> Faults);
+    IReadOnlyList<string> Faults)
+{
+    public IReadOnlyList<string> Actions { get; init; } = [];
+
+    /// <summary>Such as <c>snapshot-count=100</c>.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+}
+
+/// <summary>What a hunt has learned of its store, and paced its faults by. Null: it could not be learned.</summary>
+/// <param name="Goodput">Operations a second in a closed loop.</param>
+/// <param name="LogLines">Kinds of lines that the nodes logged under load.</param>
+/// <param name="FileEvents">Kinds of syncs, renames and removals.</param>
+public sealed record Learned(double? Goodput, long? FailoverNanos, long? RestartNanos, int LogLines, int FileEvents);
 
 /// <summary>A run that a reader may want to look at, and why.</summary>
 /// <param name="DirectoryPath">Null: its files were removed.</param>

@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -9,6 +10,15 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
 
     /// <summary>The kind of each fault that took effect.</summary>
     public IReadOnlyList<string> Faults { get; private init; } = [];
+
+    /// <summary>The name of each action that a node answered.</summary>
+    public IReadOnlyList<string> Actions { get; private init; } = [];
+
+    /// <summary>Such as <c>snapshot-count=100</c>.</summary>
+    public IReadOnlyList<string> Settings { get; private init; } = [];
+
+    /// <summary>The event of each fault that waited for one, and whether the fault came.</summary>
+    public IReadOnlyList<(string Event, bool Came)> Waits { get; private init; } = [];
 
     /// <summary>Faults that began while one of another kind lasted.</summary>
     public int OverlappingFaults { get; private init; }
@@ -31,11 +41,21 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     {
         ArgumentNullException.ThrowIfNull(run);
         Summary summary = run.Summary;
-        List<FaultMetrics> applied = [.. summary.Faults.Where(fault => fault.AppliedNs is not null)];
+        IReadOnlyList<PlannedFault> planned = run.PlannedFaults;
+        HashSet<int> actions = [.. planned.Where(fault => fault.Kind.IsAction).Select(fault => fault.Id)];
+        List<FaultMetrics> done = [.. summary.Faults.Where(fault => fault.AppliedNs is not null)];
+        List<FaultMetrics> applied = done.FindAll(fault => !actions.Contains(fault.Id));
         return new HuntRow(cluster, workload, clients)
         {
             Operations = summary.Check.Operations,
             Faults = [.. applied.Select(fault => fault.Kind)],
+            Actions = [.. done.Except(applied).Select(action => action.Kind)],
+            Settings = [.. run.Manifest.Spec?.GetValueOrDefault("setting") ?? []],
+            Waits =
+            [
+                .. planned.Where(fault => fault.Trigger is not null)
+                    .Select(fault => (fault.Trigger!.Event, done.Exists(each => each.Id == fault.Id))),
+            ],
             OverlappingFaults = applied.Count(fault => applied.Exists(other => BeganDuring(fault, other))),
             Restarts = summary.Nodes.Sum(node => node.Restarts),
             LeaderChanges = summary.Nodes.Count > 1 ? CountLeaderChanges(run.Nodes) : null,

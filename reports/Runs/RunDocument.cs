@@ -252,10 +252,20 @@ internal static class RunDocument
     private static IEnumerable<string> FaultLines(Findings findings, int max)
     {
         RunData run = findings.Run;
-        string Line(FaultRow fault) => FaultSentences.Sentence(
-            fault, run.Summary.Faults.FirstOrDefault(metrics => metrics.Id == fault.Id), findings.Clock,
-            run.Manifest.SystemFacts.HidesCatchUp);
+        HashSet<string> actions =
+            [.. run.PlannedFaults.Where(fault => fault.Kind.IsAction).Select(fault => fault.Kind.Name)];
         return Few(run.Faults, Line, "faults.csv", max);
+
+        string Line(FaultRow fault)
+        {
+            if (actions.Contains(fault.Kind) && fault.AppliedNs is long asked)
+            {
+                return $"{fault.Node} was asked for {fault.Kind} at {Units.Seconds(findings.Clock.Seconds(asked))}";
+            }
+
+            FaultMetrics? metrics = run.Summary.Faults.FirstOrDefault(each => each.Id == fault.Id);
+            return FaultSentences.Sentence(fault, metrics, findings.Clock, run.Manifest.SystemFacts.HidesCatchUp);
+        }
     }
 
     private static IEnumerable<string> Few<T>(

@@ -53,6 +53,7 @@ internal static class RunWords
         [
             $"durability {m.Durability}",
             m.Options.GetValueOrDefault("reads") == "lease" ? "reads by lease" : null,
+            m.Options.GetValueOrDefault("settings"),
             $"{m.Cluster} cluster", m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : null,
             Connections(m) == "1" ? null : $"{Connections(m)} connections",
             m.Options.GetValueOrDefault("pin_clients") == "true" ? "clients pinned to nodes" : null, Version(m),

@@ -1,4 +1,11 @@
+using System.Text.Json.Serialization;
+
 namespace Testbed.Results;
+
+/// <summary>How often the nodes synced, renamed or removed a file.</summary>
+/// <param name="Event">sync, rename or removal.</param>
+/// <param name="Path">Within the data directory, with * for each number.</param>
+public sealed record FileEventCount(string Event, string Path, long Count);
 
 /// <summary>The syncs of all nodes in the measured time, without those of nodes that were starting.</summary>
 /// <param name="Timed">The sample that the latencies are of.</param>
@@ -6,6 +13,10 @@ namespace Testbed.Results;
 public sealed record SyncMetrics(long Count, long Timed, double? LatencyP50Us, double? LatencyP99Us, string? Uncounted)
 {
     public long AcknowledgedWrites { get; init; }
+
+    /// <summary>Null unless a fault waited for such an event.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<FileEventCount>? FileEvents { get; init; }
 
     public double? PerWrite => AcknowledgedWrites == 0 ? null : (double)Count / AcknowledgedWrites;
 

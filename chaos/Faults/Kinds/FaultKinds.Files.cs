@@ -16,6 +16,7 @@ public static partial class FaultKinds
         Undo = "a start: time until it serves, or why it does not",
         Word = "corrupted",
         Fate = NodeFate.Ends,
+        StopsAtOnce = true,
         EndsAtOnce = true,
         MinLevel = Durability.Os,
         Harm = DataHarm.Damages,

@@ -42,6 +42,7 @@ public static partial class FaultKinds
             + "as members in their description says",
         Word = "killed with its data",
         Fate = NodeFate.Ends,
+        StopsAtOnce = true,
         EndsAtOnce = true,
         Empties = true,
     };

@@ -16,6 +16,7 @@ public static partial class FaultKinds
         Undo = "a start: time until it serves",
         Word = "killed",
         Fate = NodeFate.Ends,
+        StopsAtOnce = true,
         Untested = PageCacheStays,
     };
 

@@ -132,6 +132,7 @@ public static partial class FaultKinds
         Undo = "a start: time until it serves",
         Word = "without power",
         Fate = NodeFate.Ends,
+        StopsAtOnce = true,
         Arguments = [Losing, Tearing, Strict],
         MinLevel = Durability.Os,
         SurvivedAt = Durability.Fsync,

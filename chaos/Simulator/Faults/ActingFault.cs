@@ -56,7 +56,7 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
 
     /// <summary>Has its kind called again after a while.</summary>
     public void CallAgain(long afterMicros) =>
-        cluster.Queue.Add(cluster.Now + afterMicros, EventKind.Hunt, place);
+        cluster.Queue.Add(cluster.Now + afterMicros, SimEventKind.Hunt, place);
 
     public int NodeOf(FaultTarget target) => target.Kind == TargetKind.Node
         ? target.Index % Nodes

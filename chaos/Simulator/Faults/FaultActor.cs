@@ -19,7 +19,7 @@ internal sealed class FaultActor
     {
         for (var place = 0; place < _plan.Count; place++)
         {
-            _cluster.Queue.Add(_plan[place].Fault.AtMicros, EventKind.FaultBegin, place);
+            _cluster.Queue.Add(_plan[place].Fault.AtMicros, SimEventKind.FaultBegin, place);
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class FaultActor
         acting.Begun = true;
         _cluster.Note("fault_" + kind, $"fault {acting.Fault} meets n{acting.Node}");
         acting.Active = true;
-        _cluster.Queue.Add(_cluster.Now + kind.Lasts(acting), EventKind.FaultEnd, place);
+        _cluster.Queue.Add(_cluster.Now + kind.Lasts(acting), SimEventKind.FaultEnd, place);
         kind.Act(acting);
     }
 
@@ -65,7 +65,7 @@ internal sealed class FaultActor
         acting.Fault.Kind.Undo(acting);
         if (acting.Fault.Kind.Returns(acting) is { } pause)
         {
-            _cluster.Queue.Add(_cluster.Now + pause, EventKind.FaultBegin, place);
+            _cluster.Queue.Add(_cluster.Now + pause, SimEventKind.FaultBegin, place);
         }
     }
 

@@ -71,7 +71,7 @@ internal sealed class SimNetwork
         var link = Link(stream.From(direction), stream.To(direction));
         var arrival = _cluster.Now + Delay(link, losses: true) + link.Added(_cluster.Now, frame.Length);
         half.LastArrival = Math.Max(half.LastArrival, arrival);
-        _cluster.Queue.Add(half.LastArrival, EventKind.Frame, stream.Index, direction, epoch, frame);
+        _cluster.Queue.Add(half.LastArrival, SimEventKind.Frame, stream.Index, direction, epoch, frame);
     }
 
     /// <summary>A process has started: it opens its streams.</summary>
@@ -118,7 +118,7 @@ internal sealed class SimNetwork
             {
                 var told = Math.Max(stream.Of(SimStream.Forward).LastArrival, _cluster.Now + Hop(stream, 0))
                     + (silent ? KeepAliveMicros : 0);
-                _cluster.Queue.Add(told + 1, EventKind.LostAtTarget, stream.Index, c: stream.OpenEpoch);
+                _cluster.Queue.Add(told + 1, SimEventKind.LostAtTarget, stream.Index, c: stream.OpenEpoch);
                 stream.OpenEpoch = 0;
                 Breaks++;
             }
@@ -128,7 +128,7 @@ internal sealed class SimNetwork
                 {
                     var told = _cluster.Now + Hop(stream, 1)
                         + (silent ? stream.Random.Below(KeepAliveMicros) : 0);
-                    _cluster.Queue.Add(told, EventKind.LostAtOpener, stream.Index, c: stream.OpenEpoch);
+                    _cluster.Queue.Add(told, SimEventKind.LostAtOpener, stream.Index, c: stream.OpenEpoch);
                     Breaks++;
                 }
 
@@ -165,8 +165,8 @@ internal sealed class SimNetwork
             target += stream.Random.Below(2 * KeepAliveMicros);
         }
 
-        _cluster.Queue.Add(opener, EventKind.LostAtOpener, stream.Index, c: epoch);
-        _cluster.Queue.Add(target, EventKind.LostAtTarget, stream.Index, c: epoch);
+        _cluster.Queue.Add(opener, SimEventKind.LostAtOpener, stream.Index, c: epoch);
+        _cluster.Queue.Add(target, SimEventKind.LostAtTarget, stream.Index, c: epoch);
     }
 
     /// <summary>Breaks the stream that one process has opened to another.</summary>
@@ -229,28 +229,28 @@ internal sealed class SimNetwork
         var stream = _streams[happened.A];
         switch (happened.Kind)
         {
-            case EventKind.Frame:
+            case SimEventKind.Frame:
                 Arrive(stream, happened.B, happened.C, (byte[])happened.Subject!);
                 break;
-            case EventKind.Unpark:
+            case SimEventKind.Unpark:
                 Unpark(stream, happened.B);
                 break;
-            case EventKind.Attempt:
+            case SimEventKind.Attempt:
                 Attempt(stream, happened.C);
                 break;
-            case EventKind.Accept:
+            case SimEventKind.Accept:
                 Accept(stream, happened.C);
                 break;
-            case EventKind.Welcome:
+            case SimEventKind.Welcome:
                 Welcome(stream, happened.C);
                 break;
-            case EventKind.AttemptFailed:
+            case SimEventKind.AttemptFailed:
                 AttemptFailed(stream, happened.C);
                 break;
-            case EventKind.LostAtOpener:
+            case SimEventKind.LostAtOpener:
                 LostAtOpener(stream, happened.C);
                 break;
-            case EventKind.LostAtTarget:
+            case SimEventKind.LostAtTarget:
                 LostAtTarget(stream, happened.C);
                 break;
             default:
@@ -301,7 +301,7 @@ internal sealed class SimNetwork
         {
             half.UnparkPlanned = true;
             _cluster.Queue.Add(
-                _cluster.Now + stream.Random.Below(RetransmitMicros), EventKind.Unpark,
+                _cluster.Now + stream.Random.Below(RetransmitMicros), SimEventKind.Unpark,
                 stream.Index, direction);
         }
     }
@@ -329,7 +329,7 @@ internal sealed class SimNetwork
         if (!stream.Attempting)
         {
             stream.Attempting = true;
-            _cluster.Queue.Add(_cluster.Now + delay, EventKind.Attempt, stream.Index,
+            _cluster.Queue.Add(_cluster.Now + delay, SimEventKind.Attempt, stream.Index,
                 c: _cluster.Process(stream.Opener).Life);
         }
     }
@@ -355,22 +355,22 @@ internal sealed class SimNetwork
         {
             // When everything heals the pause ends, too.
             var resumes = Math.Min(opener.PausedUntil, Math.Max(_cluster.Now, _cluster.Shape.FaultyMicros));
-            _cluster.Queue.Add(resumes + 1, EventKind.Attempt, stream.Index, c: life);
+            _cluster.Queue.Add(resumes + 1, SimEventKind.Attempt, stream.Index, c: life);
         }
         else if (!_cluster.Process(stream.Target).Alive && !IsBlocked(stream))
         {
             _cluster.Queue.Add(
-                _cluster.Now + Hop(stream, 0) + Hop(stream, 1), EventKind.AttemptFailed,
+                _cluster.Now + Hop(stream, 0) + Hop(stream, 1), SimEventKind.AttemptFailed,
                 stream.Index, c: life);
         }
         else if (IsBlocked(stream) || _cluster.Process(stream.Target).IsPaused
             || (Hop(stream, 0) + Hop(stream, 1) + Hop(stream, 0) is var takes && takes >= DialTimeoutMicros))
         {
-            _cluster.Queue.Add(_cluster.Now + DialTimeoutMicros, EventKind.AttemptFailed, stream.Index, c: life);
+            _cluster.Queue.Add(_cluster.Now + DialTimeoutMicros, SimEventKind.AttemptFailed, stream.Index, c: life);
         }
         else
         {
-            _cluster.Queue.Add(_cluster.Now + takes, EventKind.Accept, stream.Index, c: ++_epochs);
+            _cluster.Queue.Add(_cluster.Now + takes, SimEventKind.Accept, stream.Index, c: ++_epochs);
         }
     }
 
@@ -381,7 +381,7 @@ internal sealed class SimNetwork
         if (!target.Alive || target.IsPaused || IsBlocked(stream))
         {
             _cluster.Queue.Add(
-                _cluster.Now + DialTimeoutMicros, EventKind.AttemptFailed, stream.Index, c: opener.Life);
+                _cluster.Now + DialTimeoutMicros, SimEventKind.AttemptFailed, stream.Index, c: opener.Life);
             return;
         }
 
@@ -398,7 +398,7 @@ internal sealed class SimNetwork
         {
             Kind = SimInputKind.Opened, Stream = stream, Connection = stream.Connection, Epoch = epoch,
         });
-        _cluster.Queue.Add(_cluster.Now + Hop(stream, 1), EventKind.Welcome, stream.Index, c: epoch);
+        _cluster.Queue.Add(_cluster.Now + Hop(stream, 1), SimEventKind.Welcome, stream.Index, c: epoch);
     }
 
     private void Welcome(SimStream stream, long epoch)
@@ -480,7 +480,7 @@ internal sealed class SimNetwork
         if (stream.OpenEpoch != 0)
         {
             _cluster.Queue.Add(
-                _cluster.Now + KeepAliveMicros, EventKind.KeepAlive, stream.Index, c: stream.OpenEpoch);
+                _cluster.Now + KeepAliveMicros, SimEventKind.KeepAlive, stream.Index, c: stream.OpenEpoch);
         }
     }
 

@@ -36,7 +36,7 @@ internal static class ClusterCommands
         + "processes all ended goes on with the data it kept (levels os and fsync).",
         "harness cluster up --strategy raft --nodes 3", "harness cluster up --code 5,3 --base-port 9000",
         "harness cluster up --durability os --data ./mine", "harness cluster up --system etcd --nodes 3")
-        .With([.. Flags.In(Flags.OfCluster), Flags.Seed])
+        .With([.. Flags.In(Flags.OfCluster).Except([Flags.Setting]), Flags.Seed])
         .With([ClusterUp.Data, ClusterTarget.State]).Does(context, async (spec, parse, cancel) =>
         {
             var path = ClusterTarget.StatePath(spec);

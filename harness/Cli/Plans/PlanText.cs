@@ -37,6 +37,12 @@ internal static class PlanText
                 .Append("end at " + Seconds(o.DurationNanos))));
         foreach (var fault in run.Plan.Faults)
         {
+            if (fault.Trigger is not null || fault.Kind.IsAction)
+            {
+                yield return ("faults", FaultText.Of(fault));
+                continue;
+            }
+
             yield return ("faults", $"{fault.Kind} {fault.Target} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
                     : fault.Phase == FaultPhase.Measured ? "at " + Seconds(o.DurationNanos) : "at its end")

@@ -28,6 +28,7 @@ internal sealed class Cluster : ICluster
     // Never disposed: nodes may end at any time, and without a timer there is nothing to free.
     private readonly CancellationTokenSource _closing = new();
     private IDisposable? _ownProbe;
+    private Task _followingLogs = Task.CompletedTask;
 
     private Cluster(ClusterOptions options, INodeHost host)
     {
@@ -35,15 +36,20 @@ internal sealed class Cluster : ICluster
         _nodes = [.. Enumerable.Range(0, options.Nodes).Select(node => new ClusterNode(this, node))];
         _said = new NodeStatus?[options.Nodes];
         Members = new MemberFaults(this);
+        var disks = new DiskFaults(this);
         FaultProvider[] providers =
         [
             .. SignalFaults.Of(this), .. LinkFaults.Of(() => Site.Links),
-            .. new DiskFaults(this).Providers, new CorruptFault(this).Provider,
+            .. disks.Providers, new CorruptFault(this).Provider,
             new PacketFaults(() => Site.Packets).Provider, .. Members.Providers, .. host.Faults(this),
         ];
         _providers = providers.ToDictionary(provider => provider.Kind);
         Launch = providers.Where(provider => options.Faults.Contains(provider.Kind))
             .Aggregate(new Launch(), (launch, provider) => provider.Prepare(launch));
+        if (options.Events.Any(EventKinds.IsOnFile))
+        {
+            Launch = disks.Watch(Launch);
+        }
     }
 
     public event Action<NodeFailure>? UnexpectedExit;
@@ -53,7 +59,10 @@ internal sealed class Cluster : ICluster
     public INodeHost Host { get; }
 
     public Launch Launch { get; }
+
     public MemberFaults Members { get; }
+
+    public EventHub Events { get; } = new();
 
     /// <summary>Empty until the host is open.</summary>
     public ClusterSite Site { get; private set; } = new([]);
@@ -232,7 +241,7 @@ internal sealed class Cluster : ICluster
         }
 
         await _closing.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_nodes.Select(node => node.Returning))
+        await Task.WhenAll(_nodes.Select(node => node.Returning).Append(_followingLogs))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Members.DisposeAsync().ConfigureAwait(false);
         await Host.DisposeAsync().ConfigureAwait(false);
@@ -283,6 +292,10 @@ internal sealed class Cluster : ICluster
 
         // Nobody listens to crashes yet.
         ThrowIf(_crashes.FirstOrDefault());
+        if (Options.Events.Contains(EventKind.LogLine))
+        {
+            _followingLogs = Task.WhenAll(_nodes.Select(node => LogEvents.FollowAsync(this, node)));
+        }
 
         static void ThrowIf(string? failure)
         {
@@ -322,8 +335,16 @@ internal sealed class Cluster : ICluster
         }
     }
 
-    private FaultProvider ProviderOf(PlannedFault fault) => _providers.GetValueOrDefault(fault.Kind)
-        ?? throw new NodeControlException($"{fault.Kind} is not supported on this cluster");
+    private FaultProvider ProviderOf(PlannedFault fault)
+    {
+        if (fault.Kind.IsAction)
+        {
+            return new DescribedActions(this).ProviderOf(fault.Kind);
+        }
+
+        return _providers.GetValueOrDefault(fault.Kind)
+            ?? throw new NodeControlException($"{fault.Kind} is not supported on this cluster");
+    }
 
     private async Task<NodeStatus?> InsistAsync(int node, CancellationToken cancel)
     {

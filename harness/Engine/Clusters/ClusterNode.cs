@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
@@ -34,6 +35,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private readonly SemaphoreSlim _gate = new(1);
     private readonly Lock _lock = new();
     private volatile IRunningNode? _life;
+    private volatile IRunningNode? _killedWhileStarting;
     private volatile NodeState _state;
     private volatile bool _exitExpected;
     private bool _joins;
@@ -93,6 +95,18 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     public Task<FaultEvidence> KillAsync(CancellationToken cancel) =>
         ActAsync(() => KillNowAsync(cancel), cancel);
+
+    /// <summary>Kills it without waiting for its start, which may be held at an event for this very kill.</summary>
+    public Task<FaultEvidence> KillAtOnceAsync(CancellationToken cancel)
+    {
+        if (_state != NodeState.Starting)
+        {
+            return KillAsync(cancel);
+        }
+
+        _killedWhileStarting = _life;
+        return KillNowAsync(cancel);
+    }
 
     /// <summary>SIGTERM, and SIGKILL if that does not end it.</summary>
     public Task<FaultEvidence> StopAsync(CancellationToken cancel) =>
@@ -168,6 +182,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
         _joins |= !cluster.Site.KeepsData;
         _ = WatchAsync(life);
+        _ = cluster.Events.Raise(new ClusterEvent(EventKind.NodeStart, index));
     }
 
     /// <summary>Second half: returns once it serves. Throws <see cref="ClusterStartException"/>.</summary>
@@ -301,6 +316,10 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             await (_state == NodeState.Starting ? Task.CompletedTask : LaunchAsync(cancel))
                 .ConfigureAwait(false);
             await ReadyAsync(cancel).ConfigureAwait(false);
+        }
+        catch (ClusterStartException) when (_life == _killedWhileStarting && LastExit is { IsOwn: false })
+        {
+            return "it was started, and the next fault came before it served";
         }
         catch (ClusterStartException e)
         {

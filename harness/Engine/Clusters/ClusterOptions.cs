@@ -12,6 +12,9 @@ internal sealed record ClusterOptions
 
     public SystemSettings Settings { get; init; } = SystemSettings.None;
 
+    /// <summary>Values of the settings that the system names.</summary>
+    public IReadOnlyDictionary<string, string> NamedSettings { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The system; from its name, unless a file describes it.</summary>
     internal SystemDescription System { get => field ?? KnownSystems.Of(Strategy); init; }
 
@@ -67,6 +70,9 @@ internal sealed record ClusterOptions
 
     /// <summary>Kinds of the faults that are planned: their providers prepare the launch.</summary>
     public IReadOnlyCollection<FaultKind> Faults { get; init; } = [];
+
+    /// <summary>Kinds of the events that planned faults wait for. Logs and files are followed only for them.</summary>
+    public IReadOnlyCollection<EventKind> Events { get; init; } = [];
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 

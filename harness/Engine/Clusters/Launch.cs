@@ -87,8 +87,10 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
             environment[name] = value;
         }
 
+        var settings = options.NamedSettings
+            .SelectMany(each => system.NamedSettings[each.Key].ArgumentsFor(each.Value));
         return new NodeLaunch(
-            start, [.. system.Arguments(start), .. launch.Arguments],
+            start, [.. system.Arguments(start), .. settings, .. launch.Arguments],
             recipe with { Environment = environment });
     }
 }

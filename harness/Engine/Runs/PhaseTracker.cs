@@ -224,7 +224,7 @@ internal sealed class PhaseTracker(
         return r.State switch
         {
             FaultState.Applied => $"{kind} {node}: {r.Evidence}",
-            FaultState.Healed => $"{node} is back: {r.HealEvidence}",
+            FaultState.Healed when !kind.IsAction => $"{node} is back: {r.HealEvidence}",
             FaultState.NotApplied => $"{kind} {node} was not applied: {r.Evidence}",
             FaultState.NotHealed => $"{node} did not come back: {r.HealEvidence}",
             _ => null,
@@ -234,7 +234,7 @@ internal sealed class PhaseTracker(
     private static FaultRow Row(PlannedFault fault, FaultRecord? r, long originNanos)
     {
         var node = r?.Node is { } n ? string.Create(CultureInfo.InvariantCulture, $"n{n}")
-            : fault.Target.ToString();
+            : (r?.Fault ?? fault).Target.ToString();
 
         // A restart of an upgrade is wanted when the one before it is done, which no plan knows.
         var at = (r?.Fault ?? fault).AtNanos;

@@ -130,9 +130,19 @@ internal static class RunManifest
     };
 
     /// <summary>The options that systems have of their own; empty for those of others.</summary>
-    private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunOptions options) =>
-        KnownSystems.Options.Select(option => KeyValuePair.Create(
-            option.Key, options.System.Options.Contains(option) ? options.Settings[option] ?? "" : ""));
+    private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunOptions options)
+    {
+        foreach (var option in KnownSystems.Options)
+        {
+            yield return new(option.Key, options.System.Options.Contains(option) ? options.Settings[option] ?? "" : "");
+        }
+
+        if (options.NamedSettings.Count > 0)
+        {
+            var pairs = options.NamedSettings.Select(each => $"{each.Key}={each.Value}").Order(StringComparer.Ordinal);
+            yield return new("settings", string.Join(", ", pairs));
+        }
+    }
 
     /// <summary>The commit this harness was built from; null where the build did not know it.</summary>
     public static string? BuiltFrom =>

@@ -48,6 +48,8 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public SystemSettings Settings => Cluster.Settings;
 
+    public IReadOnlyDictionary<string, string> NamedSettings => Spec.Get(Flags.Setting);
+
     public int Nodes => Cluster.Nodes;
 
     public int DataElements => Cluster.DataElements;
@@ -276,6 +278,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
         Nodes = Nodes,
         DataElements = DataElements,
         Settings = Settings,
+        NamedSettings = NamedSettings,
         Durability = Level.GetValueOrDefault(),
         BasePort = BasePort,
         LyingNodes = LyingNodes,
@@ -284,6 +287,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
         NodeProgram = NodeProgram,
         Seed = Seed,
         Faults = [.. (plan?.Faults ?? []).Select(fault => fault.Kind).Distinct()],
+        Events = [.. (plan?.Faults ?? []).Select(fault => fault.Trigger?.Kind).OfType<EventKind>().Distinct()],
         NodeCpus = NodeCpus,
         NodeMemoryBytes = NodeMemoryBytes,
         NodeDiskBytes = NodeDiskBytes,

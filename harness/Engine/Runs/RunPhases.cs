@@ -138,7 +138,7 @@ internal sealed class RunPhases(
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + options.WarmupNanos;
-        var executor = watch.Faults.Measured(_measuredFrom);
+        var executor = watch.Faults.Measured(_measuredFrom, MeasuredUntil);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
         using var restarts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);

@@ -81,7 +81,8 @@ internal static class RunSummary
                 ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], options.Nodes, () => times) : null,
         }, options.Thresholds.All);
 
-        bool TakesAway(FaultRow row) => options.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
+        bool TakesAway(FaultRow row) => !options.System.Actions.ContainsKey(row.Kind)
+            && options.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
     }
 
     /// <summary>Only the history has keys; it is gone through again where there is something to find.</summary>

@@ -142,6 +142,8 @@ internal sealed class SimulateOptions
         var plan = FaultPlan.FromJson(manifest.FaultPlan ?? "");
         ThrowIf(plan.Faults.Any(fault => fault.Kind.IsDescribed),
             $"--plan: {manifest.RunId} had faults by commands of its description, which cannot be simulated");
+        ThrowIf(plan.Faults.Any(fault => fault.NeedsRealNodes),
+            $"--plan: {manifest.RunId} had faults at events or against |others, which cannot be simulated");
         var isLed = plan.Faults.Any(fault =>
             fault.Kind.IsMembership || fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         var other = Systems.FirstOrDefault(system => isLed && !system.Facts.HasLeader);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Systems;
@@ -20,6 +21,12 @@ internal abstract class OwnNodeSystem : SystemDescription
     };
 
     public override string? Program => null;
+
+    public override IReadOnlyDictionary<string, SettingSection> NamedSettings { get; } =
+        new Dictionary<string, SettingSection>
+        {
+            ["log-bytes"] = new() { Arguments = ["--log-bytes", "{value}"], Values = ["4096", "65536", "1048576"] },
+        };
 
     public override bool CanRejoin => true;
 

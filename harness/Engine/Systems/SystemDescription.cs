@@ -191,6 +191,14 @@ internal abstract class SystemDescription
     /// <summary>How nodes that run already get faults, by the names of these.</summary>
     public virtual IReadOnlyDictionary<string, FaultSection> FaultCommands => new Dictionary<string, FaultSection>();
 
+    /// <summary>What <c>--setting</c> can give, and a hunt varies.</summary>
+    public virtual IReadOnlyDictionary<string, SettingSection> NamedSettings =>
+        new Dictionary<string, SettingSection>();
+
+    /// <summary>The requests of each action that a node can be asked for.</summary>
+    public virtual IReadOnlyDictionary<string, IReadOnlyList<Probe>> Actions =>
+        new Dictionary<string, IReadOnlyList<Probe>>();
+
     /// <summary>Paths of the programs that an image made of <see cref="Program"/> needs besides.</summary>
     public virtual IEnumerable<string> Tools => [];
 

@@ -29,6 +29,8 @@ internal sealed class FakeNodes : INodeControl, IFaultLog
     /// <summary>What every healing shows; null: that it was done.</summary>
     public FaultEvidence? HealEvidence { get; init; }
 
+    public EventHub Events { get; } = new();
+
     public int Count => _states.Length;
 
     public IReadOnlyList<string> States => _states;

@@ -19,11 +19,11 @@ internal static class HuntCommand
         {
             OptionsAsOf = "run",
         };
-        Flag[] own = [HuntOptions.Budget, HuntOptions.Tries, HuntOptions.Only, HuntOptions.Skip];
+        Flag[] own = [HuntOptions.Budget, HuntOptions.Jobs, HuntOptions.Tries, HuntOptions.Only, HuntOptions.Skip];
         command.With([
             .. own.Select(flag => flag with { Section = "Hunt" }),
             .. Flags.In(Flags.OfCluster, Flags.OfContainers, Flags.OfKubernetes, Flags.OfWorkload),
-            Flags.Rate, Flags.Clients,
+            Flags.Rate with { DefaultText = "shares of what the store bears" }, Flags.Clients,
             Flags.Connections, Flags.PinClients, Flags.Timeout, Flags.Seed, Flags.Results, Flags.Plant,
             .. Flags.In(Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File]);
         return command.Does(context, (spec, parse, cancel) =>

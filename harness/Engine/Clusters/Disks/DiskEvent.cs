@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters.Disks.Model;
 
 namespace Testbed.Harness.Clusters.Disks;
@@ -31,4 +32,22 @@ internal sealed record DiskEvent(int Node, int Thread, DiskAction Action, string
 
     /// <summary>A write goes to the file's end or the descriptor's position, which other threads can move.</summary>
     public bool MayShift { get; init; }
+
+    /// <summary>Null where no fault can wait for it. The data directory itself is called <c>.</c>.</summary>
+    public ClusterEvent? AsEvent()
+    {
+        EventKind? kind = Action switch
+        {
+            DiskAction.Sync => EventKind.Sync,
+            DiskAction.Rename => EventKind.Rename,
+            DiskAction.Removal => EventKind.Removal,
+            _ => null,
+        };
+        if (kind is null || Path is null)
+        {
+            return null;
+        }
+
+        return new ClusterEvent(kind.Value, Node, Path.Length == 0 ? "." : Path);
+    }
 }

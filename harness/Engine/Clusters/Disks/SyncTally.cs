@@ -1,12 +1,18 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using HdrHistogram;
+using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Harness.Clusters.Disks;
 
 /// <summary>The syncs of all nodes of a cluster while they serve. From any thread.</summary>
-internal sealed class SyncTally
+internal sealed partial class SyncTally
 {
+    /// <summary>Random names would make a kind of each file.</summary>
+    private const int MaxKindsOfEvents = 100;
+
+    private readonly Dictionary<(EventKind Kind, string Path), long> _events = [];
     private readonly LongHistogram _times = new((long)TimeSpan.FromHours(1).TotalNanoseconds, 3);
     private readonly Lock _lock = new();
     private long _count;
@@ -42,6 +48,19 @@ internal sealed class SyncTally
 
     public void Count() => Interlocked.Increment(ref _count);
 
+    /// <summary>Files whose names differ only in numbers count together.</summary>
+    public void Count(ClusterEvent seen)
+    {
+        var key = (seen.Kind, Number().Replace(seen.Subject, "*"));
+        lock (_lock)
+        {
+            if (_events.TryGetValue(key, out var count) || _events.Count < MaxKindsOfEvents)
+            {
+                _events[key] = count + 1;
+            }
+        }
+    }
+
     public void Time(TimeSpan took)
     {
         lock (_lock)
@@ -55,13 +74,24 @@ internal sealed class SyncTally
     {
         lock (_lock)
         {
+            var events = _events
+                .Select(each => new FileEventCount(EventKinds.WordOf(each.Key.Kind), each.Key.Path, each.Value))
+                .ToList();
             var metrics = new SyncMetrics(
-                Interlocked.Exchange(ref _count, 0), _times.TotalCount, Micros(50), Micros(99), Uncounted);
+                Interlocked.Exchange(ref _count, 0), _times.TotalCount, Micros(50), Micros(99), Uncounted)
+            {
+                FileEvents = events.Count == 0 ? null : events,
+            };
             _times.Reset();
+            _events.Clear();
             return metrics;
         }
 
         double? Micros(double percentile) =>
             _times.TotalCount == 0 ? null : _times.GetValueAtPercentile(percentile) / 1e3;
     }
+
+    // Hexadecimal ones too, where they make up a whole word.
+    [GeneratedRegex(@"(?<![a-z])[a-f]*\d[\da-f]*(?![a-z])|\d+", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Number();
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Testbed.Faults;
 
 namespace Testbed.Harness.Clusters.Disks;
 
@@ -36,6 +37,7 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
 
     // While calls wait, a change of the rule is noticed within this time.
     private const int LookMillis = 5;
+    private const int HoldMillis = 1;
     private const int StandardError = 2;
 
     private readonly Lock _lock = new();
@@ -70,7 +72,18 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     public NodeDisk? Disk => disk;
 
     /// <summary>What the node's filter has to hand over.</summary>
-    public IReadOnlyList<WatchedCall> Calls => disk is null ? WatchedCall.Syncs : WatchedCall.SyncsAndChanges;
+    public IReadOnlyList<WatchedCall> Calls => this switch
+    {
+        { Disk: not null } => WatchedCall.SyncsAndChanges,
+        { Raise: not null } => WatchedCall.SyncsAndNames,
+        _ => WatchedCall.Syncs,
+    };
+
+    /// <summary>
+    /// Is told of each sync, rename and removal before it begins. The call waits until the task ends. Null: no fault
+    /// waits for such events.
+    /// </summary>
+    public Func<ClusterEvent, Task>? Raise { get; init; }
 
     /// <summary>The newest one.</summary>
     public WatchedLife Life { get; private set; } = new("", "");
@@ -97,9 +110,25 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         var timer = new Thread(() => Time(listener, timed)) { IsBackground = true, Name = "testbed sync timer" };
         timer.Start();
         var waiting = new Queue<WaitingSync>();
+        List<HeldCall> held = [];
         var waitMillis = Timeout.Infinite;
-        while (listener.TryTake(waitMillis, out var call))
+        while (true)
         {
+            var call = TakeReleased(listener, held);
+            if (call is null)
+            {
+                if (!listener.TryTake(held.Count > 0 ? HoldMillis : waitMillis, out call))
+                {
+                    break;
+                }
+
+                if (call is not null && HoldFor(listener, call, life) is { IsCompleted: false } hold)
+                {
+                    held.Add(new HeldCall(call, hold));
+                    continue;
+                }
+            }
+
             var sync = call is null ? null : Receive(listener, call, life);
             lock (_lock)
             {
@@ -125,6 +154,32 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
 
         timed.CompleteAdding();
         timer.Join();
+    }
+
+    /// <summary>Raises the call's event, if it is one. The task ends when the call may begin.</summary>
+    private Task HoldFor(SyncListener listener, WaitingCall call, WatchedLife life)
+    {
+        var mayBeEvent = call.IsSync || call.Call.Kind is CallKind.Rename or CallKind.Removal;
+        if (Raise is null || !mayBeEvent || Decode(listener, call, life) is not [var first, ..]
+            || first.AsEvent() is not { } seen)
+        {
+            return Task.CompletedTask;
+        }
+
+        tally.Count(seen);
+        return Raise(seen);
+    }
+
+    /// <summary>A held call that may begin now; null: there is none, or its caller was killed.</summary>
+    private static WaitingCall? TakeReleased(SyncListener listener, List<HeldCall> held)
+    {
+        if (held.Find(each => each.Hold.IsCompleted) is not { } released)
+        {
+            return null;
+        }
+
+        held.Remove(released);
+        return listener.StillWaits(released.Call) ? released.Call : null;
     }
 
     /// <summary>Returns a call that makes data durable, and so is under the rule. Answers any other at once.</summary>
@@ -274,6 +329,8 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
             return null;
         }
     }
+
+    private sealed record HeldCall(WaitingCall Call, Task Hold);
 
     private sealed record WaitingSync(WaitingCall Call, IReadOnlyList<DiskEvent> Events)
     {

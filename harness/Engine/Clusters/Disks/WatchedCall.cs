@@ -69,6 +69,16 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         new("kernel AIO", 206, 0, CallKind.Bypass),
     ];
 
+    private static readonly WatchedCall[] OnNames =
+    [
+        new("rename", 82, null, CallKind.Rename, PathName),
+        new("renameat", 264, 38, CallKind.Rename, At, PathName),
+        new("renameat2", 316, 276, CallKind.Rename, At, PathName),
+        new("unlink", 87, null, CallKind.Removal, PathName),
+        new("rmdir", 84, null, CallKind.Removal, PathName),
+        new("unlinkat", 263, 35, CallKind.Removal, At, PathName),
+    ];
+
     public static WatchedCall Foreign { get; } = new("32-bit system calls", null, null, CallKind.Bypass);
 
     /// <summary>The calls that can make data durable, which is enough to slow or fail a disk.</summary>
@@ -79,6 +89,9 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         OpenAt with { AnyFlag = Linux.DataSync },
         WriteWithFlags with { AnyFlag = DurableWriteFlags },
     ];
+
+    /// <summary>The calls that a fault can wait for.</summary>
+    public static IReadOnlyList<WatchedCall> SyncsAndNames { get; } = [.. Syncs, .. OnNames];
 
     /// <summary>The calls that a power failure must know of.</summary>
     public static IReadOnlyList<WatchedCall> SyncsAndChanges { get; } =
@@ -100,12 +113,7 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         new("ftruncate", 77, 46, CallKind.Truncate, Descriptor, Count),
         new("fallocate", 285, 47, CallKind.Allocate, Descriptor, Flags, Offset, Count),
         new("mmap", 9, 222, CallKind.Map, Other, Other, Protection, Flags, Descriptor) { AnyFlag = 1 }, // MAP_SHARED
-        new("rename", 82, null, CallKind.Rename, PathName),
-        new("renameat", 264, 38, CallKind.Rename, At, PathName),
-        new("renameat2", 316, 276, CallKind.Rename, At, PathName),
-        new("unlink", 87, null, CallKind.Removal, PathName),
-        new("rmdir", 84, null, CallKind.Removal, PathName),
-        new("unlinkat", 263, 35, CallKind.Removal, At, PathName),
+        .. OnNames,
     ];
 
     /// <summary>The call is watched only with one of these flags; null: with any.</summary>

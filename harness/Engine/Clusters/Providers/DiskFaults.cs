@@ -32,7 +32,8 @@ internal sealed class DiskFaults(Cluster cluster)
 
     public static TimeSpan TimeOf(double nanos) => TimeSpan.FromMicroseconds(nanos / 1e3);
 
-    private Launch Watch(Launch launch)
+    /// <summary>Puts every node under a <see cref="SyncWatch"/>.</summary>
+    public Launch Watch(Launch launch)
     {
         var tally = new SyncTally();
         var losesPower = cluster.Options.Faults.Contains(FaultKinds.PowerOff);
@@ -48,13 +49,19 @@ internal sealed class DiskFaults(Cluster cluster)
             DataHere = true,
             Environment = environment,
             Syncs = tally,
-            Watches =
-            [
-                .. Enumerable.Range(0, cluster.Count).Select(node => new SyncWatch(
-                    node, tally, () => cluster[node].State == NodeState.Up, losesPower ? new NodeDisk() : null)),
-            ],
+            Watches = [.. Enumerable.Range(0, cluster.Count).Select(NewWatch)],
         };
+
+        SyncWatch NewWatch(int node) =>
+            new(node, tally, () => cluster[node].State == NodeState.Up, losesPower ? new NodeDisk() : null)
+            {
+                Raise = cluster.Options.Events.Any(EventKinds.IsOnFile) ? Raise : null,
+            };
     }
+
+    /// <summary>A process whose launch has not returned yet cannot be given a fault, so it must not be held.</summary>
+    private Task Raise(ClusterEvent seen) =>
+        cluster[seen.Node].State == NodeState.Down ? Task.CompletedTask : cluster.Events.Raise(seen);
 
     private SyncWatch WatchOf(int node) => cluster.Launch.Watches[node];
 

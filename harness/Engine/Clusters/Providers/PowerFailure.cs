@@ -17,7 +17,7 @@ internal sealed class PowerFailure(Cluster cluster)
     public async Task<FaultEvidence> InjectAsync(
         PlannedFault fault, ClusterNode node, SyncWatch watch, CancellationToken cancel)
     {
-        var tree = (node.State == NodeState.Up ? node.Running?.Tree : null)
+        var tree = (node.State is NodeState.Up or NodeState.Starting ? node.Running?.Tree : null)
             ?? throw new NodeControlException($"{node.Name} does not run");
         var before = watch.Counts;
         watch.Rule = new SyncRule(Holds: true);
@@ -31,7 +31,7 @@ internal sealed class PowerFailure(Cluster cluster)
                 throw NotJudged(node, doubt);
             }
 
-            var killed = await node.KillAsync(cancel).ConfigureAwait(false);
+            var killed = await node.KillAtOnceAsync(cancel).ConfigureAwait(false);
             if (await OnOwnThread(() => Undo(fault, node, watch.Disk!)).ConfigureAwait(false) is { } undone)
             {
                 cluster.Syncs!.NoteLosses(node.Name, undone);

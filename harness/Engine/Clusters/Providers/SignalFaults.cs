@@ -7,11 +7,13 @@ internal static class SignalFaults
 {
     public static IEnumerable<FaultProvider> Of(Cluster cluster)
     {
+        FaultAction kill = (fault, node, cancel) =>
+            fault.Trigger is null ? cluster[node].KillAsync(cancel) : cluster[node].KillAtOnceAsync(cancel);
         FaultAction stop = (_, node, cancel) => cluster[node].StopAsync(cancel);
         FaultAction start = (_, node, cancel) => cluster[node].EnsureRunningAsync(cancel);
         return
         [
-            new(FaultKinds.Kill, (_, node, cancel) => cluster[node].KillAsync(cancel), start),
+            new(FaultKinds.Kill, kill, start),
             new(FaultKinds.Stop, stop, start),
             new(FaultKinds.Restart, stop, start),
             new(

@@ -23,8 +23,8 @@ internal sealed class PhaseFaults(
     public bool AreIn(FaultPhase phase) => plan.Faults.Any(fault => fault.Phase == phase);
 
     /// <summary>What carries out the faults of the measured time.</summary>
-    public FaultExecutor Measured(long fromNanos) =>
-        ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log);
+    public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue) =>
+        ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log, untilNanos);
 
     /// <summary>True when one that has to come in the measured time is not among those that came.</summary>
     public bool IsOneMissing(IReadOnlyList<FaultRecord> came) =>
@@ -44,12 +44,12 @@ internal sealed class PhaseFaults(
         {
             log.Updated(record with
             {
-                Fault = Moved(record.Fault, record.RequestedNanos - record.Fault.AtNanos - measuredFromNanos),
+                Fault = record.Fault.Later(record.RequestedNanos - record.Fault.AtNanos - measuredFromNanos),
             });
         }
 
         var part = PlanOf(FaultPhase.WarmUp, fromNanos - measuredFromNanos);
-        var executor = ExecutorOf(part, measuredFromNanos, log);
+        var executor = ExecutorOf(part, measuredFromNanos, log, measuredFromNanos);
         await executor.RunAsync(cancel).ConfigureAwait(false);
         await executor.HealAllAsync(cancel).ConfigureAwait(false);
     }
@@ -107,17 +107,12 @@ internal sealed class PhaseFaults(
         }
     }
 
-    private FaultExecutor ExecutorOf(FaultPlan part, long originNanos, IFaultLog told) =>
-        new(part, nodes, nowNanos, told, originNanos, time, guard);
+    private FaultExecutor ExecutorOf(FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue) =>
+        new(part, nodes, nowNanos, told, originNanos, time, guard) { EndNanos = endNanos };
 
     private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => plan with
     {
-        Faults = [.. plan.Faults.Where(f => f.Phase == phase).Select(f => Moved(f, laterNanos))],
-    };
-
-    private static PlannedFault Moved(PlannedFault fault, long laterNanos) => fault with
-    {
-        AtNanos = fault.AtNanos + laterNanos, HealAtNanos = fault.HealAtNanos + laterNanos,
+        Faults = [.. plan.Faults.Where(f => f.Phase == phase).Select(f => f.Later(laterNanos))],
     };
 
     /// <summary>Keeps all that is told, in order.</summary>

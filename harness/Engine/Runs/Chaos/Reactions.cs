@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
+using Testbed.Operations;
 using Testbed.Results;
 using static System.FormattableString;
 
@@ -40,7 +41,7 @@ internal static class Reactions
                 failure.AtStart ? ReactionKind.RefusedToStart : ReactionKind.Crashed, Names([failure.Node]),
                 cause.Fault.Kind.Name, failure.Exit?.ToString() ?? "it runs, but does not serve")
             {
-                IsUnfair = failure.AtStart ? harm == DataHarm.DropsUnsynced : harm != DataHarm.Damages,
+                IsUnfair = failure.AtStart ? MustStart(failure, own, harm, options) : harm != DataHarm.Damages,
                 LastLines = failure.LastLines,
             });
         }
@@ -54,6 +55,22 @@ internal static class Reactions
                 ? record with { Fault = record.Fault with { IfPossible = true } } : record)],
             Schedule = [.. found.Schedule.Select(fault => stops.Count > 0 ? fault with { IfPossible = true } : fault)],
         };
+    }
+
+    /// <summary>
+    /// A store with a log must start from whatever a power failure or a kill leaves of it. After a kill only its own
+    /// exit counts, since a node that runs may just be waiting for others.
+    /// </summary>
+    private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, RunOptions options)
+    {
+        if (harm != DataHarm.None)
+        {
+            return harm == DataHarm.DropsUnsynced;
+        }
+
+        var hasItsData = options.Level > Durability.Memory
+            && !own.Exists(each => each.Fault.Kind is { Empties: true } or { RunsOut: true });
+        return hasItsData && failure.Exit is { IsOwn: true };
     }
 
     /// <summary>A store that was told not to sync can be left with files that make no sense.</summary>

@@ -41,14 +41,40 @@ internal static class FaultSupport
         run.Kind == ClusterKind.Docker && (kind == FaultKinds.Corrupt || NeedsFilter(kind, run.System));
 
     /// <summary>Why a run cannot have a fault with these arguments; null: it can.</summary>
-    public static string? WhyNot(PlannedFault fault, RunOptions run) =>
-        FaultKinds.FailsWrites(fault) && !run.System.HasInProcessFaults
-            ? $"only the syncs of {run.System.Name} can be made to fail, not its writes; use `syncs N`" : null;
+    public static string? WhyNot(PlannedFault fault, RunOptions run)
+    {
+        if (FaultKinds.FailsWrites(fault) && !run.System.HasInProcessFaults)
+        {
+            return $"only the syncs of {run.System.Name} can be made to fail, not its writes; use `syncs N`";
+        }
+
+        return fault.Trigger is { } trigger ? WhyNot(trigger.Kind, run) : null;
+    }
+
+    /// <summary>Why no fault of a run can wait for such an event; null: one can.</summary>
+    public static string? WhyNot(EventKind kind, RunOptions run)
+    {
+        var word = EventKinds.WordOf(kind);
+        if (kind == EventKind.NodeStart && run.Kind == ClusterKind.Attach)
+        {
+            return $"{word} is seen only of nodes that the run starts; wait for end-of kill instead";
+        }
+
+        if ((kind == EventKind.LogLine || kind.IsOnFile()) && run.Kind != ClusterKind.Process)
+        {
+            return $"the event {word} is seen only of nodes that are processes of the run; leave --cluster out";
+        }
+
+        return kind.IsOnFile() ? SyncFilter.Refusal : null;
+    }
 
     /// <summary>The same on a machine that lacks nothing. Without a level, any will do.</summary>
     public static string? WhyNot(
         FaultKind kind, SystemDescription system, ClusterKind cluster, Durability? level = null) => kind switch
         {
+            { IsAction: true } when cluster == ClusterKind.Attach || system.MaxNodes == 0 =>
+                $"the action {kind} is for nodes that the run starts",
+            { IsAction: true } => null,
             _ when cluster == ClusterKind.Attach => WhyNoCommand(kind, system),
             { IsDescribed: true } => $"the commands of {kind} are for nodes that run already; add --cluster attach",
             _ when system.MaxNodes == 0 => $"the description of {system.Name} has no start, so there are no nodes for faults",
@@ -86,6 +112,7 @@ internal static class FaultSupport
     [
         .. run.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
             kind.IsDescribed && (run.Kind == ClusterKind.Attach || FaultKinds.Find(kind.Name) is null)),
+        .. run.System.Actions.Keys.Select(FaultKinds.Action),
     ];
 
     /// <summary>Such as <c>os or fsync</c>.</summary>

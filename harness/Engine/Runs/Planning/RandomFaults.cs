@@ -32,7 +32,7 @@ internal static class RandomFaults
         // So would a node that comes back empty to a store that does not expect it just then.
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
-            !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.CanRejoin)))
+            !kind.IsAction && !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.CanRejoin)))
         {
             try
             {

@@ -48,8 +48,15 @@ internal static class RunRules
         if (isAttached)
         {
             Refuse(spec, "is for nodes to be started; leave it out with --cluster attach",
-                Flags.BasePort, Flags.NodeProgram, Flags.LyingNode, Flags.Plant);
+                Flags.BasePort, Flags.NodeProgram, Flags.Setting, Flags.LyingNode, Flags.Plant);
             return;
+        }
+
+        if (run.NamedSettings.Keys.Except(system.NamedSettings.Keys).FirstOrDefault() is { } setting)
+        {
+            var known = system.NamedSettings.Count == 0 ? "none; add it to the settings of the description"
+                : string.Join(", ", system.NamedSettings.Keys);
+            throw new UsageException($"--setting {TableLayout.Printable(setting)}: {name} names {known}", Flags.Setting);
         }
 
         if (system.MaxNodes == 0)

@@ -55,6 +55,12 @@ internal static class Flags
                 Forms.Size(option.Min, option.Max).Read(text, "").ToString(CultureInfo.InvariantCulture)),
             option.Help, option.Default!)))];
 
+    public static readonly Flag<IReadOnlyDictionary<string, string>> Setting = Add(
+        OfCluster, new Flag<IReadOnlyDictionary<string, string>>(
+            "--setting", Forms.Pairs,
+            "Gives a value to a setting that the store's description names, such as snapshot-count=100; repeatable.")
+        { AddsUp = true, Default = new Dictionary<string, string>() });
+
     public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
         "First port of nodes that are processes, the rest follow.", text: "free ports");
 
@@ -203,9 +209,10 @@ internal static class Flags
         "First resume.", text: "half way from the first pause to the end");
 
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
-        Forms.Text("KIND:TARGET@AT [for TIME] [every TIME] [in PHASE]").Many(),
+        Forms.Text("KIND:TARGET@AT [on EVENT] [for TIME] [every TIME] [in PHASE]").Many(),
         $"One fault, such as \"pause:leader@10s for 5s\"; KIND is {FaultKinds.AllNames} (some for the built-in "
-        + "stores only), TARGET a node number, any, all, leader or follower; repeatable.", []);
+        + "stores only) or an action of the description; TARGET is a node number, any, all, leader, follower, or same "
+        + "for the node of the event; EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more nodes away at once than the cluster tolerates.");

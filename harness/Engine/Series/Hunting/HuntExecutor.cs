@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Shrinking;
 using Testbed.Operations;
@@ -21,16 +23,21 @@ internal sealed class HuntExecutor : IDisposable
     private readonly HuntOptions _options;
     private readonly SeriesHost _host;
     private readonly RunSeries _series;
+    private readonly HuntOrder _order;
     private readonly List<HuntRow> _counted = [];
     private readonly List<KeptRun> _unconfirmed = [];
     private readonly Dictionary<string, KeptRun> _alarmsByPattern = [];
-    private readonly Dictionary<string, HuntedRun> _suspectsByPath = [];
+    private readonly ConcurrentDictionary<string, HuntedRun> _suspectsByPath = [];
+    private readonly Queue<BegunTrial> _begun = [];
+    private readonly Lock _learning = new();
+    private StoreKnowledge _known = new();
     private int _steps;
 
     private HuntExecutor(HuntOptions options, SeriesHost host)
     {
         _options = options;
         _host = host;
+        _order = new HuntOrder(options.Scope, options.Run.Seed);
         _series = new RunSeries(
             "hunt", options.Run.ResultsRoot, SeriesPurpose.FindingFailures, host with { MakeRun = MakeWatchedAsync })
         {
@@ -69,27 +76,56 @@ internal sealed class HuntExecutor : IDisposable
     {
         _series.View.Note(Invariant($"hunt in {_options.Run.System.Facts.Title}, seed {_options.Run.Seed}"));
         _series.StartBudget(_options.Run.Spec.Get(HuntOptions.Budget));
-        foreach (var trial in new HuntOrder(_options.Scope, _options.Run.Seed).Trials())
+        Finding? finding;
+        bool isUnusable;
+        do
         {
-            var finding = await TryAsync(trial).ConfigureAwait(false);
+            finding = await TryAsync(Next()).ConfigureAwait(false);
 
             // A store that cannot even do the first run, which has no faults, would waste the whole budget.
-            var isUnusable = _counted.Count == 0 && _unconfirmed.Count == 0;
-            if (finding is not null || _series.IsOver || isUnusable)
-            {
-                return finding;
-            }
+            isUnusable = _counted.Count == 0 && _unconfirmed.Count == 0;
+        }
+        while (finding is null && !isUnusable && (!_series.IsOver || _begun.Count > 0));
+
+        foreach (var unjudged in _begun)
+        {
+            _series.Release(await unjudged.Run!.ConfigureAwait(false));
         }
 
-        return null;
+        return finding;
     }
 
-    private async Task<Finding?> TryAsync(Trial trial)
+    /// <summary>With several jobs, runs begin ahead of their turn. They are judged in that order.</summary>
+    private BegunTrial Next()
     {
+        var jobs = _options.Scope.Jobs;
+        while (jobs > 1 && _steps >= HuntOrder.LearningRuns && _begun.Count < jobs && !_series.IsOver)
+        {
+            var trial = _order.Next(_known);
+            var run = _options.RunOf(trial);
+            _begun.Enqueue(new BegunTrial(trial, MakeWatchedAsync(run, null, _series.Cancel)));
+        }
+
+        return _begun.TryDequeue(out var oldest) ? oldest : new BegunTrial(_order.Next(_known), null);
+    }
+
+    private async Task<Finding?> TryAsync(BegunTrial begun)
+    {
+        var trial = begun.Trial;
+        var ahead = begun.Run;
         _steps++;
         var step = new SeriesStep(Invariant($"run {_steps}: {trial}"), attempt => [_options.RunOf(trial, attempt)])
         {
+            MakeRuns = async (runs, view, host) =>
+            {
+                var run = ahead ?? host.MakeRun(runs[0], view, host.Cancel);
+                ahead = null;
+                return [await run.ConfigureAwait(false)];
+            },
             IsConclusive = run => HasPassed(run) || Suspects.In(run).Any() || NewlyUnsupported(trial, run).Count > 0,
+
+            // Another schedule is as good as this one again. Only the first run must succeed.
+            MaxAttempts = trial.Faults.Count > 0 ? 1 : SeriesStep.DefaultAttempts,
             EndsWithBudget = true,
         };
         var made = (await _series.MakeAsync(step).ConfigureAwait(false)).Run;
@@ -116,10 +152,31 @@ internal sealed class HuntExecutor : IDisposable
         else if (NewlyUnsupported(trial, made.Summary) is [_, ..] types && !_series.Cancel.IsCancellationRequested)
         {
             types.ForEach(type => _options.LeaveOut(type, "none succeeded in a run without faults"));
-            return await TryAsync(trial).ConfigureAwait(false);
+            return await TryAsync(begun with { Run = null }).ConfigureAwait(false);
+        }
+        else if (made.Summary.Causes.FirstOrDefault(cause => cause.Kind == CauseKind.ClusterDidNotStart) is { } failure)
+        {
+            LeaveOutWhatIsNew(trial, failure.Detail);
         }
 
         return null;
+    }
+
+    /// <summary>An older build may not know a level or a setting. What has started before is not to blame.</summary>
+    private void LeaveOutWhatIsNew(Trial trial, string why)
+    {
+        if (_counted.Count > 0 && !_counted.Exists(run => run.Cluster == trial.Cluster.Name))
+        {
+            _order.LeaveOut(trial.Cluster);
+            _options.NoteRefusal(trial.Cluster.Name, why);
+            return;
+        }
+
+        var started = _counted.SelectMany(run => run.Settings).ToHashSet();
+        foreach (var setting in trial.Settings.Where(each => !started.Contains(HuntScope.NameOf(each))))
+        {
+            _options.LeaveOut(setting, why);
+        }
     }
 
     /// <summary>A run in which an operation never succeeded has not tested it, even if an outage was allowed.</summary>
@@ -130,7 +187,7 @@ internal sealed class HuntExecutor : IDisposable
         trial.Faults.Count > 0 ? [] : [.. Unsupported(run.Operations).Where(_options.CanLeaveOut)];
 
     private static HuntRow RowOf(Trial trial, FinishedRun run) =>
-        HuntRow.Of(trial.Cluster.Name, trial.Workload, trial.Clients, run.Run);
+        HuntRow.Of(trial.Cluster.Name, trial.Load.Workload, trial.Clients, run.Run);
 
     private void KeepIfAlarming(FinishedRun run)
     {
@@ -150,6 +207,9 @@ internal sealed class HuntExecutor : IDisposable
         var tries = _options.Run.Spec.Get(HuntOptions.Tries);
         var foundAfter = _series.Elapsed;
         _series.Keep(first);
+
+        // Repeats get the machine to themselves.
+        await Task.WhenAll(_begun.Select(each => each.Run!)).ConfigureAwait(false);
         var repeater = new Repeater(_series, _suspectsByPath[first.DirectoryPath].Options, Shows, first);
         var counter = new PlanShrinker(tries, repeater.TryAsync);
         var best = await counter.ConfirmAsync(new TriedPlan(repeater.Whole, 0, 0)).ConfigureAwait(false);
@@ -165,7 +225,7 @@ internal sealed class HuntExecutor : IDisposable
             var triesPerPlan = best.Shown == best.Runs ? Math.Min(2, tries) : tries;
             var shrinker = new PlanShrinker(triesPerPlan, repeater.TryWithinBudgetAsync);
             _series.Reserve(MinShrinking);
-            var fewer = await shrinker.FewerAsync(best).ConfigureAwait(false);
+            var fewer = await shrinker.FewerAsync(best, repeater.Suspected).ConfigureAwait(false);
             isSmallest = !shrinker.WasStopped && !shrinker.HasUntestedPlans;
             if (fewer.Faults.Count < best.Faults.Count)
             {
@@ -185,11 +245,11 @@ internal sealed class HuntExecutor : IDisposable
         _series.Release(shown.Result);
         return finding;
 
-        bool Shows(Summary run) => Suspects.In(run).Any(cause => Symptom.AreSame(cause, suspect));
+        bool Shows(Summary run) => Suspects.Confirming(run).Any(cause => Symptom.AreSame(cause, suspect));
     }
 
-    /// <summary>Makes a run, and notes when the lines of its logs appear.</summary>
-    private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView view, CancellationToken cancel)
+    /// <summary>Makes a run, notes when the lines of its logs appear, and learns from it.</summary>
+    private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView? view, CancellationToken cancel)
     {
         var watch = new HuntView(view);
         var directory = Path.Combine(_series.DirectoryPath, "runs");
@@ -198,6 +258,12 @@ internal sealed class HuntExecutor : IDisposable
         if (Suspects.In(result.Summary).Any())
         {
             _suspectsByPath[result.DirectoryPath] = new HuntedRun(run, result, watch);
+        }
+
+        var logs = RunDirectory.Open(result.DirectoryPath).LogDirectory;
+        lock (_learning)
+        {
+            _known = _known.With(result.Run, watch.LinesUnderLoad(logs, run.DurationNanos / 1e9));
         }
 
         return result;
@@ -211,7 +277,11 @@ internal sealed class HuntExecutor : IDisposable
             Seed = _options.Run.Seed,
             Took = finding?.Recurrence.FoundAfter ?? _series.Elapsed,
             Choices = _options.Scope.Choices,
-            Refused = _options.Refused,
+            Refused = [.. _options.Refused, .. _known.Futile.Select(each => (each.Kind, "it had no effect: " + each.Why))],
+            Learned = new Learned(
+                _known.Goodput, _known.FailoverNanos, _known.RestartNanos,
+                _known.Events.Keys.Count(each => each.Kind == EventKind.LogLine),
+                _known.Events.Keys.Count(each => each.Kind.IsOnFile())),
             Counted = _counted,
             Uncounted = [.. _series.Uncounted.Select(run => new KeptRun(run.Verdict, run.DirectoryPath))],
             Unconfirmed = _unconfirmed,
@@ -229,4 +299,7 @@ internal sealed class HuntExecutor : IDisposable
             _ => ExitCodes.Void,
         };
     }
+
+    /// <param name="Run">Null: it begins when its turn comes.</param>
+    private sealed record BegunTrial(Trial Trial, Task<FinishedRun>? Run);
 }

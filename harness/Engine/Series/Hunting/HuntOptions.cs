@@ -5,6 +5,7 @@ using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
 using Testbed.Harness.Workloads;
 using Testbed.Operations;
+using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
 
@@ -13,6 +14,7 @@ internal sealed class HuntOptions
 {
     private const double Rate = 200;
     private const long WarmupNanos = 3_000_000_000;
+    private const long QuietNanos = 200_000_000;
     private const int SmallCluster = 3;
     private const int Connections = 8;
 
@@ -23,6 +25,10 @@ internal sealed class HuntOptions
     public static readonly Flag<int> Tries = new(
         "--tries", Forms.Number(1, 100), "How often a finding is repeated, to say how often it shows.")
     { Default = 5 };
+
+    public static readonly Flag<int> Jobs = new(
+        "--jobs", Forms.Number(1, 64), "Runs at a time, each with a cluster of its own. Give about one for two CPUs.")
+    { Default = 1 };
 
     public static readonly Flag<IReadOnlyList<FaultKind>> Only = new(
         "--only", Kinds, "The only kinds of faults to try, such as pause,partition.")
@@ -36,11 +42,13 @@ internal sealed class HuntOptions
     private readonly RunContext _context;
     private readonly List<(string Name, string Why)> _refused = [];
     private readonly List<OperationType> _lacked = [];
+    private readonly HashSet<KeyValuePair<string, string>> _badSettings = [];
 
     /// <summary>Throws <see cref="UsageException"/> where the store can have no run at all.</summary>
     public HuntOptions(RunSpec spec, RunContext context)
     {
-        (_spec, _context) = (spec.Over(Defaults), context);
+        _spec = spec.Over(Defaults);
+        _context = context with { QuietNanos = QuietNanos };
 
         // The promises that the user names may fit only some workloads.
         var any = WorkloadChoice.Names.Select(name => _spec.Over(RunSpec.Empty.With(Flags.Workload, name)))
@@ -48,26 +56,34 @@ internal sealed class HuntOptions
         Run = RunResolver.Resolve(any, context);
         UsageException.ThrowIf(Run.Kind == ClusterKind.Attach,
             "a hunt starts a new cluster for each run; leave --cluster attach out", Flags.Cluster);
+        UsageException.ThrowIf(_spec.Get(Jobs) > 1 && Run.BasePort > 0,
+            "--base-port gives all clusters the same ports; leave it or --jobs out", Flags.BasePort, Jobs);
         if (!Run.System.CanCompareAndSet)
         {
             LeaveOut(OperationType.CompareAndSet, $"{Run.Strategy} has none");
         }
 
         var clusters = Clusters(any);
-        Scope = new HuntScope(clusters, Workloads(clusters[0]));
-        foreach (var kind in FaultKinds.All.Where(kind =>
-            clusters.TrueForAll(each => each.WhyNot(kind, onAll: false) is not null)))
+        var actions = Run.System.Actions.Keys.Select(FaultKinds.Action);
+        Scope = new HuntScope(clusters, Workloads(clusters[0]))
         {
-            var why = clusters[0].WhyNot(kind, onAll: false)!;
-            _refused.Add((clusters[0].CanHitAll(kind) ? $"{kind} of one node" : kind.Name, why));
-            UsageException.ThrowIf(_spec.Has(Only) && _spec.Get(Only).Contains(kind) && _refused[^1].Name == kind.Name,
-                $"--only {kind}: {why}", Only);
+            Settings = Run.System.NamedSettings.Where(each => !Run.NamedSettings.ContainsKey(each.Key))
+                .ToDictionary(each => each.Key, each => each.Value.Values),
+            Actions = [.. actions.Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
+            Events = [.. Enum.GetValues<EventKind>().Where(kind => FaultSupport.WhyNot(kind, Run) is null)],
+            Jobs = _spec.Get(Jobs),
+        };
+        foreach (var kind in FaultKinds.All.Where(kind => clusters.TrueForAll(each => each.WhyNot(kind) is not null)))
+        {
+            var why = clusters[0].WhyNot(kind)!;
+            UsageException.ThrowIf(_spec.Has(Only) && _spec.Get(Only).Contains(kind), $"--only {kind}: {why}", Only);
+            _refused.Add((kind.Name, why));
         }
     }
 
     /// <summary>Latency is not judged, so the load may come late.</summary>
     public static RunSpec Defaults { get; } = RunSpec.Empty.With(Flags.Warmup, 0L, null)
-        .With(Flags.MaxLag, 10_000_000_000, null).With(Flags.Rate, Rate, null).AsDefaults();
+        .With(Flags.MaxLag, 10_000_000_000, null).AsDefaults();
 
     /// <summary>A run without any choice of the hunt.</summary>
     public RunOptions Run { get; }
@@ -91,17 +107,37 @@ internal sealed class HuntOptions
         _refused.Add((OperationNames.Of(type), why));
     }
 
+    /// <summary>Leaves this value of a setting out of all further runs.</summary>
+    public void LeaveOut(KeyValuePair<string, string> setting, string why)
+    {
+        if (_badSettings.Add(setting))
+        {
+            NoteRefusal(HuntScope.NameOf(setting), why);
+        }
+    }
+
+    public void NoteRefusal(string name, string why) => _refused.Add((name, why));
+
     /// <summary>Throws <see cref="UsageException"/> as <c>harness run</c> would.</summary>
     /// <param name="attempt">From 0. A run that proved nothing is made again at half the rate, after a longer warm-up.</param>
     public RunOptions RunOf(Trial trial, int attempt = 0)
     {
-        var known = KnownWorkloads.Find(trial.Workload);
-        var lacked = _lacked.Where(type => known?.Types.Contains(type) == true)
-            .ToDictionary(type => $"{type}proportion".ToLowerInvariant(), _ => "0");
-        var isShipped = WorkloadChoice.Names.Contains(trial.Workload);
-        var chosen = SpecOf(trial.Cluster.Limits.Nodes, trial.Cluster.Level).With(Flags.Workload, trial.Workload)
-            .With(Flags.Properties, lacked.Count > 0 ? lacked : null)
-            .With(Flags.Records, isShipped ? trial.Records ?? (known is null ? 100 : null) : null)
+        var workload = trial.Load.Workload;
+        var known = KnownWorkloads.Find(workload);
+
+        // Where the user says anything of the mix, the hunt's own would contradict it.
+        var properties = (_spec.Has(Flags.Properties) ? [] : trial.Load.Properties).ToDictionary();
+        foreach (var type in _lacked.Where(type => known?.Types.Contains(type) == true))
+        {
+            properties[$"{type}proportion".ToLowerInvariant()] = "0";
+        }
+
+        var settings = trial.Settings.Except(_badSettings).ToDictionary();
+        var isShipped = WorkloadChoice.Names.Contains(workload);
+        var chosen = SpecOf(trial.Cluster.Limits.Nodes, trial.Cluster.Level).With(Flags.Workload, workload)
+            .With(Flags.Properties, properties.Count > 0 ? properties : null)
+            .With(Flags.Setting, settings.Count > 0 ? settings : null)
+            .With(Flags.Records, isShipped ? trial.Load.Records ?? (known is null ? 100 : null) : null)
             .With(Flags.ValueSize, isShipped && known is null ? 128L : null)
             .With(Flags.PinClients, trial.Mode == ClientMode.Pinned ? true : null)
             .With(Flags.Connections, trial.Mode == ClientMode.Independent ? Connections : null)
@@ -110,7 +146,8 @@ internal sealed class HuntOptions
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
 
         // As a default, the rate gives way to that of a workload with scans or transactions.
-        var defaults = Defaults.With(Flags.Rate, Rate * trial.RateMultiplier / (1 << attempt), null)
+        var rate = trial.RatePerSecond ?? (attempt == 0 ? double.PositiveInfinity : 2 * Rate);
+        var defaults = Defaults.With(Flags.Rate, rate / (1 << attempt), null)
             .With(Flags.Warmup, attempt * WarmupNanos, null).AsDefaults();
         return RunResolver.Resolve(
             _spec.Where(value => _spec.IsSaid(value.Flag)).Over(chosen).Over(defaults)
@@ -121,29 +158,64 @@ internal sealed class HuntOptions
     private RunSpec SpecOf(int nodes, Durability level) => RunSpec.Empty
         .With(Flags.Nodes, nodes > 0 ? new NodeChoice(nodes, []) : null).With(Flags.Level, nodes > 0 ? level : null);
 
-    /// <summary>First the strongest level, which can have most faults, and three nodes: each vote counts.</summary>
+    /// <summary>The strongest level can have most faults, so it comes first and in all sizes.</summary>
     private List<HuntCluster> Clusters(RunSpec any)
     {
         var system = Run.System;
-        var small = Run.With(Run.Spec.With(Flags.Nodes, new NodeChoice(SmallCluster, [])));
-        var isSmallFine = !_spec.Has(Flags.Nodes) && !_spec.Has(Flags.Code) && Run.Nodes > SmallCluster
-            && system.MinNodes <= SmallCluster && small.Tolerance > 0;
+        var levels = _spec.Find(Flags.Level) is { } said ? [said] : system.DurabilityLevels.OrderDescending().ToList();
+        var sizes = Sizes();
         return
         [
-            .. from level in _spec.Find(Flags.Level) is { } said
-                   ? [said] : system.DurabilityLevels.OrderDescending().ToArray()
-               from nodes in isSmallFine ? [SmallCluster, Run.Nodes] : new[] { Run.Nodes }
+            .. from level in levels
+               from nodes in level == levels[0] ? sizes : sizes[..1]
                let run = RunResolver.Resolve(any.Over(SpecOf(nodes, level)), _context)
                let whyNot = Abilities.Faults(run).ToDictionary()
-               select new HuntCluster(level, run.FaultLimits with
-               {
-                   WhyNot = kind => !_spec.Get(Only).Contains(kind) ? "not among --only"
-                       : _spec.Get(Skip).Contains(kind) ? "left out by --skip"
-                       : whyNot[kind] ?? (kind.Empties
-                           && system is ExternalSystem { File.Members: { Add: null, Join: null } }
-                           ? $"the description of {system.Name} has no members that take an empty node back" : null),
-               }, system.CanRejoin),
+               select new HuntCluster(
+                   level, run.FaultLimits with { WhyNot = kind => WhyNot(kind, whyNot) }, system.CanRejoin),
         ];
+    }
+
+    /// <param name="ofRun">Why a run of the cluster would refuse each kind of fault.</param>
+    private string? WhyNot(FaultKind kind, Dictionary<FaultKind, string?> ofRun)
+    {
+        if (kind.IsAction)
+        {
+            return null;
+        }
+
+        if (!_spec.Get(Only).Contains(kind))
+        {
+            return "not among --only";
+        }
+
+        if (_spec.Get(Skip).Contains(kind))
+        {
+            return "left out by --skip";
+        }
+
+        var cannotTakeBack = kind.Empties && Run.System is ExternalSystem { File.Members: { Add: null, Join: null } };
+        return ofRun[kind]
+            ?? (cannotTakeBack ? $"the description of {Run.Strategy} has no members that take an empty node back" : null);
+    }
+
+    private List<int> Sizes()
+    {
+        if (_spec.Has(Flags.Nodes) || _spec.Has(Flags.Code) || Run.Nodes == 0)
+        {
+            return [Run.Nodes];
+        }
+
+        // Most bugs need no more than three nodes, where each vote counts. A code needs that many.
+        var system = Run.System;
+        var min = system.Facts.Redundancy == Redundancy.ErasureCoding ? SmallCluster : system.MinNodes;
+        int[] sizes = [SmallCluster, Run.Nodes, 1, 5, 2];
+        return
+        [
+            .. sizes.Distinct().Where(nodes => nodes >= min && nodes <= system.MaxNodes)
+                .OrderByDescending(nodes => nodes == Run.Nodes || (nodes == SmallCluster && Tolerates(nodes))),
+        ];
+
+        bool Tolerates(int nodes) => Run.With(Run.Spec.With(Flags.Nodes, new NodeChoice(nodes, []))).Tolerance > 0;
     }
 
     private List<HuntWorkload> Workloads(HuntCluster cluster)
@@ -155,8 +227,8 @@ internal sealed class HuntOptions
             from name in _spec.Has(Flags.Workload) ? [Run.Workload] : WorkloadChoice.Names
             from mode in modes
             orderby KnownWorkloads.Find(name) is null
-            select (Name: name, Mode: mode,
-                Why: Abilities.WhyNot(() => RunOf(new Trial(cluster, name, null, mode, [], Run.DurationNanos, 0)))))
+            let trial = new Trial(cluster, new HuntLoad(name), mode, 0) { DurationNanos = Run.DurationNanos }
+            select (Name: name, Mode: mode, Why: Abilities.WhyNot(() => RunOf(trial))))
             .ToList();
         _refused.AddRange(tried.GroupBy(each => "workload " + each.Name, each => each.Why)
             .Concat(tried.GroupBy(each => $"{each.Mode} clients".ToLowerInvariant(), each => each.Why))
@@ -164,7 +236,7 @@ internal sealed class HuntOptions
         return tried.TrueForAll(each => each.Why is not null) ? throw new UsageException(tried[0].Why!) :
         [
             .. tried.Where(each => each.Why is null).GroupBy(each => each.Name, each => each.Mode)
-                .Select(fit => new HuntWorkload(fit.Key, KnownWorkloads.Find(fit.Key) is not null, [.. fit])),
+                .Select(fit => new HuntWorkload(fit.Key, [.. fit])),
         ];
     }
 }

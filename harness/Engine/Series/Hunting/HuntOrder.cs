@@ -3,157 +3,244 @@ using Testbed.Faults;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
-/// The runs of a hunt, without end: an opening of what has found most in other stores, then mixtures. Pure: the
-/// same scope and seed give the same runs.
+/// The runs of a hunt, without end. The first learns the store's rate, and the second how long it takes to fail over
+/// and to restart. All others are full of faults. Pure: the same scope, seed and knowledge give the same runs.
 /// </summary>
-internal sealed class HuntOrder(HuntScope scope, ulong seed)
+internal sealed class HuntOrder
 {
+    /// <summary>So many runs come one at a time, since all others depend on what they show.</summary>
+    public const int LearningRuns = 2;
+
     private const long Milli = 1_000_000;
-    private const long CalmNanos = 2_000 * Milli;
-    private const long RecipeNanos = 7_000 * Milli;
-    private const long MixtureNanos = 15_000 * Milli;
+    private const long Second = 1_000 * Milli;
 
-    // Races need operations that overlap, but faults show at any rate, and CPU time is better spent on more runs.
-    private const int MaxRateMultiplier = 4;
+    // Of each eight runs, one has only late answers, one damaged files, and one faults that lose a node's data.
+    private const int Cycle = 8;
+    private const int RunsPerOtherLoad = 11;
 
-    // On a few keys operations meet; on many, what a fault did is not overwritten before it is read.
-    private static readonly Load Hot = new("cas", null), Wide = new("cas", 300), Set = new("set", null);
+    private readonly HuntScope _scope;
+    private readonly FaultRandom _random;
+    private readonly Deck<HuntCluster> _clusters;
+    private readonly Deck<HuntLoad> _loads;
+    private readonly Deck<HuntLoad>? _otherLoads;
+    private readonly Deck<double> _rateShares;
+    private readonly Deck<string> _damages;
+    private readonly DenseSchedules _dense;
+    private readonly Dictionary<string, Deck<string?>> _settings;
+    private readonly HashSet<string> _leftOut = [];
+    private int _runs;
 
-    /// <summary>
-    /// By the record of Jepsen's reports: most are of partitions, then of crashes, unsynced writes and pauses, then
-    /// of damaged files. A fault outlasts the usual election timeouts. Stores without a leader take any node.
-    /// </summary>
-    private static readonly Recipe[] Opening =
-    [
-        new(FaultKinds.Partition, "leader", Hot, 3000),
-        new(FaultKinds.PowerOff, "all", Set, 200),
-        new(FaultKinds.Kill, "leader", Wide, 1500),
-        new(FaultKinds.Pause, "leader", Hot, 3000),
-        new(FaultKinds.Kill, "all", Wide, 200),
-        new(FaultKinds.Partition, "leader", Set, 3000),
-        new(FaultKinds.Kill, "follower", Set, 1000),
-        new(FaultKinds.PowerOff, "leader", Set, 200, "tearing 50%"),
-        new(FaultKinds.Partition, "bridge", Hot, 3000),
-        new(FaultKinds.PartitionIn, "leader", Hot, 3000),
-        new(FaultKinds.Partition, "halves", Wide, 3000),
-        new(FaultKinds.Corrupt, "follower", Set, 0, "bits 20"),
-
-        // A log that is cut short looks like one that never got further, so only a leader that lives can mend it.
-        new(FaultKinds.Corrupt, "follower", Set, 0, "truncate 50%"),
-    ];
-
-    private readonly FaultRandom _random = new(seed);
-
-    private sealed record Load(string Workload, long? Records);
-
-    private sealed record Recipe(FaultKind Kind, string Target, Load Load, int Millis, string Arguments = "")
+    public HuntOrder(HuntScope scope, ulong seed)
     {
-        public int AtMillis { get; init; } = 1000;
+        _scope = scope;
+        _random = new FaultRandom(seed);
+        _clusters = new(ClusterCards(scope.Clusters), _random);
+        _loads = new(scope.Loads, _random);
+        var others = scope.Workloads.Select(each => new HuntLoad(each.Name))
+            .ExceptBy(scope.Loads.Select(load => load.Workload), load => load.Workload).ToList();
+        _otherLoads = others.Count == 0 ? null : new(others, _random);
 
-        public int GapMillis { get; init; } = 2000;
+        // Races need operations that overlap. At a low rate, though, nodes have nothing new to tell each other.
+        _rateShares = new([0.4, 0.3, 0.2, 0.15, 0.04], _random);
+        _damages = new(["bits 20", "truncate 50%", ""], _random);
+        _dense = new DenseSchedules(scope, _random);
+        _settings = scope.Settings.ToDictionary(
+            each => each.Key, each => new Deck<string?>([.. each.Value, null], _random));
     }
 
-    public IEnumerable<Trial> Trials()
+    public Trial Next(StoreKnowledge known)
     {
-        var first = scope.Clusters[0];
-        foreach (var workload in scope.Workloads.Where((each, place) => each.FindsBugs || place == 0))
+        _runs++;
+        var first = _scope.Clusters[0];
+        if (_runs == 1)
         {
-            yield return Of(first, new Load(workload.Name, null), ClientMode.Pinned, [], CalmNanos)
-                with { RateMultiplier = MaxRateMultiplier };
+            return TrialOf(first, _scope.Loads[0]) with { DurationNanos = 2 * Second, Theme = "no faults" };
         }
 
-        Recipe[] recipes =
-        [
-            .. Opening,
-            .. first.Kinds.Except(Opening.Select(recipe => recipe.Kind)).Select((kind, place) =>
-                new Recipe(kind, "leader", place % 2 == 0 ? Wide : Hot, 2000)),
-        ];
-        foreach (var recipe in recipes)
+        if (_runs == 2)
         {
-            if (Of(first, recipe, ClientMode.Pinned, RecipeNanos) is { } trial)
-            {
-                yield return trial;
-            }
+            return Timing(first, known);
         }
 
-        while (true)
+        var special = (_runs % Cycle) switch
         {
-            yield return Mixture(recipes);
-        }
-    }
-
-    /// <summary>A recipe with another timing, or a random schedule of a few kinds.</summary>
-    private Trial Mixture(Recipe[] recipes)
-    {
-        var cluster = _random.Below(2) == 0 ? scope.Clusters[0] : Any(scope.Clusters);
-        var workload = Any(_random.Below(4) > 0 && scope.Workloads[0].FindsBugs
-            ? [.. scope.Workloads.Where(each => each.FindsBugs)] : scope.Workloads);
-        var (load, mode) = (new Load(workload.Name, Any<long?>([3, 10, 300])), Any(workload.Modes));
-        var recipe = Any(_random.Below(2) == 0 ? Opening : recipes) with
-        {
-            Load = load, Millis = 100 * (1 + _random.Below(40)), AtMillis = 100 * (3 + _random.Below(15)),
-            GapMillis = 100 * (5 + _random.Below(25)),
+            0 => WithLateAnswers(first, known),
+            2 => WithDamage(first, known),
+            Cycle - 1 => WithLostData(_runs % (2 * Cycle) < Cycle ? first : NextCluster(), known),
+            _ => null,
         };
-        var trial = (_random.Below(2) == 0 ? Of(cluster, recipe, mode, MixtureNanos) : null)
-            ?? Of(cluster, load, mode, Schedule(cluster), MixtureNanos);
-        return trial with { RateMultiplier = Any([1, 1, 1, MaxRateMultiplier]) };
+
+        // Where --only leaves no other kinds, the special runs are all there is.
+        return special ?? Dense(NextCluster(), known) ?? Dense(first, known)
+            ?? WithDamage(first, known) ?? WithLostData(first, known) ?? WithoutFaults(NextCluster(), known);
     }
 
-    /// <summary>Few kinds, so that each often meets the others (Groce and others, swarm testing).</summary>
-    private string[] Schedule(HuntCluster cluster)
-    {
-        var kinds = cluster.Kinds.Where(kind => !kind.Empties || cluster.CanRejoin).ToList();
-        var faults = RandomSchedule.Draw(
-            ChaosLevel.Brutal,
-            kinds.Count == 0 ? [] : [.. Enumerable.Range(0, 2 + _random.Below(4)).Select(_ => Any(kinds))],
-            cluster.Limits with { DurationNanos = MixtureNanos, AllowOutage = cluster.Limits.Nodes == 1 }, NextSeed());
+    /// <summary>The first cluster takes the turns of this one from now on.</summary>
+    public void LeaveOut(HuntCluster cluster) => _leftOut.Add(cluster.Name);
 
-        // Damage can lie unnoticed, so a second one might take the last good copy.
-        var damages = faults.Where(fault => fault.Kind.Harm == DataHarm.Damages);
-        return [.. faults.Except(damages.Skip(1)).Select(FaultText.Of)];
+    /// <summary>The first cluster gets as many turns as the strongest level has sizes.</summary>
+    private static List<HuntCluster> ClusterCards(IReadOnlyList<HuntCluster> clusters)
+    {
+        var sizes = clusters.Count(cluster => cluster.Level == clusters[0].Level);
+        return [.. clusters.Skip(1), .. Enumerable.Repeat(clusters[0], sizes)];
     }
 
-    /// <summary>Null: the cluster cannot have it, or does not promise to survive it.</summary>
-    private Trial? Of(HuntCluster cluster, Recipe recipe, ClientMode mode, long nanos)
+    /// <summary>Takes the leader away for longer than usual election timeouts, and restarts a node.</summary>
+    private Trial Timing(HuntCluster cluster, StoreKnowledge known)
     {
-        var (kind, limits, onAll) = (recipe.Kind, cluster.Limits, recipe.Target == "all");
-        var target = recipe.Target is "leader" or "follower" && (!limits.HasLeader || limits.Nodes == 1)
-            ? "any" : recipe.Target;
-        string[] words =
-        [
-            $"{kind}:{target}@{Time(recipe.AtMillis)}", kind.EndsAtOnce ? "" : "for " + Time(recipe.Millis),
-            kind.Harm == DataHarm.Damages || kind.Empties ? "" : "every " + Time(recipe.Millis + recipe.GapMillis),
-            recipe.Arguments, "if possible",
-        ];
-        var trial = Of(cluster, recipe.Load, mode, [string.Join(' ', words.Where(word => word.Length > 0))], nanos);
-        trial = trial with { AllowsOutage = trial.AllowsOutage || onAll };
-        try
+        var hasElections = cluster.Limits is { HasLeader: true, Tolerance: > 0 };
+        var electionNanos = hasElections ? 4 * Second : 0;
+        var schedule = NewSchedule(cluster, known, electionNanos + (3 * Second), cluster.SurvivesOutage);
+        if (hasElections)
         {
-            _ = FaultPlanCompiler.Compile(
-                new FaultRequest { Faults = trial.Faults },
-                limits with { DurationNanos = nanos, AllowOutage = trial.AllowsOutage }, trial.Seed);
-            return cluster.WhyNot(kind, onAll) is null ? trial : null;
+            var away = schedule.AnyKind(FaultKinds.Partition) ?? schedule.AnyKind(FaultKinds.Pause, FaultKinds.Kill);
+            schedule.Add(away, "leader", Schedule.CalmNanos, electionNanos - Schedule.CalmNanos);
         }
-        catch (FaultPlanException)
+
+        var ends = schedule.AnyKind(FaultKinds.Kill) ?? schedule.AnyKind(FaultKinds.PowerOff, FaultKinds.Stop);
+        schedule.Add(ends, "follower", electionNanos + Second, 100 * Milli);
+        return Loaded(cluster, known, schedule, "the times to fail over and to restart");
+    }
+
+    /// <summary>Null: the cluster can have none of the faults that keep its data.</summary>
+    private Trial? Dense(HuntCluster cluster, StoreKnowledge known)
+    {
+        var pace = Pace.Of(known, cluster.Limits.Nodes);
+        var schedule = NewSchedule(cluster, known, pace.RunNanos, cluster.SurvivesOutage);
+        return _dense.Fill(schedule, pace, known, cluster.HasFiles) ? Loaded(cluster, known, schedule) : null;
+    }
+
+    /// <summary>A deposed leader shows itself only to clients that stay with it, and read what others write.</summary>
+    private Trial? WithLateAnswers(HuntCluster cluster, StoreKnowledge known)
+    {
+        var pace = Pace.Of(known, cluster.Limits.Nodes);
+        var schedule = NewSchedule(cluster, known, 2 * pace.RunNanos, cluster.SurvivesOutage);
+        var canBeGiven = schedule.Kinds.Contains(FaultKinds.SlowLink) && schedule.Kinds.Contains(FaultKinds.Pause);
+        if (!canBeGiven || cluster.Limits is not { HasLeader: true, Tolerance: > 0 })
         {
             return null;
         }
+
+        DenseSchedules.FillWithLateAnswers(schedule, pace);
+        var load = _scope.Loads.MinBy(each => each.Records ?? long.MaxValue)!;
+        return Loaded(cluster, known, schedule) with { Load = load, Mode = PreferredMode(load) };
     }
 
-    private Trial Of(HuntCluster cluster, Load load, ClientMode mode, string[] faults, long nanos)
+    /// <summary>
+    /// Damage to one follower, and nothing else. A log that is cut short looks like one that never got further, so
+    /// only a leader that lives can mend it.
+    /// </summary>
+    private Trial? WithDamage(HuntCluster cluster, StoreKnowledge known)
     {
-        var workload = scope.Workloads.FirstOrDefault(each => each.Name == load.Workload) ?? scope.Workloads[0];
-        return new Trial(
-            cluster, workload.Name, load.Records, workload.Modes.Contains(mode) ? mode : workload.Modes[0], faults,
-            nanos, NextSeed())
+        var schedule = NewSchedule(cluster, known, 3 * Second, allowsOutage: false);
+        var form = _damages.Deal();
+        var kind = schedule.AnyKind(form.Length == 0 ? FaultKinds.DiskError : FaultKinds.Corrupt)
+            ?? schedule.AnyKind(FaultKinds.Corrupt, FaultKinds.DiskError);
+        schedule.Add(kind, "follower", Second, Second, kind == FaultKinds.Corrupt ? form : "");
+
+        // A closed loop, to learn the rate anew: the first run may have met a busy machine.
+        return schedule.Faults.Count == 0 ? null : Loaded(cluster, known, schedule) with { RatePerSecond = null };
+    }
+
+    /// <summary>Nodes come back empty or run out of room, always within the store's tolerance.</summary>
+    private Trial? WithLostData(HuntCluster cluster, StoreKnowledge known)
+    {
+        var schedule = NewSchedule(cluster, known, 10 * Second, allowsOutage: false);
+        var losing = schedule.Kinds
+            .Where(kind => !DenseSchedules.KeepsData(kind) && kind.Harm != DataHarm.Damages);
+        if (schedule.AnyKind([.. losing]) is not { } kind)
         {
-            AllowsOutage = cluster.Limits.Nodes == 1 && faults.Length > 0,
+            return null;
+        }
+
+        // Other stores take an empty node back only while nothing else goes on.
+        if (kind.Empties && !cluster.CanRejoin)
+        {
+            schedule.Add(kind, schedule.Any("leader", "follower"), Second, Second);
+            return Loaded(cluster, known, schedule) with { DurationNanos = 6 * Second };
+        }
+
+        FaultKind?[] swarm = [kind, _dense.NextKind(schedule), _dense.NextKind(schedule)];
+        var faults = RandomSchedule.Draw(
+            ChaosLevel.Brutal, [.. swarm.OfType<FaultKind>()], schedule.Limits, NextSeed());
+        return Loaded(cluster, known, schedule) with { Faults = [.. faults.Select(FaultText.Of)] };
+    }
+
+    private Trial WithoutFaults(HuntCluster cluster, StoreKnowledge known) =>
+        Loaded(cluster, known, NewSchedule(cluster, known, 4 * Second, allowsOutage: false), "no faults");
+
+    private Schedule NewSchedule(HuntCluster cluster, StoreKnowledge known, long nanos, bool allowsOutage)
+    {
+        var futile = known.Futile.Select(each => each.Kind).ToHashSet();
+
+        // Without an outage, a fault of the only node would be refused.
+        allowsOutage |= cluster.Limits.Nodes == 1;
+        var kinds = cluster.Kinds.Concat(_scope.Actions).Where(kind => !futile.Contains(kind.Name)).ToList();
+        return new Schedule(cluster.Limits with { DurationNanos = nanos, AllowOutage = allowsOutage }, kinds, _random);
+    }
+
+    private HuntCluster NextCluster()
+    {
+        // Usual clusters come first. Then one node alone, whose runs are short and which has no copy to hide a loss.
+        var first = _scope.Clusters[0];
+        var alone = _scope.Clusters.FirstOrDefault(each => each.Limits.Nodes == 1 && each.Level == first.Level);
+        var cluster = (_runs - LearningRuns) switch
+        {
+            1 => first,
+            2 => alone ?? first,
+            _ => _clusters.Deal(),
+        };
+        return _leftOut.Contains(cluster.Name) ? first : cluster;
+    }
+
+    private Dictionary<string, string> NextSettings()
+    {
+        var chosen = new Dictionary<string, string>();
+        foreach (var (name, values) in _settings)
+        {
+            if (values.Deal() is { } value)
+            {
+                chosen[name] = value;
+            }
+        }
+
+        return chosen;
+    }
+
+    private Trial Loaded(HuntCluster cluster, StoreKnowledge known, Schedule schedule, string? theme = null)
+    {
+        // Beyond these bounds a run has too few operations to show anything, or spends its time on their check.
+        const double MinRate = 50, MinGoodput = 1_000, MaxGoodput = 10_000;
+        var rate = _rateShares.Deal() * Math.Clamp(known.Goodput ?? MinGoodput, MinGoodput, MaxGoodput);
+        rate = Math.Min(rate, known.Goodput * 0.7 ?? rate);
+
+        // Workloads that are made to measure get a small share.
+        var loads = _runs % RunsPerOtherLoad == 0 ? _otherLoads ?? _loads : _loads;
+        return TrialOf(cluster, loads.Deal()) with
+        {
+            Faults = schedule.Faults,
+            DurationNanos = schedule.Limits.DurationNanos,
+            AllowsOutage = schedule.Limits.AllowOutage && schedule.Faults.Count > 0,
+            RatePerSecond = Math.Max(MinRate, Math.Round(rate / _scope.Jobs / 10) * 10),
+            Settings = NextSettings(),
+            Theme = theme,
         };
     }
 
+    private Trial TrialOf(HuntCluster cluster, HuntLoad load)
+    {
+        var modes = ModesOf(load);
+        var isPreferred = _runs <= LearningRuns || _random.Below(4) > 0;
+        var mode = isPreferred ? PreferredMode(load) : modes[_random.Below(modes.Count)];
+        return new Trial(cluster, load, mode, NextSeed());
+    }
+
+    /// <summary>Only clients that stay with their node still ask a deposed leader, or a follower that lags.</summary>
+    private ClientMode PreferredMode(HuntLoad load) =>
+        ModesOf(load).MaxBy(mode => mode switch { ClientMode.Pinned => 2, ClientMode.Independent => 1, _ => 0 });
+
+    private IReadOnlyList<ClientMode> ModesOf(HuntLoad load) =>
+        _scope.Workloads.First(each => each.Name == load.Workload).Modes;
+
     private ulong NextSeed() => (ulong)_random.Below(int.MaxValue);
-
-    private T Any<T>(IReadOnlyList<T> all) => all[_random.Below(all.Count)];
-
-    private static string Time(int millis) => DurationText.Format(millis * Milli);
 }

@@ -7,7 +7,8 @@ namespace Testbed.Harness.Series.Hunting;
 /// Notes when the lines of a run's logs appear. That puts them on the clock of the faults, whatever timestamps a store
 /// writes.
 /// </summary>
-internal sealed class HuntView(IRunView screen) : IRunView
+/// <param name="screen">Null for a run beside others, which shows nothing.</param>
+internal sealed class HuntView(IRunView? screen) : IRunView
 {
     private readonly Dictionary<string, (long Bytes, List<double?> Seconds)> _logs = [];
     private string? _directory;
@@ -15,14 +16,14 @@ internal sealed class HuntView(IRunView screen) : IRunView
     public void RunBegins(RunDirectory directory, ulong seed)
     {
         _directory = directory.LogDirectory;
-        screen.RunBegins(directory, seed);
+        screen?.RunBegins(directory, seed);
     }
 
-    public void Phase(string name) => screen.Phase(name);
+    public void Phase(string name) => screen?.Phase(name);
 
     public void Status(LiveStatus status)
     {
-        screen.Status(status);
+        screen?.Status(status);
         var files = Directory.Exists(_directory) ? new DirectoryInfo(_directory).GetFiles("n*.log") : [];
         foreach (var file in files)
         {
@@ -45,11 +46,18 @@ internal sealed class HuntView(IRunView screen) : IRunView
     public double? SecondsOf(string file, int line) =>
         _logs.TryGetValue(file, out var log) && line < log.Seconds.Count ? log.Seconds[line] : double.PositiveInfinity;
 
-    public void FaultEvent(double seconds, string text) => screen.FaultEvent(seconds, text);
+    /// <summary>What the nodes logged from the beginning of the measured time on, in a finished run's logs.</summary>
+    public IEnumerable<string> LinesUnderLoad(string directory, double untilSeconds) =>
+        from file in _logs.Keys
+        from line in File.ReadLines(Path.Combine(directory, file)).Index()
+        where SecondsOf(file, line.Index) is >= 0 and var seconds && seconds <= untilSeconds
+        select line.Item;
 
-    public void Note(string text) => screen.Note(text);
+    public void FaultEvent(double seconds, string text) => screen?.FaultEvent(seconds, text);
 
-    public void Detail(string text) => screen.Detail(text);
+    public void Note(string text) => screen?.Note(text);
+
+    public void Detail(string text) => screen?.Detail(text);
 
     public void Done(string summary, string? path, string? line = null)
     {

@@ -1,4 +1,5 @@
 using Testbed.Checker;
+using Testbed.Faults;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;
@@ -10,6 +11,13 @@ internal static class Suspects
     public static IEnumerable<Cause> In(Summary run) =>
         run.Causes.Where(cause => IsSuspect(cause, run)).OrderByDescending(IsCertain);
 
+    /// <summary>
+    /// The same where they can confirm a finding. Replicas that get no CPU time stay behind while the machine is busy,
+    /// in every repeat.
+    /// </summary>
+    public static IEnumerable<Cause> Confirming(Summary run) =>
+        In(run).Where(cause => IsCertain(cause) || cause.Kind != CauseKind.PromiseBroken || !run.IsDisturbed);
+
     /// <summary>No busy machine brings this about, so it is a finding even if no repeat shows it.</summary>
     public static bool IsCertain(Cause cause) => cause
         is { Kind: CauseKind.CorruptRead or CauseKind.Crashed }
@@ -17,9 +25,11 @@ internal static class Suspects
 
     private static bool IsSuspect(Cause cause, Summary run) => IsCertain(cause) || cause.Kind switch
     {
-        // Replicas that get no CPU time stay behind while the machine is busy, in every repeat.
-        CauseKind.PromiseBroken => !run.IsDisturbed,
-        CauseKind.RefusedToStart => true,
+        CauseKind.PromiseBroken or CauseKind.RefusedToStart => true,
+
+        // A node that runs after a plain kill, and never serves again.
+        CauseKind.AllowedStop => (run.Reactions ?? []).Any(reaction => reaction.Kind == ReactionKind.RefusedToStart
+            && FaultKinds.Find(reaction.Fault) is { Harm: DataHarm.None, Empties: false, RunsOut: false }),
 
         // A crash before the first fault voids a run, but is as much a bug as a later one.
         CauseKind.NodeEnded => run.Check.Operations > 0,

@@ -54,6 +54,7 @@ internal static class SliceRules
         { Nodes: 0 } => $"{run.Strategy} has no nodes whose work could be told from that of the other side",
         { OperationCount: not null } => "operationcount ends the runs",
         { Promises.MaxStalenessNanos: not null } => "a bound on staleness must be judged in real time",
+        _ when run.CompilePlan().Faults.Any(f => f.Trigger is not null) => "a fault waits for an event",
         _ when run.CompilePlan().Faults.Any(f => f.Kind != FaultKinds.Kill || f.Phase != FaultPhase.Measured) =>
             "only kills in the measured time can be sliced, and there are other faults",
         _ => null,

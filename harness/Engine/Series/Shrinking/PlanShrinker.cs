@@ -48,8 +48,15 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
     }
 
     /// <summary>The smallest part of a plan that is known to show the symptom.</summary>
-    public async Task<TriedPlan> FewerAsync(TriedPlan best)
+    /// <param name="suspected">A part that is likely to show it too, and is tried first.</param>
+    public async Task<TriedPlan> FewerAsync(TriedPlan best, IReadOnlyList<PlannedFault>? suspected = null)
     {
+        if (suspected?.Count < best.Faults.Count
+            && await TryUntilShownAsync(suspected).ConfigureAwait(false) is { Shown: > 0 } part)
+        {
+            best = part;
+        }
+
         // Delta debugging: drop all, then longer runs of faults before shorter ones.
         for (var size = best.Faults.Count; size >= 1; size /= 2)
         {

@@ -16,6 +16,10 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
     /// <summary>The newest run that showed the symptom. Those before it had as many faults or more.</summary>
     public FinishedRun? Shown { get; private set; } = shown;
 
+    /// <summary>The faults that took effect in <see cref="Shown"/>, while that run had the whole plan.</summary>
+    public IReadOnlyList<PlannedFault> Suspected =>
+        Shown is null ? Whole : [.. Whole.IntersectBy(AppliedIn(Shown.Summary), fault => fault.Id)];
+
     public Task<TryOutcome> TryWithinBudgetAsync(IReadOnlyList<PlannedFault> faults) =>
         series.IsOver ? Task.FromResult(TryOutcome.Stopped) : TryAsync(faults);
 
@@ -31,7 +35,8 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
         _repeats++;
         var step = new SeriesStep(Invariant($"repeat {_repeats}: {faults.Count} of {Whole.Count} faults"), options)
         {
-            IsConclusive = summary => shows(summary) || SeriesStep.IsJudged(summary),
+            IsConclusive = summary => shows(summary) || SeriesStep.IsJudged(summary)
+                || (faults.Count < Whole.Count && HasWaitedInVain(summary, options.CompilePlan())),
         };
         var result = await series.MakeAsync(step).ConfigureAwait(false);
         if (series.Cancel.IsCancellationRequested)
@@ -53,4 +58,12 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
         series.Keep(Shown);
         return TryOutcome.Shown;
     }
+
+    /// <summary>A fault's event may have been the work of a fault that was left out, which is needed then.</summary>
+    private static bool HasWaitedInVain(Summary summary, FaultPlan plan) =>
+        summary.Causes.All(cause => cause.Kind == CauseKind.FaultHadNoEffect)
+        && plan.Faults.ExceptBy(AppliedIn(summary), fault => fault.Id).All(fault => fault.Trigger is not null);
+
+    private static IEnumerable<int> AppliedIn(Summary run) =>
+        run.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Id);
 }

@@ -32,12 +32,13 @@ internal static class ShortRun
         }
 
         var early = Math.Max(0, measured.Min(fault => fault.AtNanos) - CalmNanos);
-        var end = measured.Max(fault => fault.HealAtNanos is { } heal ? heal + RecoveryNanos : durationNanos);
+        var end = measured.Max(fault => LatestEndOf(fault) + RecoveryNanos ?? durationNanos);
         return (
-            [.. faults.Select(fault => fault.Phase != FaultPhase.Measured ? fault : fault with
-            {
-                AtNanos = fault.AtNanos - early, HealAtNanos = fault.HealAtNanos - early,
-            })],
+            [.. faults.Select(fault => fault.Phase == FaultPhase.Measured ? fault.Later(-early) : fault)],
             Math.Min(end, durationNanos) - early);
     }
+
+    /// <summary>Null: it may last, or wait for its event, until the measured time ends.</summary>
+    private static long? LatestEndOf(PlannedFault fault) =>
+        fault.Trigger is { } trigger ? fault.HealAtNanos + trigger.WithinNanos + trigger.AfterNanos : fault.HealAtNanos;
 }

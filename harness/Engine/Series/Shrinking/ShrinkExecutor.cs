@@ -82,7 +82,9 @@ internal static class ShrinkExecutor
 
         var path = ShellWord.Quote(shown.DirectoryPath);
         yield return $"again: harness rerun {path}";
-        if (plan.Faults.Count > 0 && options.Run.System.Simulated is not null && Simulation.Fits(plan))
+        var canBeSimulated = options.Run.System.Simulated is not null
+            && !plan.Faults.Any(fault => fault.NeedsRealNodes);
+        if (plan.Faults.Count > 0 && canBeSimulated && Simulation.Fits(plan))
         {
             yield return $"in virtual time: harness simulate --strategy {options.Run.Strategy} --plan {path}";
         }

@@ -92,6 +92,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             .Select(stop => KeyValuePair.Create(FaultKinds.Restart.Name, stop.Value)),
         each => each.Key).ToDictionary();
 
+    public override IReadOnlyDictionary<string, SettingSection> NamedSettings => file.Settings;
+
+    public override IReadOnlyDictionary<string, IReadOnlyList<Probe>> Actions => file.Actions;
+
     /// <summary>Any word of a line of shell may name one, and xargs runs echo.</summary>
     public override IEnumerable<string> Tools =>
         Start.Sidecars.Values.Concat(Start.Sections.SelectMany(each => each.Prepare)).Select(command => command[0])

@@ -18,6 +18,9 @@ internal static partial class Placeholders
     /// <summary>There, too: that node's id in the store.</summary>
     public const string Found = "found";
 
+    /// <summary>In <see cref="SettingSection"/>: the value that the setting gets.</summary>
+    public const string Value = "value";
+
     /// <summary>Before the name of a further port: the addresses of all nodes there.</summary>
     public const string All = "all_";
 
@@ -73,9 +76,10 @@ internal static partial class Placeholders
     {
         var variables = new Dictionary<string, string>();
 
-        // The requests of an http client have placeholders of their own, and check them.
-        var inRequests = JsonSection.KeysOf(typeof(HttpSection))
-            .SelectMany(key => description["client"]?[key.Name]?.All ?? []).ToHashSet();
+        // Settings and the requests of an http client have placeholders of their own, and check them.
+        var checkedElsewhere = JsonSection.KeysOf(typeof(HttpSection))
+            .SelectMany(key => description["client"]?[key.Name]?.All ?? [])
+            .Concat(description["settings"]?.All ?? []).ToHashSet();
         foreach (var (part, name) in description.All.SelectMany(each => Names(each.Text), (each, name) => (each, name)))
         {
             if (name.StartsWith(Variable, StringComparison.Ordinal) && name[Variable.Length..] is var variable)
@@ -93,7 +97,7 @@ internal static partial class Placeholders
             }
             else if (!Known.Contains(OfMember(name).TrimEnd('.')) && PortReachedBy(OfMember(name)) is null
                 && !name.EndsWith(PortEnding, StringComparison.Ordinal)
-                && !name.StartsWith(All, StringComparison.Ordinal) && !inRequests.Contains(part))
+                && !name.StartsWith(All, StringComparison.Ordinal) && !checkedElsewhere.Contains(part))
             {
                 throw part.Wrong($"has an unknown placeholder {{{name}}}"
                     + (Suggestions.Hint(name, Known) is [_, ..] hint ? hint : $"; for the text itself write {{{{{name}}}}}"));

@@ -1,5 +1,6 @@
 using Testbed.Checker;
 using Testbed.Clients;
+using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Reports;
 
@@ -47,6 +48,15 @@ internal sealed record SystemFile : JsonSection
     [Key("Further arguments for each durability level. Runs default to memory, else to the first.")]
     public IReadOnlyDictionary<Durability, IReadOnlyList<string>> Levels { get; init; } =
         new Dictionary<Durability, IReadOnlyList<string>> { [Durability.Memory] = [] };
+
+    [Key("Settings that --setting can give and that a hunt varies, by their names.")]
+    public IReadOnlyDictionary<string, SettingSection> Settings { get; init; } =
+        new Dictionary<string, SettingSection>();
+
+    [Key("Requests that --fault and a hunt can send to a node, by their names: a probe, or a list of probes. "
+        + "A group (?<found>...) of matches becomes {found} in the next one.")]
+    public IReadOnlyDictionary<string, IReadOnlyList<Probe>> Actions { get; init; } =
+        new Dictionary<string, IReadOnlyList<Probe>>();
 
     [Key("How clients talk to the store.")]
     public ClientSection Client { get; init; } = null!;
@@ -128,6 +138,7 @@ internal sealed record SystemFile : JsonSection
             fault.CheckAs(name, whole["faults"]![name]!);
         }
 
+        read.CheckNames(whole);
         if (client is null && read.Client is { IsEmbedded: true })
         {
             read = read.AsEmbedded(whole);
@@ -173,6 +184,24 @@ internal sealed record SystemFile : JsonSection
         ProgramSearch.Find(program, Here, server, Start.Path
             .Select(directory => Placeholders.Expand(directory, new Dictionary<string, string>(Variables) { ["here"] = Here }))
             .Concat(Path is null ? [] : [Here]));
+
+    /// <summary>The names of settings and actions stand in options, beside those of faults.</summary>
+    private void CheckNames(JsonPart whole)
+    {
+        foreach (var name in Settings.Keys)
+        {
+            FaultSection.CheckName(name, whole["settings"]![name]!);
+        }
+
+        foreach (var (name, steps) in Actions)
+        {
+            var part = whole["actions"]![name]!;
+            FaultSection.CheckName(name, part);
+            part.Refuse(FaultKinds.Find(name) is not null || Faults.ContainsKey(name), "is the name of a fault; choose another");
+            part.Refuse(steps.Count == 0 || steps.Any(step => step is { Http: null, Send: null, Command: [] }),
+                "needs a request: http, send or command");
+        }
+    }
 
     /// <summary>An embedded store has one node, and is held to durability unless it names its levels.</summary>
     private SystemFile AsEmbedded(JsonPart whole)

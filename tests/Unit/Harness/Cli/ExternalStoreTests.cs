@@ -17,6 +17,7 @@ public sealed class ExternalStoreTests : IDisposable
     /// <summary>A value for each option, and what it needs beside it. A new option needs its row.</summary>
     private static readonly Dictionary<string, (string Value, string Beside)> Samples = new()
     {
+        ["--setting"] = ("snapshot-count=5", ""),
         ["--nodes"] = ("3", ""), ["--code"] = ("3,2", ""),
         ["--durability"] = ("os", "--durability=fsync"),
         ["--base-port"] = ("9000", ""), ["--node-program"] = ("new", ""), ["--cluster"] = ("docker", ""),

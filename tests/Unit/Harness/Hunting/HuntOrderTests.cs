@@ -18,7 +18,7 @@ public sealed class HuntOrderTests
     {
         var scope = Options(KnownSystems.Of("raft")).Scope;
         string[] Runs(ulong seed) =>
-            [.. new HuntOrder(scope, seed).Trials().Take(60).Select(each => $"{each} {each.Seed} {each.Cluster.Level}")];
+            [.. Trials(scope, 30, seed).Select(each => $"{each} {each.Seed} {string.Join(';', each.Faults)}")];
 
         Assert.Equal(Runs(Seed), Runs(Seed));
         Assert.NotEqual(Runs(Seed), Runs(Seed + 1));
@@ -33,7 +33,7 @@ public sealed class HuntOrderTests
     public void Every_run_can_be_made_and_has_only_faults_that_the_store_promises_to_survive(string store, int nodes)
     {
         var options = Options(KnownSystems.Of(store), spec => nodes == 0 ? spec : spec with { Nodes = nodes });
-        foreach (var trial in new HuntOrder(options.Scope, Seed).Trials().Take(120))
+        foreach (var trial in Trials(options.Scope, 50))
         {
             var run = options.RunOf(trial);
             var kinds = run.CompilePlan().Faults.Select(fault => fault.Kind).ToList();
@@ -43,26 +43,60 @@ public sealed class HuntOrderTests
             Assert.True(kinds.Count(kind => kind.Harm == DataHarm.Damages) <= Math.Min(1, run.Tolerance), why);
             Assert.False(
                 run is { AllowOutage: true, Level: Durability.Memory } && kinds.Exists(kind => kind.EndsNode), why);
-            Assert.True(!run.AllowOutage || run.Nodes == 1 || trial.Faults.All(text => text.Contains(":all@", StringComparison.Ordinal)), why);
+            Assert.False(run.AllowOutage && kinds.Exists(kind => kind.Empties), why);
+            Assert.True(kinds.Count == 1 || kinds.TrueForAll(kind => kind.Harm != DataHarm.Damages), why);
         }
     }
 
     [Fact]
-    public void The_opening_has_no_faults_at_first_and_then_every_kind_before_any_mixture()
+    public void After_a_closed_loop_without_faults_come_all_kinds_sizes_settings_and_actions()
     {
-        var options = Options(KnownSystems.Of("raft"));
-        var trials = new HuntOrder(options.Scope, Seed).Trials().Take(200).ToList();
-        var opening = trials.TakeWhile(trial => trial.DurationNanos < 10_000_000_000).ToList();
+        var options = Options(KnownSystems.Of("etcd"));
+        var trials = Trials(options.Scope, 60);
+        var runs = trials.ConvertAll(trial => options.RunOf(trial));
 
-        Assert.Empty(opening[0].Faults);
-        Assert.All(opening, trial =>
-            Assert.Equal((3, Durability.Fsync), (trial.Cluster.Limits.Nodes, trial.Cluster.Level)));
+        Assert.True(runs[0] is { Faults.IsEmpty: true, RatePerSecond: null, Nodes: 3, Level: Durability.Fsync });
         Assert.Equal(
-            options.Scope.Clusters[0].Kinds.ToHashSet(),
-            opening.SelectMany(trial => options.RunOf(trial).CompilePlan().Faults)
-                .Select(fault => fault.Kind).ToHashSet());
+            options.Scope.Choices.Faults.Concat(["compact", "defragment"]).ToHashSet(),
+            runs.SelectMany(run => run.CompilePlan().Faults).Select(fault => fault.Kind.Name).ToHashSet());
+        Assert.Equal([1, 2, 3, 5], runs.Select(run => run.Nodes).Distinct().Order());
+        Assert.Equal(4, runs.Select(run => run.NamedSettings.GetValueOrDefault("snapshot-count")).Distinct().Count());
         Assert.Equal(Enum.GetValues<ClientMode>().ToHashSet(), trials.Select(trial => trial.Mode).ToHashSet());
-        Assert.Equal(6, trials.Select(trial => trial.Cluster).Distinct().Count());
+    }
+
+    [Fact]
+    public void A_coded_store_gets_no_cluster_that_is_too_small_for_a_code() =>
+        Assert.Equal(3, Options(KnownSystems.Of("ecc")).Scope.Clusters.Min(cluster => cluster.Limits.Nodes));
+
+    [Fact]
+    public void A_store_that_fails_over_sooner_gets_more_faults_in_a_second()
+    {
+        var scope = Options(KnownSystems.Of("etcd"), spec => spec with { Nodes = 3 }).Scope;
+        double FaultsPerNano(long failoverMillis)
+        {
+            var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(failoverMillis), []);
+            var trials = Trials(scope, 30, known: known);
+            return (double)trials.Sum(trial => trial.Faults.Count) / trials.Sum(trial => trial.DurationNanos);
+        }
+
+        Assert.True(FaultsPerNano(300) > 2 * FaultsPerNano(3000), $"seed {Seed}");
+    }
+
+    [Fact]
+    public void The_rarest_log_lines_are_aimed_at_first()
+    {
+        string[] log = ["served a request 1", "served a request 2", "served a request 3", "installed snapshot 7",
+            "became leader 1", "became leader 2"];
+        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(500), log);
+        var options = Options(KnownSystems.Of("etcd"), spec => spec with { Nodes = 3 });
+
+        var aims = Trials(options.Scope, 10, known: known)
+            .Select(trial => options.RunOf(trial).CompilePlan().Faults.Select(fault => fault.Trigger)
+                .Where(trigger => trigger?.Kind == EventKind.LogLine).Select(trigger => trigger!.Pattern).ToHashSet())
+            .Where(patterns => patterns.Count > 0).ToList();
+
+        Assert.Equal(["became leader", "installed snapshot"], aims[0].Order(StringComparer.Ordinal));
+        Assert.Contains("served a request", aims[1]);
     }
 
     [Fact]
@@ -71,7 +105,7 @@ public sealed class HuntOrderTests
         var options = Options(KnownSystems.Of("raft"), spec =>
             (spec with { Workload = "a", Durability = DurabilityLevel.Os, Rate = 77 }).With(HuntOptions.Only, [FaultKinds.Pause], null));
 
-        Assert.All(new HuntOrder(options.Scope, Seed).Trials().Take(30).Select(trial => options.RunOf(trial)), run =>
+        Assert.All(Trials(options.Scope, 30).Select(trial => options.RunOf(trial)), run =>
         {
             Assert.Equal(("a", Durability.Os, 77), (run.Workload, run.Level, run.RatePerSecond));
             Assert.All(run.CompilePlan().Faults, fault => Assert.Equal(FaultKinds.Pause, fault.Kind));
@@ -90,6 +124,12 @@ public sealed class HuntOrderTests
             Options(store).Refused.Select(each => each.Name).ToHashSet());
         Assert.Throws<UsageException>(() =>
             Options(store, spec => spec.With(HuntOptions.Only, [FaultKinds.Kill], null)));
+    }
+
+    private static List<Trial> Trials(HuntScope scope, int count, ulong seed = Seed, StoreKnowledge? known = null)
+    {
+        var order = new HuntOrder(scope, seed);
+        return [.. Enumerable.Range(0, count).Select(_ => order.Next(known ?? new StoreKnowledge()))];
     }
 
     private static HuntOptions Options(SystemDescription store, Func<RunSpec, RunSpec>? change = null) =>

@@ -41,13 +41,13 @@ public sealed class HuntTests : IDisposable
     {
         Assert.Equal(ExitCodes.Void, await HuntAsync(_ => CauseKind.LoadLate));
 
-        Assert.Equal([800, 400, 200], _runs.Select(run => run.RatePerSecond));
+        Assert.Equal([null, 200, 100], _runs.Select(run => run.RatePerSecond));
         Assert.Equal([0, 3, 6], _runs.Select(run => run.WarmupNanos / 1_000_000_000));
         Assert.Equal(3, RunDirectory.List(Path.Combine(Hunt, RunSeries.VoidDirectory)).Count);
     }
 
     [Fact]
-    public async Task A_void_run_is_made_again_and_only_it_is_left_after_Ctrl_C()
+    public async Task A_void_run_does_not_count_and_only_it_is_left_after_Ctrl_C()
     {
         var exitCode = await HuntAsync(_ => _runs.Count switch
         {
@@ -57,7 +57,6 @@ public sealed class HuntTests : IDisposable
         });
 
         Assert.Equal(ExitCodes.Interrupted, exitCode);
-        Assert.Equal((_runs[1].Workload, _runs[1].Seed), (_runs[2].Workload, _runs[2].Seed));
         Assert.Single(RunDirectory.List(Path.Combine(Hunt, RunSeries.VoidDirectory)));
         Assert.Matches("tried +2 runs", File.ReadAllText(Path.Combine(Hunt, "summary.txt")));
     }
@@ -98,7 +97,7 @@ public sealed class HuntTests : IDisposable
     [InlineData(Promise.Converges, true, false)]
     [InlineData(Promise.Converges, false, true)]
     [InlineData(Promise.NoLostWrites, true, true)]
-    public void Replicas_that_differ_are_no_finding_while_the_machine_is_disturbed(
+    public void Replicas_that_differ_confirm_no_finding_while_the_machine_is_disturbed(
         Promise broken, bool isDisturbed, bool isSuspect)
     {
         var run = Sample.Summary("r", complete: true) with
@@ -106,6 +105,18 @@ public sealed class HuntTests : IDisposable
             Causes = [new Cause(CauseKind.PromiseBroken, "") { Promise = broken }],
             Disturbance = new(2, 0, 0, isDisturbed ? [new(0, 1_000_000_000, 1.6, 0)] : []),
         };
+
+        Assert.Equal(isSuspect, Suspects.Confirming(run).Any());
+    }
+
+    [Theory]
+    [InlineData("kill", true)]
+    [InlineData("corrupt", false)]
+    [InlineData("replace", false)]
+    public void A_node_that_never_serves_again_is_suspect_unless_its_data_were_harmed(string fault, bool isSuspect)
+    {
+        var stop = new Reaction(ReactionKind.RefusedToStart, ["n0"], fault, "it runs, but does not serve");
+        var run = Sample.Summary("r", complete: true) with { Causes = [stop.ToCause()], Reactions = [stop] };
 
         Assert.Equal(isSuspect, Suspects.In(run).Any());
     }
@@ -165,9 +176,38 @@ public sealed class HuntTests : IDisposable
         var faults = _runs.Sum(run => run.CompilePlan().Faults.Count);
         Assert.Matches($"reached +{faults} faults", _out.ToString());
         Assert.Matches("never +a restart", _out.ToString());
-        Assert.Matches("untested +workloads: a,", _out.ToString());
+        Assert.Matches("(?s)untested .*workloads: [^\n]*a,", _out.ToString());
         Assert.Matches($"in logs +n0: {_log}", _out.ToString());
         Assert.Single(RunDirectory.List(Path.Combine(Hunt, "runs")));
+    }
+
+    [Fact]
+    public async Task With_several_jobs_every_run_that_began_is_judged_and_leaves_no_files()
+    {
+        Assert.Equal(ExitCodes.Ok, await HuntAsync(_ => null, jobs: 3));
+
+        Assert.Matches($"tried +{_runs.Count} runs", _out.ToString());
+        Assert.False(Directory.Exists(Path.Combine(Hunt, "runs")));
+    }
+
+    [Fact]
+    public async Task A_value_of_a_setting_with_which_the_cluster_does_not_start_is_named_and_given_no_more()
+    {
+        await HuntAsync(run => HasSetting(run) ? CauseKind.ClusterDidNotStart : null, minutes: 20, nodes: 3);
+
+        Assert.Single(_runs, HasSetting);
+        Assert.Matches("(?s)not given.*log-bytes=4096", _out.ToString());
+
+        static bool HasSetting(RunOptions run) => run.NamedSettings.GetValueOrDefault("log-bytes") == "4096";
+    }
+
+    [Fact]
+    public async Task A_size_at_which_the_cluster_does_not_start_is_named_and_given_no_more()
+    {
+        await HuntAsync(run => run.Nodes == 5 ? CauseKind.ClusterDidNotStart : null, minutes: 30);
+
+        Assert.Single(_runs, run => run.Nodes == 5);
+        Assert.Matches("(?s)not given.*5 nodes at fsync", _out.ToString());
     }
 
     private static bool HasFaults(RunOptions run) => run.CompilePlan().Faults.Count > 0;
@@ -192,9 +232,16 @@ public sealed class HuntTests : IDisposable
     }
 
     /// <summary>Six runs fit the budget. Those after a crash are quick, so that shrinking comes to its end.</summary>
-    private async Task<int> HuntAsync(Func<RunOptions, CauseKind?> causeOf)
+    private async Task<int> HuntAsync(
+        Func<RunOptions, CauseKind?> causeOf, int jobs = 1, int minutes = 10, int? nodes = null)
     {
-        var spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null).With(HuntOptions.Tries, 2, null);
+        var spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null).With(HuntOptions.Tries, 2, null)
+            .With(HuntOptions.Jobs, jobs, null).With(HuntOptions.Budget, minutes * 60_000_000_000, null);
+        if (nodes is { } size)
+        {
+            spec = spec with { Nodes = size, Durability = DurabilityLevel.Fsync };
+        }
+
         var time = new FakeTimeProvider();
         await using var view = new PlainView(_out, TextWriter.Null);
         var host = new SeriesHost(view, _ctrlC.Token) { MakeRun = Make, Time = time };

@@ -1,6 +1,5 @@
 using System.Text;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Node;
 using Testbed.Node.Cores;

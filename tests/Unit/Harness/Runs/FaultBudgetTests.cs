@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Budgets;
 using Testbed.Operations;
 using Testbed.Results;

@@ -16,9 +16,12 @@ public sealed class ReactionTests
     [InlineData("power-off", true)]
     [InlineData("power-off", false, Durability.Os)]
     [InlineData("corrupt", false)]
-    [InlineData("kill", false)]
+    [InlineData("kill", true)]
+    [InlineData("kill", true, Durability.Os)]
+    [InlineData("kill", false, Durability.Memory)]
+    [InlineData("replace kill", false)]
     [InlineData("corrupt power-off", false)]
-    public void A_refusal_to_start_is_unfair_after_a_power_failure_at_level_fsync_alone(
+    public void A_refusal_to_start_is_unfair_where_the_level_promises_that_the_files_survive(
         string kinds, bool isUnfair, Durability level = Durability.Fsync)
     {
         var options = new TestRun { Level = level };
@@ -26,6 +29,14 @@ public sealed class ReactionTests
         var reaction = Assert.Single(found.Reactions);
         Assert.Equal((ReactionKind.RefusedToStart, isUnfair), (reaction.Kind, reaction.IsUnfair));
         Assert.Empty(found.Causes);
+    }
+
+    [Fact]
+    public void A_node_that_runs_after_a_kill_and_does_not_serve_may_be_waiting_for_others()
+    {
+        var options = new TestRun { Level = Durability.Fsync };
+        var found = Reactions.Add(options, After("kill", FaultState.NotHealed), [Refusal with { Exit = null }]);
+        Assert.False(Assert.Single(found.Reactions).IsUnfair);
     }
 
     [Fact]

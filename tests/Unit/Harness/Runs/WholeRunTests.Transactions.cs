@@ -1,7 +1,6 @@
 using Testbed.Checker;
 using Testbed.Client;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;

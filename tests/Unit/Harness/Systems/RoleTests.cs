@@ -1,6 +1,5 @@
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Testbed.Faults;
 using Testbed.Harness;
-using Testbed.Harness.Runs;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
@@ -39,6 +38,19 @@ public sealed class SystemFileTests
         Assert.Equal(["--port", "7001", "--dir", "/d/n1"], system.Arguments(Start(1, "memory")));
         Assert.False(system.Facts.HasLeader);
         Assert.Empty(system.MorePorts);
+    }
+
+    [Theory]
+    [InlineData("""{"settings": {"size": {"arguments": ["--size"], "values": ["1"]}}}""", "needs arguments with {value}")]
+    [InlineData("""{"settings": {"size": {"arguments": ["{value}", "{port}"], "values": ["1"]}}}""", "no other placeholder")]
+    [InlineData("""{"settings": {"Size": {"arguments": ["{value}"], "values": ["1"]}}}""", "small letters")]
+    [InlineData("""{"actions": {"kill": {"http": "/die"}}}""", "is the name of a fault")]
+    [InlineData("""{"actions": {"compact": {"matches": "ok"}}}""", "needs a request")]
+    [InlineData("""{"actions": {"compact": {"http": "/{value}"}}}""", "unknown placeholder {value}")]
+    public void A_setting_or_an_action_that_cannot_be_used_is_refused(string keys, string why)
+    {
+        var refusal = Assert.Throws<UsageException>(() => Read("""{"like": "etcd", """ + keys[1..]));
+        Assert.Contains(why, refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -29,11 +29,14 @@ internal sealed partial record FaultSection : JsonSection
     public FaultKind KindOf(string name) =>
         Array.Find(OnProcess, kind => kind.Name == name) ?? FaultKinds.Described(name, Away);
 
+    public static void CheckName(string name, JsonPart part) =>
+        part.Refuse(!Name().IsMatch(name), "needs a name of small letters, digits and hyphens");
+
     /// <summary>Throws for one that cannot be used under its name.</summary>
     public void CheckAs(string name, JsonPart part)
     {
         var known = FaultKinds.Find(name);
-        part.Refuse(!Name().IsMatch(name), "needs a name of small letters, digits and hyphens");
+        CheckName(name, part);
         part.Refuse(known is not null && !Known.Contains(known),
             $"is a fault that only the harness can do; use {string.Join<FaultKind>(", ", Known)} or a name of your own");
         part.Refuse(Inject.Count == 0, "needs a program in inject");

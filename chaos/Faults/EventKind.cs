@@ -1,0 +1,73 @@
+namespace Testbed.Faults;
+
+/// <summary>What a fault can wait for.</summary>
+public enum EventKind : byte
+{
+    NewLeader,
+
+    /// <summary>A node's process was started again. It does not serve yet.</summary>
+    NodeStart,
+
+    /// <summary>Another fault has taken effect.</summary>
+    FaultStart,
+
+    /// <summary>Another fault was healed.</summary>
+    FaultEnd,
+    LogLine,
+    Sync,
+    Rename,
+    Removal,
+}
+
+/// <summary>Something that happens in a cluster.</summary>
+/// <param name="Node"><see cref="FaultTarget.NoNode"/> for a fault between groups of nodes.</param>
+/// <param name="Subject">The kind of the fault, the line of the log, or the path within the data directory.</param>
+public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
+{
+    private const int MaxLineLength = 120;
+
+    /// <summary>When a fault came that followed this event by so long, for its evidence.</summary>
+    public string Describe(long afterNanos)
+    {
+        var node = FormattableString.Invariant($"n{Node}");
+        var clause = Kind switch
+        {
+            EventKind.NewLeader => $"{node} became the leader",
+            EventKind.NodeStart => $"{node} was started",
+            EventKind.FaultStart => $"a {Subject} began",
+            EventKind.FaultEnd => $"a {Subject} ended",
+            EventKind.LogLine => $"{node} logged '{Subject[..Math.Min(Subject.Length, MaxLineLength)]}'",
+            EventKind.Sync => $"{node} was about to sync {Subject}",
+            EventKind.Rename => $"{node} was about to rename {Subject}",
+            _ => $"{node} was about to remove {Subject}",
+        };
+        return afterNanos == 0 ? $"when {clause}" : $"{DurationText.Format(afterNanos)} after {clause}";
+    }
+}
+
+/// <summary>How events are written behind <c>on</c>.</summary>
+public static class EventKinds
+{
+    public const string Forms =
+        "new-leader, node-start, start-of KIND, end-of KIND, log TEXT, sync FILE, rename FILE or removal FILE";
+
+    public static string WordOf(EventKind kind) => kind switch
+    {
+        EventKind.NewLeader => "new-leader",
+        EventKind.NodeStart => "node-start",
+        EventKind.FaultStart => "start-of",
+        EventKind.FaultEnd => "end-of",
+        EventKind.LogLine => "log",
+        EventKind.Sync => "sync",
+        EventKind.Rename => "rename",
+        _ => "removal",
+    };
+
+    /// <summary>The event is a system call, at which the calling thread can be held.</summary>
+    public static bool IsOnFile(this EventKind kind) => kind is EventKind.Sync or EventKind.Rename or EventKind.Removal;
+
+    internal static bool HasSubject(this EventKind kind) => kind is not (EventKind.NewLeader or EventKind.NodeStart);
+
+    public static EventKind? Find(string word) =>
+        Enum.GetValues<EventKind>().Cast<EventKind?>().FirstOrDefault(kind => WordOf(kind!.Value) == word);
+}

@@ -1,0 +1,89 @@
+namespace Testbed.Faults;
+
+/// <summary>The event that a fault waits for, from its planned time on.</summary>
+/// <param name="Pattern">
+/// The kind of the other fault, a part of the log's line, or the file's name or path. A * stands for any text.
+/// </param>
+public sealed record FaultTrigger(EventKind Kind, string Pattern = "")
+{
+    public const int MaxNth = 1_000_000;
+
+    /// <summary>Which of the matching events counts, from 1.</summary>
+    public int Nth { get; init; } = 1;
+
+    /// <summary>The fault comes so long after the event.</summary>
+    public long AfterNanos { get; init; }
+
+    /// <summary>How long the fault waits at most; null: until its phase ends.</summary>
+    public long? WithinNanos { get; init; }
+
+    /// <summary>The event as it is written behind <c>on</c>, such as <c>rename *.tmp</c>.</summary>
+    public string Event => Kind.HasSubject() ? $"{EventKinds.WordOf(Kind)} {Quoted(Pattern)}" : EventKinds.WordOf(Kind);
+
+    public bool Matches(ClusterEvent seen)
+    {
+        if (seen.Kind != Kind)
+        {
+            return false;
+        }
+
+        if (Kind == EventKind.LogLine)
+        {
+            return IsMatch($"*{Pattern}*", seen.Subject);
+        }
+
+        var name = seen.Subject[(seen.Subject.LastIndexOf('/') + 1)..];
+        return IsMatch(Pattern, seen.Subject) || IsMatch(Pattern, name);
+    }
+
+    /// <summary>The words of a fault that say this trigger.</summary>
+    public override string ToString()
+    {
+        var text = "on " + Event;
+        if (Nth > 1)
+        {
+            text += FormattableString.Invariant($" nth {Nth}");
+        }
+
+        if (AfterNanos > 0)
+        {
+            text += " after " + DurationText.Format(AfterNanos);
+        }
+
+        return WithinNanos is { } within ? $"{text} within {DurationText.Format(within)}" : text;
+    }
+
+    /// <summary>Each part between stars takes its first place, so no pattern makes this backtrack.</summary>
+    private static bool IsMatch(string pattern, string text)
+    {
+        var parts = pattern.Split('*');
+        if (parts.Length == 1 || !text.StartsWith(parts[0], StringComparison.Ordinal))
+        {
+            return pattern == text;
+        }
+
+        var from = parts[0].Length;
+        foreach (var part in parts[1..^1])
+        {
+            var found = text.IndexOf(part, from, StringComparison.Ordinal);
+            if (found < 0)
+            {
+                return false;
+            }
+
+            from = found + part.Length;
+        }
+
+        return text.AsSpan(from).EndsWith(parts[^1], StringComparison.Ordinal);
+    }
+
+    private static string Quoted(string pattern)
+    {
+        if (!pattern.Any(char.IsWhiteSpace) && pattern is not ['\'' or '"', ..])
+        {
+            return pattern;
+        }
+
+        return pattern.Contains('\'', StringComparison.Ordinal) ? $"\"{pattern}\"" : $"'{pattern}'";
+    }
+}

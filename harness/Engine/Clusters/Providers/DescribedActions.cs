@@ -1,0 +1,43 @@
+using Testbed.Faults;
+using Testbed.Harness.Systems.External;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Clusters.Providers;
+
+/// <summary>Asks a node for an action that the store's description names, such as a compaction.</summary>
+internal sealed class DescribedActions(Cluster cluster)
+{
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
+
+    public FaultProvider ProviderOf(FaultKind action) =>
+        new(action, AskAsync, (_, _, _) => Task.FromResult<FaultEvidence>("there is nothing to undo"));
+
+    private async Task<FaultEvidence> AskAsync(PlannedFault fault, int node, CancellationToken cancel)
+    {
+        if (cluster[node].State != NodeState.Up)
+        {
+            throw new NodeControlException($"{cluster[node].Name} does not serve");
+        }
+
+        var system = (ExternalSystem)cluster.Options.System;
+        var values = system.Values(cluster.Site.Places, node);
+        using var transport = new ProbeTransport(system.Security());
+        foreach (var step in system.Actions[fault.Kind.Name])
+        {
+            var answer = await cluster.Options.Time
+                .WithinAsync(ProbeTimeout, token => step.AskAsync(transport, values, token), cancel)
+                .ConfigureAwait(false);
+            if (answer?.Match is not { } match)
+            {
+                throw new NodeControlException(answer?.Failure?.Why ?? "no answer came in time");
+            }
+
+            if (match.Groups[Placeholders.Found] is { Success: true } found)
+            {
+                values[Placeholders.Found] = found.Value;
+            }
+        }
+
+        return "the node answered as its description expects";
+    }
+}

@@ -1,0 +1,134 @@
+using Testbed.Faults;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>
+/// Fills the runs of a hunt with episodes, actions, faults at events and glitches. It remembers what earlier runs
+/// had, so that everything gets its turn. Pure.
+/// </summary>
+internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
+{
+    private const long Second = 1_000_000_000;
+
+    private readonly Dictionary<FaultTrigger, int> _timesAimed = [];
+
+    private readonly Deck<FaultKind> _kinds =
+        new([.. scope.Clusters.SelectMany(cluster => cluster.Kinds).Distinct().Where(KeepsData)], random);
+
+    private readonly Deck<Func<Episodes, Episode>> _patterns = new(
+        [
+            all => all.DeposedLeader, all => all.FailingLeaders, all => all.LaggingFollower, all => all.Blackout,
+            all => all.InterruptedRecovery, all => all.LateAnswers,
+        ],
+        random);
+
+    /// <summary>A store that keeps its promises keeps them under any number of such faults.</summary>
+    public static bool KeepsData(FaultKind kind) =>
+        kind is { Harm: not DataHarm.Damages, Empties: false, RunsOut: false };
+
+    /// <summary>False: the run can have no episode.</summary>
+    public bool Fill(Schedule schedule, Pace pace, StoreKnowledge known, bool hasFiles)
+    {
+        var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => NextKind(schedule));
+        AddEpisodes(schedule, pace, episodes);
+        var hasEpisodes = schedule.Faults.Count > 0;
+        AddActions(schedule, pace);
+
+        // A pattern that depends on its timing needs to be left alone.
+        if (schedule.OneIn(3))
+        {
+            return hasEpisodes;
+        }
+
+        NextAims(known, hasFiles).ForEach(trigger => episodes.AimAt(trigger, Schedule.CalmNanos));
+        if (!schedule.OneIn(4) && schedule.Limits.Nodes > 1)
+        {
+            for (var at = Schedule.CalmNanos; at < pace.RunNanos;)
+            {
+                at = episodes.Glitch(at) + schedule.Between(0.1, 0.6, Second);
+            }
+        }
+
+        return hasEpisodes;
+    }
+
+    /// <summary>Only late answers, again and again. Any other fault would upset their timing.</summary>
+    public static void FillWithLateAnswers(Schedule schedule, Pace pace)
+    {
+        var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null);
+        for (var at = Schedule.CalmNanos; at < schedule.Limits.DurationNanos - (3 * pace.FailoverNanos);)
+        {
+            at = episodes.LateAnswers(at) + pace.FailoverNanos;
+        }
+    }
+
+    /// <summary>The next of all kinds that this run can have; null: there is none.</summary>
+    public FaultKind? NextKind(Schedule schedule)
+    {
+        if (!schedule.Kinds.Any(kind => KeepsData(kind) && !kind.IsAction))
+        {
+            return null;
+        }
+
+        while (true)
+        {
+            var kind = _kinds.Deal();
+            if (schedule.Kinds.Contains(kind))
+            {
+                return kind;
+            }
+        }
+    }
+
+    private static void AddActions(Schedule schedule, Pace pace)
+    {
+        foreach (var action in schedule.Kinds.Where(kind => kind.IsAction && schedule.OneIn(2)).ToList())
+        {
+            var every = schedule.Between(0.15, 0.4, pace.RunNanos);
+            var first = schedule.Between(0.2, 1, every);
+            schedule.Add(action, schedule.Any("leader", "follower"), first, 0, "every " + Schedule.Time(every));
+        }
+    }
+
+    /// <summary>Few patterns, so that each often meets the others (Groce and others, swarm testing).</summary>
+    private void AddEpisodes(Schedule schedule, Pace pace, Episodes episodes)
+    {
+        Episode lostSync = scope.Events.Contains(EventKind.Sync) ? episodes.LostSync : episodes.Blackout;
+        Episode[] patterns = schedule.Limits.Nodes == 1
+            ? [lostSync, episodes.Blackout, lostSync, episodes.InterruptedRecovery]
+            : [.. Enumerable.Range(0, 3).Select(_ => _patterns.Deal()(episodes))];
+        Episode[] swarm = [.. patterns, episodes.Single];
+        var turn = random.Below(swarm.Length);
+        for (var at = Schedule.CalmNanos; at < pace.RunNanos - pace.FailoverNanos; turn++)
+        {
+            var before = schedule.Faults.Count;
+            var end = swarm[turn % swarm.Length](at);
+            if (schedule.Faults.Count == before)
+            {
+                end = episodes.Single(at);
+            }
+
+            at = end + schedule.Between(0.2, 1, pace.FailoverNanos);
+        }
+    }
+
+    /// <summary>Of file events and log lines, those that were aimed at least often, and of these the rarest.</summary>
+    private List<FaultTrigger> NextAims(StoreKnowledge known, bool hasFiles)
+    {
+        // Files are watched only in runs that wait for one of their events, so the first aims are at any.
+        FaultTrigger[] anyFile = [new(EventKind.Rename, "*"), new(EventKind.Removal, "*")];
+        var ranked = known.Events.Keys.Concat(anyFile).Distinct()
+            .Where(trigger => scope.Events.Contains(trigger.Kind) && (hasFiles || !trigger.Kind.IsOnFile()))
+            .OrderBy(_timesAimed.GetValueOrDefault)
+            .ThenBy(known.Events.GetValueOrDefault)
+            .ThenBy(trigger => trigger.Event, StringComparer.Ordinal)
+            .ToList();
+
+        // A store with many kinds of events gets more aims at a time, since each comes less often.
+        var aims = ranked.GroupBy(trigger => trigger.Kind.IsOnFile())
+            .SelectMany(alike => alike.Take(Math.Clamp(alike.Count() / 6, 2, 6)))
+            .ToList();
+        aims.ForEach(trigger => _timesAimed[trigger] = _timesAimed.GetValueOrDefault(trigger) + 1);
+        return aims;
+    }
+}

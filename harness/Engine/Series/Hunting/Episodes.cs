@@ -1,0 +1,182 @@
+using Testbed.Faults;
+using static System.FormattableString;
+using static Testbed.Faults.FaultKinds;
+using static Testbed.Harness.Series.Hunting.Schedule;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>Adds a few faults that belong together, from a time on. Returns when they are over.</summary>
+internal delegate long Episode(long atNanos);
+
+/// <summary>
+/// The patterns of faults that a hunt strings together. Their times are multiples of how long this store takes to fail
+/// over and to restart, so that a quick store gets many faults and a slow one gets long ones. Pure.
+/// </summary>
+/// <param name="nextKind">Deals all kinds in turn, for faults that come singly.</param>
+internal sealed class Episodes(Schedule schedule, long failoverNanos, long restartNanos, Func<FaultKind?> nextKind)
+{
+    private const long Milli = 1_000_000;
+
+    public long Single(long atNanos)
+    {
+        var kind = nextKind();
+        string[] targets = kind?.WordBetween is null || schedule.Limits.Nodes < 3
+            ? ["leader", "leader", "follower"] : ["leader", "leader", "follower", "halves", "bridge", "ring"];
+        var lasts = schedule.OneIn(3) ? Failovers(0.1, 0.8) : Failovers(1.2, 3);
+        schedule.Add(kind, schedule.Any(targets), atNanos, lasts, ArgumentsOf(kind));
+        return atNanos + (kind is { EndsAtOnce: true } ? 0 : lasts);
+    }
+
+    /// <summary>A fault that is too short for an election. It only delays, drops or reorders some messages.</summary>
+    public long Glitch(long atNanos)
+    {
+        var kind = schedule.AnyKind(Pause, Reset, Reset, Partition, SlowLink, Starve, SlowDisk);
+        var role = schedule.Any("leader", "follower");
+        var lasts = Math.Min(Failovers(0.1, 0.4), 400 * Milli);
+        var isOnLinks = kind?.WordBetween is not null && schedule.Limits.Nodes > 1;
+        schedule.Add(kind, isOnLinks ? role + "|others" : role, atNanos, lasts, ArgumentsOf(kind));
+        return atNanos + lasts;
+    }
+
+    /// <summary>The leader goes on taking writes that it cannot commit, while the others elect a new one.</summary>
+    public long DeposedLeader(long atNanos)
+    {
+        var lasts = Failovers(1.5, 3.5);
+        TakeAway(schedule.AnyKind(Partition, Partition, PartitionIn, PartitionOut, Pause), "leader", atNanos, lasts);
+        return atNanos + lasts;
+    }
+
+    /// <summary>Each new leader fails before it has finished taking over, as in figure 8 of the Raft paper.</summary>
+    public long FailingLeaders(long atNanos)
+    {
+        var lasts = Failovers(1.2, 2.5);
+        TakeAway(schedule.AnyKind(Partition, Kill, Pause), "leader", atNanos, lasts);
+        var successors = schedule.Any(1, 2, 3);
+        for (var nth = 1; nth <= successors; nth++)
+        {
+            var after = schedule.OneIn(2) ? "" : " after " + Time(Failovers(0.01, 0.5));
+            var wait = Invariant($"on new-leader nth {nth}{after} within {Time(2 * nth * failoverNanos)}");
+            TakeAway(schedule.AnyKind(Partition, Kill, Pause, PowerOff), "same", atNanos, Failovers(1, 2), wait);
+        }
+
+        return atNanos + lasts + (successors * failoverNanos);
+    }
+
+    /// <summary>A follower falls far behind. As it comes back, it or the leader may fail.</summary>
+    public long LaggingFollower(long atNanos)
+    {
+        var kind = schedule.AnyKind(Kill, Kill, Partition, Pause);
+        var lasts = Failovers(1.5, 4);
+        TakeAway(kind, "follower", atNanos, lasts);
+        if (kind is null || schedule.OneIn(3))
+        {
+            return atNanos + lasts + restartNanos;
+        }
+
+        // Before its return the leader goes, so that it votes while it is behind. After it, while it catches up.
+        var back = atNanos + lasts + (kind.EndsNode ? restartNanos / 2 : 0);
+        var next = back + Failovers(-0.3, 0.5);
+        var nextLasts = Failovers(1, 2.5);
+        TakeAway(schedule.AnyKind(Kill, Partition, Pause, PowerOff), "leader", next, nextLasts);
+        return next + nextLasts;
+    }
+
+    /// <summary>All nodes fail at once, maybe while their logs differ, and come back at different times.</summary>
+    public long Blackout(long atNanos)
+    {
+        var kind = schedule.AnyKind(PowerOff, PowerOff, Kill);
+        var from = atNanos;
+        if (schedule.Limits.Nodes > 1 && schedule.OneIn(2))
+        {
+            from += Failovers(0.5, 3);
+            var role = schedule.Any("leader", "follower");
+            TakeAway(schedule.AnyKind(Partition), role, atNanos, from - atNanos + (50 * Milli));
+        }
+
+        var longest = 0L;
+        var arguments = ArgumentsOf(kind);
+        for (var node = 0; node < schedule.Limits.Nodes; node++)
+        {
+            var isLate = schedule.Limits.Nodes > 1 && schedule.OneIn(3);
+            var lasts = isLate ? restartNanos + Failovers(1, 3) : 50 * Milli;
+            schedule.Add(kind, Invariant($"n{node}"), from, lasts, arguments);
+            longest = Math.Max(longest, lasts);
+        }
+
+        return from + longest + restartNanos + failoverNanos;
+    }
+
+    /// <summary>A sync never ends, while the node's other threads go on and may acknowledge what it was for.</summary>
+    public long LostSync(long atNanos)
+    {
+        var wait = Invariant($"on sync * nth {schedule.Any(1, 2, 5)} within {Time(failoverNanos + restartNanos)} losing 50ms");
+        schedule.Add(schedule.AnyKind(PowerOff), "same", atNanos, 50 * Milli, wait);
+        return atNanos + restartNanos + failoverNanos;
+    }
+
+    /// <summary>A node fails again while it recovers.</summary>
+    public long InterruptedRecovery(long atNanos)
+    {
+        var lasts = Failovers(0.1, 1.5);
+        schedule.Add(schedule.AnyKind(Kill, PowerOff), schedule.Any("leader", "follower"), atNanos, lasts);
+        var after = schedule.Between(0.2, 1.3, restartNanos);
+        var wait = $"on node-start after {Time(after)} within {Time(lasts + failoverNanos)}";
+        schedule.Add(schedule.AnyKind(Kill, PowerOff), "same", atNanos, 50 * Milli, wait);
+        return atNanos + lasts + (2 * restartNanos);
+    }
+
+    /// <summary>
+    /// The leader's links get slower and slower, and it stands still for a while. So it wakes to answers that were
+    /// sent in its old term, after others have elected a new leader.
+    /// </summary>
+    public long LateAnswers(long atNanos)
+    {
+        var delay = Failovers(0.38, 0.58);
+        var slower = atNanos + schedule.Between(1.1, 2.2, delay);
+        var paused = slower + Failovers(0.1, 0.3);
+        var pause = Failovers(1.5, 2.1);
+        var end = paused + pause + Failovers(0.5, 0.8);
+
+        // The two delays add up, and the first slow answers arrive just after the pause.
+        var longerDelay = paused + pause + Failovers(0, 0.25) - slower - delay;
+        schedule.Add(schedule.AnyKind(SlowLink), "leader|others", atNanos, end - atNanos, "delay " + Time(delay));
+        schedule.Add(schedule.AnyKind(SlowLink), "leader|others", slower, end - slower, "delay " + Time(longerDelay));
+        schedule.Add(schedule.AnyKind(Pause), "leader", paused, pause);
+        return end;
+    }
+
+    /// <summary>Hits the node of an event, in each third of the run at most once.</summary>
+    public void AimAt(FaultTrigger trigger, long fromNanos)
+    {
+        var kind = trigger.Kind.IsOnFile()
+            ? schedule.AnyKind(Kill, PowerOff) : schedule.AnyKind(Kill, Kill, PowerOff, Pause, Partition);
+        var lasts = kind is { EndsNode: true } ? 50 * Milli : Failovers(0.5, 2);
+        var every = Math.Max(lasts + Milli, (schedule.Limits.DurationNanos - fromNanos) / 3);
+
+        // Work that begins at an event often has its dangerous moment a little later.
+        var after = schedule.OneIn(3) ? schedule.Between(1, 30, Milli) / Milli * Milli : 0;
+        var losing = kind == PowerOff ? " losing 50ms" : "";
+        var wait = trigger with { Nth = schedule.Any(1, 1, 2, 3), AfterNanos = after };
+        var first = fromNanos + schedule.Between(0, 0.5, every);
+        TakeAway(kind, "same", first, lasts, $"{wait} every {Time(every)}{losing}");
+    }
+
+    /// <summary>A partition between a node and the others leaves the node free for further faults.</summary>
+    private void TakeAway(FaultKind? kind, string role, long atNanos, long lastsNanos, string words = "")
+    {
+        var target = kind == Partition && schedule.Limits.AllowOutage ? role + "|others" : role;
+        schedule.Add(kind, target, atNanos, lastsNanos, words);
+    }
+
+    private string ArgumentsOf(FaultKind? kind)
+    {
+        if (kind == PowerOff)
+        {
+            return schedule.Any("", "losing 20ms", "tearing 50%");
+        }
+
+        return kind?.Arguments.Contains(Delay) == true ? "delay " + Time(Failovers(0.05, 0.6)) : "";
+    }
+
+    private long Failovers(double min, double max) => schedule.Between(min, max, failoverNanos);
+}

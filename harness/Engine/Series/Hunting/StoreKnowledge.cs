@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using System.Text.RegularExpressions;
+using Testbed.Faults;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>What the runs of a hunt have shown of its store so far. Pure.</summary>
+internal sealed partial record StoreKnowledge
+{
+    /// <summary>A kind is given up after so many runs without effect, unless it had one in any other.</summary>
+    private const int MaxRunsWithoutEffect = 2;
+
+    private const int MaxKindsOfEvents = 1_000;
+    private const int MinPhraseLength = 8;
+
+    private ImmutableList<long> FailoverTimes { get; init; } = [];
+
+    private ImmutableList<long> RestartTimes { get; init; } = [];
+
+    private ImmutableHashSet<string> KindsWithEffect { get; init; } = [];
+
+    private ImmutableList<(string Kind, string Why)> RunsWithoutEffect { get; init; } = [];
+
+    /// <summary>The most operations a second that a closed loop has reached; null: not known yet.</summary>
+    public double? Goodput { get; private init; }
+
+    /// <summary>The median time from the loss of the leader until another one was seen; null: never seen.</summary>
+    public long? FailoverNanos => Median(FailoverTimes);
+
+    /// <summary>The median time from a node's start until it served; null: none was started again.</summary>
+    public long? RestartNanos => Median(RestartTimes);
+
+    /// <summary>The kinds of log lines and file events under load, with how often each came.</summary>
+    public ImmutableDictionary<FaultTrigger, long> Events { get; private init; } = [];
+
+    /// <summary>Faults and actions that are not given any more, with what came of them.</summary>
+    public IEnumerable<(string Kind, string Why)> Futile => RunsWithoutEffect
+        .GroupBy(each => each.Kind)
+        .Where(runs => runs.Count() >= MaxRunsWithoutEffect && !KindsWithEffect.Contains(runs.Key))
+        .Select(runs => runs.Last());
+
+    /// <param name="lines">What the nodes logged in the measured time.</param>
+    public StoreKnowledge With(RunData run, IEnumerable<string> lines)
+    {
+        var applied = run.Faults.Where(fault => fault.AppliedNs is not null).ToList();
+        var withEffect = KindsWithEffect.Union(applied.Select(fault => fault.Kind));
+
+        // A fault whose event never came says nothing of its kind.
+        var byClock = run.PlannedFaults.Where(fault => fault.Trigger is null).Select(fault => fault.Id).ToHashSet();
+        var hasRun = run.Summary.Complete;
+        var failed = run.Faults.Where(fault => hasRun && byClock.Contains(fault.Id) && !withEffect.Contains(fault.Kind))
+            .Where(fault => HadItsChance(fault, applied))
+            .DistinctBy(fault => fault.Kind).Select(fault => (fault.Kind, fault.Evidence));
+        var failovers = applied.Select(fault => FailoverAfter(fault, run.Nodes)).OfType<long>();
+        return this with
+        {
+            Goodput = new[] { Goodput, GoodputOf(run) }.Max(),
+            FailoverTimes = FailoverTimes.AddRange(failovers),
+            RestartTimes = RestartTimes.AddRange(applied.Select(RestartAfter).OfType<long>()),
+            KindsWithEffect = withEffect,
+            RunsWithoutEffect = RunsWithoutEffect.AddRange(failed),
+            Events = Counted(FileEventsOf(run).Concat(LogEventsOf(lines))),
+        };
+    }
+
+    /// <summary>What lines of one kind share: their longest run of plain words. Null: it is too short.</summary>
+    internal static string? PhraseOf(string line)
+    {
+        var longest = Words().Matches(line).Select(match => match.Value).MaxBy(words => words.Length);
+        return longest?.Length >= MinPhraseLength ? longest : null;
+    }
+
+    /// <summary>The upper quartile of the windows, since a short run begins cold and may have a fault.</summary>
+    private static double? GoodputOf(RunData run)
+    {
+        const int WindowsPerSecond = 10;
+        var counts = run.Windows
+            .Where(window => PhaseNames.IsMeasured(window.Phase) && OutcomeNames.IsAnswer(window.Outcome))
+            .GroupBy(window => window.TNs, (_, rows) => rows.Sum(row => row.Count))
+            .Order()
+            .ToList();
+        return run.Manifest.OfferedRate is null && counts.Count > 0
+            ? counts[counts.Count * 3 / 4] * WindowsPerSecond : null;
+    }
+
+    /// <summary>Null: the fault did not take the leader away, or no other node was seen to lead meanwhile.</summary>
+    private static long? FailoverAfter(FaultRow fault, IReadOnlyList<NodeRow> samples)
+    {
+        var leaders = samples.Where(sample => sample.Role == "leader").OrderBy(sample => sample.TNs).ToList();
+        if (FaultKinds.Find(fault.Kind) is not { TakesAway: true }
+            || leaders.FindLast(sample => sample.TNs < fault.AppliedNs)?.Node != fault.Node)
+        {
+            return null;
+        }
+
+        var successor = leaders.Find(sample => sample.TNs > fault.AppliedNs && sample.Node != fault.Node);
+        return successor?.TNs < fault.HealRequestedNs ? successor.TNs - fault.AppliedNs : null;
+    }
+
+    /// <summary>False where no node was found for the fault, or another fault had taken its node away.</summary>
+    private static bool HadItsChance(FaultRow fault, List<FaultRow> applied)
+    {
+        var hasNode = FaultText.TryTarget(fault.Node, out var target)
+            && (target.Kind == TargetKind.Node || target.IsGroup);
+        return hasNode && !applied.Exists(other => FaultKinds.Find(other.Kind) is { TakesAway: true }
+            && (other.Node == fault.Node || target.IsGroup)
+            && other.AppliedNs <= fault.RequestedNs && !(other.HealedNs < fault.RequestedNs));
+    }
+
+    private static long? RestartAfter(FaultRow fault) =>
+        FaultKinds.Find(fault.Kind) is { EndsNode: true, Empties: false }
+            ? fault.HealedNs - fault.HealRequestedNs : null;
+
+    private static IEnumerable<KeyValuePair<FaultTrigger, long>> FileEventsOf(RunData run) =>
+        from files in run.Summary.Syncs?.FileEvents ?? []
+        where !files.Path.Contains('"', StringComparison.Ordinal)
+        select KeyValuePair.Create(new FaultTrigger(EventKinds.Find(files.Event)!.Value, files.Path), files.Count);
+
+    private static IEnumerable<KeyValuePair<FaultTrigger, long>> LogEventsOf(IEnumerable<string> lines) =>
+        lines.Select(PhraseOf).OfType<string>().CountBy(phrase => phrase)
+            .Select(each => KeyValuePair.Create(new FaultTrigger(EventKind.LogLine, each.Key), (long)each.Value));
+
+    private static long? Median(ImmutableList<long> times) => times.IsEmpty ? null : times.Sort()[times.Count / 2];
+
+    private ImmutableDictionary<FaultTrigger, long> Counted(IEnumerable<KeyValuePair<FaultTrigger, long>> seen)
+    {
+        var all = Events.ToBuilder();
+        foreach (var (trigger, count) in seen.Where(each => all.Count < MaxKindsOfEvents || all.ContainsKey(each.Key)))
+        {
+            all[trigger] = all.GetValueOrDefault(trigger) + count;
+        }
+
+        return all.ToImmutable();
+    }
+
+    // Up to eight words that are no part of a path, an address or an identifier.
+    [GeneratedRegex(@"(?<![\w/\\.@-])[A-Za-z]{1,20}(?: [A-Za-z]{1,20}){0,7}(?![\w/\\@-]|\.\w)")]
+    private static partial Regex Words();
+}

@@ -1,0 +1,24 @@
+namespace Testbed.Harness.Systems.External;
+
+/// <summary>A setting of a store that <c>--setting</c> can give, and that a hunt varies.</summary>
+internal sealed record SettingSection : JsonSection
+{
+    [Key("Further arguments of each node, with {value} for the value.")]
+    public required IReadOnlyList<string> Arguments { get; init; }
+
+    [Key("The values that a hunt tries besides the default. Choose ones that make rare work frequent.")]
+    public required IReadOnlyList<string> Values { get; init; }
+
+    public IEnumerable<string> ArgumentsFor(string value)
+    {
+        var values = new Dictionary<string, string> { [Placeholders.Value] = value };
+        return Arguments.Select(word => Placeholders.Expand(word, values));
+    }
+
+    public override void Check(JsonPart part)
+    {
+        var names = Arguments.SelectMany(Placeholders.Names).Distinct();
+        part.Refuse(!names.SequenceEqual([Placeholders.Value]), "needs arguments with {value}, and no other placeholder");
+        part.Refuse(Values.Count == 0, "needs at least one of values");
+    }
+}

@@ -1,0 +1,87 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Series.Hunting;
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Hunting;
+
+public sealed class StoreKnowledgeTests
+{
+    private const long Milli = 1_000_000;
+
+    [Fact]
+    public void A_failover_lasts_from_the_fault_until_another_node_leads_and_a_restart_until_the_node_serves()
+    {
+        var known = new StoreKnowledge().With(Failover(700), []);
+
+        Assert.Equal((700 * Milli, 250 * Milli), (known.FailoverNanos, known.RestartNanos));
+    }
+
+    [Fact]
+    public void A_leader_that_is_elected_only_after_the_fault_was_healed_shows_no_failover() =>
+        Assert.Null(new StoreKnowledge().With(Failover(6000), []).FailoverNanos);
+
+    [Theory]
+    [InlineData("2026-01-02 10:00:00,123 INFO taking a snapshot at index 300", "INFO taking a snapshot at index")]
+    [InlineData("""{"level":"info","caller":"etcdserver/server.go:23","msg":"triggering snapshot","index":5}""", "triggering snapshot")]
+    [InlineData("8e9e05c52164694d became leader at term 2", "became leader at term")]
+    [InlineData("opened /home/somebody/averylongdirectory/wal", null)]
+    [InlineData("12 34 ok", null)]
+    public void Lines_of_one_kind_share_their_longest_words_without_numbers_and_paths(string line, string? phrase) =>
+        Assert.Equal(phrase, StoreKnowledge.PhraseOf(line));
+
+    [Fact]
+    public void A_kind_is_futile_after_two_runs_without_effect_until_it_has_one()
+    {
+        var idle = Run("slow-disk:n0@1s for 1s", new FaultRow(1, "slow-disk", "n0", 0, null, null, null, null, "no syncs", ""));
+        var once = new StoreKnowledge().With(idle, []);
+        var twice = once.With(idle, []);
+
+        Assert.Empty(once.Futile);
+        Assert.Equal([("slow-disk", "no syncs")], twice.Futile);
+        Assert.Empty(twice.With(idle with { Faults = [idle.Faults[0] with { AppliedNs = 1 }] }, []).Futile);
+    }
+
+    [Theory]
+    [InlineData("n0")]
+    [InlineData("leader")]
+    public void A_fault_that_found_its_node_down_or_no_node_does_not_make_its_kind_futile(string node)
+    {
+        var failed = new FaultRow(1, "slow-disk", node, 5, null, null, null, null, "it does not run", "");
+        var kill = new FaultRow(2, "kill", "n0", 1, 1, 1, 9, 9, "", "");
+        var run = Run("slow-disk:leader@1s for 1s", failed) with { Faults = [failed, kill] };
+
+        Assert.Empty(new StoreKnowledge().With(run, []).With(run, []).Futile);
+    }
+
+    [Fact]
+    public void A_fault_whose_event_never_came_does_not_make_its_kind_futile()
+    {
+        var run = Run("kill:same@0s on sync wal", new FaultRow(1, "kill", "same", 0, null, null, null, null, "never", ""));
+
+        Assert.Empty(new StoreKnowledge().With(run, []).With(run, []).Futile);
+    }
+
+    /// <summary>A run in which the leader is killed for five seconds, and another node leads so much later.</summary>
+    internal static RunData Failover(long millis)
+    {
+        var kill = new FaultRow(1, "kill", "n0", 1000 * Milli, 1000 * Milli, null, 6000 * Milli, 6250 * Milli, "", "");
+        return Run("kill:leader@1s for 5s", kill) with { Nodes = [Leader("n0", 900), Leader("n1", 1000 + millis)] };
+
+        static NodeRow Leader(string node, long at) =>
+            NodeStatus.Row(node, "up", default, null) with { TNs = at * Milli, Role = "leader" };
+    }
+
+    private static RunData Run(string fault, FaultRow row)
+    {
+        var plan = new FaultPlan { Seed = 1, Faults = [FaultText.Parse(fault).First with { Id = 1 }] };
+        return new RunData
+        {
+            Manifest = Sample.Manifest("r") with { FaultPlan = plan.ToJson() },
+            Summary = Sample.Summary("r", complete: true).WithCauses([]),
+            Faults = [row],
+        };
+    }
+}
