@@ -24,22 +24,25 @@ public enum EventKind : byte
 /// <param name="Subject">The kind of the fault, the line of the log, or the path within the data directory.</param>
 public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
 {
-    private const int MaxLineLength = 120;
+    private const int MaxSubjectLength = 120;
 
     /// <summary>When a fault came that followed this event by so long, for its evidence.</summary>
     public string Describe(long afterNanos)
     {
         var node = FormattableString.Invariant($"n{Node}");
+
+        // The store wrote this text, and it goes to terminals.
+        var subject = string.Concat(Subject.Take(MaxSubjectLength).Select(c => char.IsControl(c) ? '?' : c));
         var clause = Kind switch
         {
             EventKind.NewLeader => $"{node} became the leader",
             EventKind.NodeStart => $"{node} was started",
-            EventKind.FaultStart => $"a {Subject} began",
-            EventKind.FaultEnd => $"a {Subject} ended",
-            EventKind.LogLine => $"{node} logged '{Subject[..Math.Min(Subject.Length, MaxLineLength)]}'",
-            EventKind.Sync => $"{node} was about to sync {Subject}",
-            EventKind.Rename => $"{node} was about to rename {Subject}",
-            _ => $"{node} was about to remove {Subject}",
+            EventKind.FaultStart => $"a {subject} began",
+            EventKind.FaultEnd => $"a {subject} ended",
+            EventKind.LogLine => $"{node} logged '{subject}'",
+            EventKind.Sync => $"{node} was about to sync {subject}",
+            EventKind.Rename => $"{node} was about to rename {subject}",
+            _ => $"{node} was about to remove {subject}",
         };
         return afterNanos == 0 ? $"when {clause}" : $"{DurationText.Format(afterNanos)} after {clause}";
     }

@@ -59,6 +59,10 @@ public sealed class FaultTriggerTests
         Assert.Equal(Enumerable.Repeat<long?>(10_000_000_000, 3), faults.Select(fault => fault.Trigger!.WithinNanos));
     }
 
+    [Fact]
+    public void The_evidence_of_a_log_line_has_no_control_characters() =>
+        Assert.Equal("when n1 logged '?[2Jready'", new ClusterEvent(EventKind.LogLine, 1, "\e[2Jready").Describe(0));
+
     private static FaultPlan Compile(string text) =>
         FaultPlanCompiler.Compile(new FaultRequest { Faults = [text] }, Limits, 1);
 }
