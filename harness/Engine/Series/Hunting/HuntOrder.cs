@@ -153,8 +153,9 @@ internal sealed class HuntOrder
             return null;
         }
 
-        // Other stores take an empty node back only while nothing else goes on.
-        if (kind.Empties && !cluster.CanRejoin)
+        // Other stores take an empty node back only while nothing else goes on. And a volume that can be filled
+        // rules out the faults that need the data in a directory of this machine.
+        if ((kind.Empties && !cluster.CanRejoin) || kind == FaultKinds.DiskFull)
         {
             schedule.Add(kind, schedule.Any("leader", "follower"), Second, Second);
             return Loaded(cluster, known, schedule) with { DurationNanos = 6 * Second };
