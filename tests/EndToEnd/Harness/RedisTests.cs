@@ -16,12 +16,13 @@ public sealed class RedisTests
         RealStore.Require("redis-server", "redis-server");
         using var results = new ResultsDirectory();
 
-        // Clients still reach the primary, and stay with it until the Sentinels have chosen another.
+        // Clients still reach the primary, and stay with it until the Sentinels have chosen another. They find
+        // each other after 2 s. If their votes split, they try again after 10 s, so the partition outlasts that.
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
-            "run", "--system", "redis", "--nodes", "3", "--workload", "a", "--records", "300", "--rate", "300",
-            "--warmup", "200ms", "--duration", "8s", "--max-lag", "10s", "--no-report",
-            "--fault", "partition:leader@1s for 4s", "--results", results.Root,
+            "run", "--system", "redis", "--nodes", "3", "--workload", "set", "--rate", "100",
+            "--warmup", "200ms", "--duration", "20s", "--max-lag", "10s", "--no-report",
+            "--fault", "partition:leader@3s for 15s", "--results", results.Root,
         ]);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
