@@ -177,7 +177,7 @@ public sealed class EccNodeCore : INodeCore
             _engine.Health.Heard(_options.Self.Index);
         }
 
-        _repairs.Tick(now.MonotonicMicros);
+        _repairs.Tick(now.MonotonicMicros, _readiness.IsReady);
         _replica.Tick();
         Leave();
     }

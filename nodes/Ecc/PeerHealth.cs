@@ -29,7 +29,7 @@ internal sealed class PeerHealth
     /// <summary>Nodes whose last probe was a write.</summary>
     private uint _writeProbes;
 
-    /// <summary>Nodes that lately answered without a vote: reads ask others first.</summary>
+    /// <summary>Nodes that were lately seen to rebuild: reads ask others first, and puts do not need them.</summary>
     private uint _recovering;
 
     /// <summary>A percentile has moved since the medians were taken.</summary>
@@ -62,7 +62,7 @@ internal sealed class PeerHealth
     /// <summary>Nodes that are up and not suspected.</summary>
     internal uint Live => Up & ~_late.Suspected;
 
-    /// <summary>Those of them that did not lately answer without a vote.</summary>
+    /// <summary>Those of them that were not lately seen to rebuild.</summary>
     internal uint LiveVoters => Live & ~_recovering;
 
     /// <summary>Live nodes whose writes are not late either.</summary>
@@ -111,8 +111,8 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// The node answered without a vote, since it is rebuilding what it lost. A read asks it again after a
-    /// while, to see.
+    /// The node is rebuilding what it lost: it answered without a vote, or asked for keys. After a while without
+    /// such a sign it counts as a voter again.
     /// </summary>
     internal void Recovers(int node, long now)
     {

@@ -24,10 +24,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         slot.ValueChecksum = Checksum.Of(slot.Value.Span);
         var live = Health.LiveWriters;
         var liveCount = BitOperations.PopCount(live);
-        var width = slot.Kind == OperationKind.Delete ? 0
-            : rounds.Options.Settings.FixedWidth ? Code.DataElements
-            : slot.Value.Length <= rounds.Options.Settings.TinyValueBytes ? 1
-            : Math.Clamp(liveCount - Code.Tolerated, 1, Code.DataElements);
+        var width = FirstWidth(slot);
         rounds.BeginPhase(slot, OperationPhase.PreWrite);
         AddGeneration(slot, width);
 
@@ -36,6 +33,29 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
             ? Health.Up
             : live | Health.TakeProbes(rounds.NowMicros, slot.Id, write: true);
         SendNewest(slot, targets);
+    }
+
+    private int FirstWidth(OperationSlot slot)
+    {
+        if (slot.Kind == OperationKind.Delete)
+        {
+            return 0;
+        }
+
+        if (rounds.Options.Settings.FixedWidth)
+        {
+            return Code.DataElements;
+        }
+
+        if (slot.Value.Length <= rounds.Options.Settings.TinyValueBytes)
+        {
+            return 1;
+        }
+
+        // A node that rebuilds answers late, behind the pages that it has fetched. It gets its element, but the put
+        // does not need its acknowledgement.
+        var promptNodes = BitOperations.PopCount(Health.LiveWriters & Health.LiveVoters);
+        return Math.Clamp(promptNodes - Code.Tolerated, 1, Code.DataElements);
     }
 
     /// <summary>

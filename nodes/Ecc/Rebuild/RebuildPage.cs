@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.InteropServices;
 using Testbed.Erasure;
 using Testbed.Wire;
 
@@ -13,6 +14,11 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private const double MaxGrowth = 64;
     private readonly EccSlotScanReply?[] _answers = new EccSlotScanReply?[code.Nodes];
     private readonly List<Seen> _seen = [];
+
+    // The hash and the index of each entry that was seen, and the entries that share one hash.
+    private readonly List<ulong> _hashes = [];
+    private readonly List<int> _order = [];
+    private readonly List<Seen> _sameHash = [];
     private readonly List<Want> _wants = [];
     private readonly List<(ReadOnlyMemory<byte> Key, ulong Hash, EccVersion Fin)> _fins = [];
     private readonly byte[][] _wanted = [.. Enumerable.Range(0, code.Nodes).Select(_ => new byte[1024])];
@@ -51,6 +57,8 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     {
         Array.Clear(_answers);
         _seen.Clear();
+        _hashes.Clear();
+        _order.Clear();
         _wants.Clear();
         _fins.Clear();
         _chunkFirst = _chunkEnd = 0;
@@ -89,29 +97,16 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
                 if (EccSlotScan.GroupOf(hash) is var group && group >= first && group < Covered
                     && entry.Version.Width <= code.DataElements)
                 {
+                    _hashes.Add(hash);
+                    _order.Add(_seen.Count);
                     _seen.Add(new Seen(
                         entry.Key, hash, entry.Version, entry.ValueBytes, entry.IsFin, entry.Holds, node));
                 }
             }
         }
 
-        _seen.Sort(static (a, b) =>
-            a.Key.Span.SequenceCompareTo(b.Key.Span) is var byKey && byKey != 0 ? byKey
-            : a.Version != b.Version ? a.Version.CompareTo(b.Version)
-            : a.Node - b.Node);
         _groups += Covered - first;
-        for (var begin = 0; begin < _seen.Count;)
-        {
-            var end = begin + 1;
-            while (end < _seen.Count && _seen[end].Key.Span.SequenceEqual(_seen[begin].Key.Span))
-            {
-                end++;
-            }
-
-            MergeKey(begin, end);
-            _keys++;
-            begin = end;
-        }
+        MergeByHash();
 
         // Tells the store how many keys to expect, since they come in the order of their hashes. The number
         // is estimated from those seen so far. A few keys in a narrow stretch may mislead, so it is limited
@@ -120,29 +115,75 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         replica.Store.Reserve((int)Math.Min(expected, MaxGrowth * (replica.Store.Count + _fins.Count)));
     }
 
+    // Sorting the entries themselves by key would take a tenth of a rebuild's CPU time.
+    private void MergeByHash()
+    {
+        CollectionsMarshal.AsSpan(_hashes).Sort(CollectionsMarshal.AsSpan(_order));
+        for (var i = 0; i < _order.Count; i++)
+        {
+            _sameHash.Add(_seen[_order[i]]);
+            if (i + 1 == _order.Count || _hashes[i + 1] != _hashes[i])
+            {
+                MergeKeys(CollectionsMarshal.AsSpan(_sameHash));
+                _sameHash.Clear();
+            }
+        }
+    }
+
+    private void MergeKeys(Span<Seen> entries)
+    {
+        entries.Sort(ByKeyAndVersion);
+        while (!entries.IsEmpty)
+        {
+            var count = 1;
+            while (count < entries.Length && entries[count].Key.Span.SequenceEqual(entries[0].Key.Span))
+            {
+                count++;
+            }
+
+            MergeKey(entries[..count]);
+            _keys++;
+            entries = entries[count..];
+        }
+    }
+
+    private static int ByKeyAndVersion(Seen a, Seen b)
+    {
+        var byKey = a.Key.Span.SequenceCompareTo(b.Key.Span);
+        return byKey != 0 ? byKey : a.Version.CompareTo(b.Version);
+    }
+
     /// <summary>
     /// Every version from the highest fin on that the sources can decode may have completed with an
     /// acknowledgement of this node's earlier incarnation. Versions below are superseded, and one that cannot
     /// be decoded never completed with its help.
     /// </summary>
-    private void MergeKey(int begin, int end)
+    private void MergeKey(ReadOnlySpan<Seen> entries)
     {
-        var (key, hash) = (_seen[begin].Key, _seen[begin].Hash);
+        var key = entries[0].Key;
+        var hash = entries[0].Hash;
         var own = replica.FinOf(key.Span);
         var fin = own;
-        for (var i = begin; i < end; i++)
+        foreach (ref readonly var entry in entries)
         {
-            fin = _seen[i].IsFin && _seen[i].Version > fin ? _seen[i].Version : fin;
+            if (entry.IsFin && entry.Version > fin)
+            {
+                fin = entry.Version;
+            }
         }
 
-        for (var i = begin; i < end;)
+        for (var i = 0; i < entries.Length;)
         {
-            var version = _seen[i].Version;
-            var (holders, valueBytes) = (0u, _seen[i].ValueBytes);
-            for (; i < end && _seen[i].Version == version; i++)
+            var version = entries[i].Version;
+            var holders = 0u;
+            var valueBytes = 0;
+            for (; i < entries.Length && entries[i].Version == version; i++)
             {
-                holders |= _seen[i].Holds ? 1u << _seen[i].Node : 0;
-                valueBytes = _seen[i].Holds ? _seen[i].ValueBytes : valueBytes;
+                if (entries[i].Holds)
+                {
+                    holders |= 1u << entries[i].Node;
+                    valueBytes = entries[i].ValueBytes;
+                }
             }
 
             var isWanted = version == fin

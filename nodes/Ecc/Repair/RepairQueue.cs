@@ -70,7 +70,7 @@ internal sealed class RepairQueue : IOperationOwner
         _after = [];
     }
 
-    internal void Tick(long now)
+    internal void Tick(long now, bool isReady)
     {
         while (_fillSlots.Count > 0 && _replica.HasRoomFor(0)
             && _replica.Missing.TryTake(now, out var missing))
@@ -81,7 +81,8 @@ internal sealed class RepairQueue : IOperationOwner
             }
         }
 
-        var allLive = _engine.Health.Live == _code.AllNodes;
+        // Widening only saves memory, so it leaves the CPUs to a rebuild, which restores the tolerance.
+        var allLive = isReady && _engine.Health.LiveVoters == _code.AllNodes;
         _allLiveSince = allLive ? Math.Min(_allLiveSince, now) : long.MaxValue;
         var mayWiden = allLive && now - _allLiveSince >= AllLiveForMicros;
         while (mayWiden && _widenSlots.Count > 0 && now >= _widenTokensAt && _widens.TryDequeue(out var key))

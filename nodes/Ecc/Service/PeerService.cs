@@ -58,6 +58,7 @@ internal sealed class PeerService(
                 life.Follow(registration.OnReply(from.Id, registered, engine.NowMicros));
                 return true;
             case EccTypes.SlotScan when EccSlotScan.TryRead(message, out var scan):
+                engine.Health.Recovers(from.Id, engine.NowMicros);
                 source.OnScan(from, scan);
                 return true;
             case EccTypes.SlotScanReply when EccSlotScanReply.TryRead(message, out var shown):

@@ -35,6 +35,7 @@ public sealed class LossTests(ITestOutputHelper output)
         await EccCluster.SeesAsync(client, 5);
 
         // Registered, and with most still to be rebuilt, it is one of the five that a put at width 3 needs.
+        // Once the client has seen that it rebuilds, puts take width 2 and do without its acknowledgement.
         await EccCluster.UntilAsync(async () => (await cluster.NumbersAsync(Restarted))["slots_ready"] > 0
             ? null : "it does not recover");
         var written = await Measured.PutsAsync(
@@ -43,8 +44,10 @@ public sealed class LossTests(ITestOutputHelper output)
         output.WriteLine(
             written.Row($"restarts empty, {meanwhile["slots_ready"]} of 256 slots ready", "put"));
         Assert.InRange(meanwhile["slots_ready"], 1, 255);
-        Assert.All(written.Results, put => Assert.Equal((2, false), (put.Rounds, put.Degraded)));
-        Assert.Equal(20, written["puts_of_width_3"]);
+        Assert.All(written.Results, put => Assert.Equal(2, put.Rounds));
+        Assert.False(written.Results[0].Degraded);
+        Assert.InRange(written["puts_of_width_2"], 1, 19);
+        Assert.Equal(20, written["puts_of_width_3"] + written["puts_of_width_2"]);
 
         // Its answers say for each key whether they are votes; asked for, a slot is next.
         await using var stream = await NodeStream.OpenAsync(cluster, Restarted);

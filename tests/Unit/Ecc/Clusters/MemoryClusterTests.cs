@@ -292,6 +292,32 @@ public sealed class MemoryClusterTests(ITestOutputHelper output)
         Assert.False(lost);
     }
 
+    [Fact]
+    public void Narrow_values_are_widened_after_a_rebuild_and_not_during_it()
+    {
+        var pump = new EccPump(new PumpSettings
+        {
+            Seed = 5, Faults = false, Volatile = true, Keys = 200, DelayMicros = 400, Clients = 1,
+            RebuildBytesPerSecond = 10_000, RebuildPagesAtOnce = 1,
+        });
+        var key = PumpClient.KeyBytes(0);
+        Fill(pump);
+        pump.Crash(pump.Nodes[1]);
+        pump.Crash(pump.Nodes[2]);
+        pump.RunFor(100_000);
+        Assert.True(pump.Clients[0].Execute(KvKind.Put, key, FailureTableTests.MakeValue(300)).Degraded);
+
+        pump.Start(pump.Nodes[1]);
+        pump.Start(pump.Nodes[2]);
+        pump.RunFor(3_000_000);
+        Assert.False(pump.Nodes[1].Core!.Readiness.IsReady);
+        Assert.Equal(1, pump.Nodes[0].Core!.Replica.FinOf(key).Width);
+
+        pump.RunUntil(() => pump.Nodes.All(node => node.Core!.Readiness.IsReady), 120_000_000);
+        pump.RunUntilQuiet();
+        Assert.All(pump.Nodes, node => Assert.Equal(3, node.Core!.Replica.FinOf(key).Width));
+    }
+
     private static void Restart(EccPump pump, int node)
     {
         pump.Crash(pump.Nodes[node]);

@@ -62,6 +62,31 @@ public sealed class ClientRuleTests
     private bool Finalizing =>
         _output.Sent!.Count > 0 && _output.Sent.TrueForAll(sent => sent.Message[0] == EccTypes.Finalize);
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void A_put_reaches_nodes_that_rebuild_but_does_not_wait_for_them(int rebuilding, int width)
+    {
+        var voters = 5 - rebuilding;
+        Submit(KvKind.Put);
+        var first = TakePreWrites()[0];
+        for (var node = voters; node < 5; node++)
+        {
+            Ack((byte)node, first, ready: false);
+        }
+
+        _client.Submit(1, new ClientOperation(KvKind.Put, Key, Value, 0, 1_000_000), _output);
+        var preWrites = TakePreWrites();
+        Assert.Equal(Enumerable.Repeat(width, 5), preWrites.Select(p => p.Element.Version.Width));
+        for (byte node = 0; node < voters; node++)
+        {
+            Assert.False(Finalizing);
+            Ack(node, preWrites[0]);
+        }
+
+        Assert.True(Finalizing);
+    }
+
     [Fact]
     public void A_version_of_width_three_needs_all_five_acks_and_three_finalise_acks()
     {
