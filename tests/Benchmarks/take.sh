@@ -18,7 +18,7 @@ trap 'exit 130' INT
 
 # Rows that the page has no room for. One that begins with blanks goes with the one above it.
 declare -A without=(
-  [compare]='^(goodput|stored|heap|RSS|largest|longest|operations|[a-z]+ p99[.]9|[a-z]+ p99, )'
+  [timeline]='/runs/'
   [codec]=' (342|4,096|65,536)  |^.6,4'
   [isal]='rebuild one|^4[+]2|^The loop|^wrote'
   [store]='^Bytes/key'
@@ -141,7 +141,7 @@ git diff --quiet HEAD -- . ':!docs' ':!*.md' || commit="$commit with changes"
 machine=$(benchmark machine) || fail "the benchmarks do not start"
 taken="Taken on $(date +%F) at commit $commit${anyway:+, beside other work}: $machine."
 
-take compare harness compare --strategies raft,ecc --kill 2 --repeat 4 && picture '*-ecc-*/report/timeline.png'
+take timeline harness run --strategy ecc --workload b --kill 2 --quiet && picture '*-ecc-*/report/timeline.png'
 take stream benchmark stream
 take cluster benchmark cluster
 take gateway benchmark gateway

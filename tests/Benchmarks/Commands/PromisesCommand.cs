@@ -19,7 +19,7 @@ internal static partial class PromisesCommand
     public static void Run(TextWriter output, string baseline, int operations, CancellationToken cancel)
     {
         var table = new MetricTable(
-            1, "history", "stale %", "check s", "ratio", "process s", "ratio", "most MB", "ratio");
+            1, "history", "stale %", "check s", "check ratio", "process s", "process ratio", "peak MB", "MB ratio");
         foreach (var (name, keys, lag) in (ReadOnlySpan<(string, int, int)>)
             [("linearizable", 10_000, 0), ("stale", 10_000, 20_000), ("stale, 10 keys", 10, 200)])
         {

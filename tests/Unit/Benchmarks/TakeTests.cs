@@ -16,7 +16,7 @@ public sealed class TakeTests : IDisposable
     private const string Harness = """
         mkdir -p "$TESTBED_RESULTS/1-ecc-2/report"
         echo picture >"$TESTBED_RESULTS/1-ecc-2/report/timeline.png"
-        printf 'ECC against Raft\n\nmetric     ratio\ngoodput    1.00x\nreads p50  2.00x\n\nratio = ECC / Raft\n'
+        printf 'VALID  ECC\n%s\n\nratio = what explains a table\n' "$TESTBED_RESULTS/1-ecc-2"
         """;
 
     private const string Dotnet = """
@@ -26,13 +26,10 @@ public sealed class TakeTests : IDisposable
         esac
         """;
 
-    private const string Comparison = """
-            harness compare --strategies raft,ecc --kill 2 --repeat 4
+    private const string Timeline = """
+            harness run --strategy ecc --workload b --kill 2 --quiet
 
-            ECC against Raft
-
-            metric     ratio
-            reads p50  2.00x
+            VALID  ECC
         """;
 
     private const string Codec = """
@@ -71,9 +68,9 @@ public sealed class TakeTests : IDisposable
         Assert.Equal(Page(Before, OldFigures, $"{Codec}\n\n{taken}"), Read("docs/design/benchmarks.md"));
         Assert.Equal("old picture", Read("docs/images/timeline.png"));
 
-        (code, said) = await TakeAsync("compare codec");
+        (code, said) = await TakeAsync("timeline codec");
         Assert.True(code == 0, said);
-        Assert.Equal(Page(Taken(), Comparison, Codec), Read("docs/design/benchmarks.md"));
+        Assert.Equal(Page(Taken(), Timeline, Codec), Read("docs/design/benchmarks.md"));
         Assert.Equal("picture\n", Read("docs/images/timeline.png"));
     }
 
@@ -93,7 +90,7 @@ public sealed class TakeTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
         var (code, said) = await TakeAsync("codex");
         Assert.Equal(1, code);
-        Assert.Equal("take: there is no section 'codex'; choose from compare codec isal\n", said);
+        Assert.Equal("take: there is no section 'codex'; choose from timeline codec isal\n", said);
     }
 
     [Fact]
@@ -108,7 +105,7 @@ public sealed class TakeTests : IDisposable
                 .Select(line => line.Split(' ')[word]);
     }
 
-    private static string Page(string top, string compare, string codec) => $"""
+    private static string Page(string top, string timeline, string codec) => $"""
         # Benchmarks
 
         <!-- taken -->
@@ -117,9 +114,9 @@ public sealed class TakeTests : IDisposable
 
         <!-- end -->
 
-        <!-- take compare -->
+        <!-- take timeline -->
 
-        {compare}
+        {timeline}
 
         <!-- end -->
 
