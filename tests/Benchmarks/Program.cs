@@ -6,6 +6,7 @@ using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using Testbed.Benchmarks.Commands;
 using Testbed.Benchmarks.Isal;
 using Testbed.Benchmarks.Micro;
+using Testbed.Benchmarks.Study;
 using Testbed.Benchmarks.Support;
 using Testbed.Erasure;
 using Testbed.Harness.Clusters;
@@ -70,13 +71,14 @@ internal static class Program
         }
 
         if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
-            or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak"
+            or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak" or "study"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
             || (command == "promises" && (args.Length < 2 || !TryNumber(args[1..], 1, MaxStoreKeys, out _)))
             || (command == "soak" && (args.Length < 3 || !TryNumber(args[1..3], 1, MaxSoakOperations, out _)))
             || (command == "clients" && !File.Exists(args.ElementAtOrDefault(1)))
+            || (command == "study" && !Directory.Exists(args.ElementAtOrDefault(1)))
             || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
             || (command == "stream" && !TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out _)))
         {
@@ -127,7 +129,7 @@ internal static class Program
         {
             "soak" => 4,
             "store" or "isal" or "promises" => 3,
-            "containers" or "recovery" or "unary" or "stream" or "clients" => 2,
+            "containers" or "recovery" or "unary" or "stream" or "clients" or "study" => 2,
             _ => 1,
         };
 
@@ -208,6 +210,9 @@ internal static class Program
             case "idle":
                 await IdleCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
+            case "study":
+                StudyCommand.Run(Console.Out, args[1]);
+                break;
             case "machine":
                 Console.Out.WriteLine(Machine.InOneLine());
                 break;
@@ -277,6 +282,7 @@ internal static class Program
               unary           unary calls to the leader of our Raft cluster and to etcd's (Debian's etcd-server), fsync
                               on both, five minutes
               cluster         gets/s, puts/s and latencies of both strategies at 1, 16, 64, 256 clients
+              study DIR       data, pictures and figures of docs/STUDY.md, from the runs that study.sh left in DIR
               machine         what all of these say of the machine, in one line
             """);
         return 64;

@@ -1,0 +1,65 @@
+using CsvHelper;
+
+namespace Testbed.Benchmarks.Study;
+
+/// <summary>What the 95 % interval of a ratio shows.</summary>
+internal enum Relation
+{
+    Undecided,
+    Lower,
+    Higher,
+
+    /// <summary>Equal within a tenth.</summary>
+    Equal,
+}
+
+/// <summary>A row of <c>ratios.csv</c>: one metric of two sides in one cell.</summary>
+/// <param name="Sides">The candidate over the baseline, such as <c>ecc/raft</c>.</param>
+/// <param name="Low">Null, like <paramref name="High"/>, where the pairs are too few for an interval.</param>
+[CsvRecord]
+internal sealed partial record RatioRow(
+    [CsvColumn("cell")] string Cell,
+    [CsvColumn("metric")] string Metric,
+    [CsvColumn("sides")] string Sides,
+    [CsvColumn("pairs")] int Pairs,
+    [CsvColumn("candidate_median")] double Candidate,
+    [CsvColumn("baseline_median")] double Baseline,
+    [CsvColumn("ratio")] double Ratio,
+    [CsvColumn("ratio_low")] double? Low,
+    [CsvColumn("ratio_high")] double? High)
+{
+    public const string MainSides = "ecc/raft";
+    public const double EqualWithin = 0.1;
+
+    /// <summary>A difference that is certain but within a tenth counts as equality.</summary>
+    [CsvIgnore]
+    public Relation Relation => this switch
+    {
+        { Low: >= 1 - EqualWithin, High: <= 1 + EqualWithin } => Relation.Equal,
+        { High: < 1 } => Relation.Lower,
+        { Low: > 1 } => Relation.Higher,
+        _ => Relation.Undecided,
+    };
+}
+
+/// <summary>A row of <c>runs.csv</c>: how one run was made, and the verdict on its history.</summary>
+[CsvRecord]
+internal sealed partial record StudyRunRow(
+    [CsvColumn("cell")] string Cell,
+    [CsvColumn("side")] string Side,
+    [CsvColumn("started_utc")] string StartedUtc,
+    [CsvColumn("seed")] long Seed,
+    [CsvColumn("sliced")] bool IsSliced,
+    [CsvColumn("disturbed")] bool IsDisturbed,
+    [CsvColumn("stolen_cpus")] double? StolenCpus,
+    [CsvColumn("operations")] long Operations,
+    [CsvColumn("not_ok")] long NotOk,
+    [CsvColumn("verdict")] string Verdict);
+
+/// <summary>A row of <c>memory.csv</c>: the working set of all nodes at one time of a side's median run.</summary>
+[CsvRecord]
+internal sealed partial record MemoryRow(
+    [CsvColumn("cell")] string Cell,
+    [CsvColumn("side")] string Side,
+    [CsvColumn("t_s")] double Seconds,
+    [CsvColumn("working_set_bytes")] long Bytes);
