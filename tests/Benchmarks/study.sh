@@ -93,9 +93,10 @@ for pass in first second; do
   for w in a b; do
     cell "base-$w" raft,ecc "${small[@]}" "${warm[@]}" --budget 80s
     cell "lease-$w" raft-lease,ecc "${small[@]}" "${sliced[@]}"
-    for rate in 6000 12000 max; do
+    for rate in 6000 12000; do
       cell "rate-$w-$rate" raft,ecc "${small[@]}" "${sliced[@]}" --rate "$rate"
     done
+    cell "rate-$w-max" raft,ecc "${small[@]}" "${sliced[@]}" --rate max --clients 256
     cell "size-$w-256KiB" raft,ecc "${of256KiB[@]}" "${sliced[@]}"
     cell "kill-$w-2" 'raft kill-role=leader,ecc' "${kills[@]}" --kill 2
     cell "fsync-$w" raft,ecc "${small[@]}" "${sliced[@]}" --durability fsync --rate 500

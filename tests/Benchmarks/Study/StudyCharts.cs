@@ -130,7 +130,7 @@ internal static class StudyCharts
         }
 
         const string subtitle = "Medians of the rounds. Solid: p50. Dashed: p99. "
-            + "Vertical: saturation, the throughput of a closed loop of 64 clients.";
+            + "Vertical: saturation, the throughput of a closed loop of 256 clients.";
         return new Chart("rates", "Latency over the rate with values of 1 KiB", subtitle, panels, Columns: 2);
     }
 
