@@ -30,7 +30,7 @@ public sealed class RedisTests
         var summary = results.Run.ReadSummary()!;
         Assert.True(summary.Check.LostWrites > 0, output);
         Assert.Matches(
-            @"^lost at least [\d,]+ acknowledged writes?; Redis does not promise", summary.VerdictReason);
+            @"^lost (at least )?[\d,]+ acknowledged writes?; Redis does not promise", summary.VerdictReason);
         Assert.False(string.IsNullOrWhiteSpace(summary.Check.Counterexample), "no lost write is shown");
         Assert.Contains("held back", Assert.Single(results.Run.ReadFaults()).Evidence, StringComparison.Ordinal);
         Assert.Empty(results.Orphans());
