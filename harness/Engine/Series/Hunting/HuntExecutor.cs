@@ -279,7 +279,7 @@ internal sealed class HuntExecutor : IDisposable
             Choices = _options.Scope.Choices,
             Refused = [.. _options.Refused, .. _known.Futile.Select(each => (each.Kind, "it had no effect: " + each.Why))],
             Learned = new Learned(
-                _known.Goodput, _known.FailoverNanos, _known.RestartNanos,
+                _known.Goodput, _known.Failovers.MedianNanos, _known.RestartNanos,
                 _known.Events.Keys.Count(each => each.Kind == EventKind.LogLine),
                 _known.Events.Keys.Count(each => each.Kind.IsOnFile())),
             Counted = _counted,

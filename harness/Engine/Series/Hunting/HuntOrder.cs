@@ -4,7 +4,8 @@ namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>
 /// The runs of a hunt, without end. The first learns the store's rate, and the second how long it takes to fail over
-/// and to restart. All others are full of faults. Pure: the same scope, seed and knowledge give the same runs.
+/// and to restart; a slow store needs a third for that. All others are full of faults. Pure: the same scope, seed and
+/// knowledge give the same runs.
 /// </summary>
 internal sealed class HuntOrder
 {
@@ -13,6 +14,8 @@ internal sealed class HuntOrder
 
     private const long Milli = 1_000_000;
     private const long Second = 1_000 * Milli;
+    private const long UsualElectionNanos = 4 * Second;
+    private const long SlowElectionNanos = 15 * Second;
 
     // Of each eight runs, one has only late answers, one damaged files, and one faults that lose a node's data.
     private const int Cycle = 8;
@@ -59,7 +62,12 @@ internal sealed class HuntOrder
 
         if (_runs == 2)
         {
-            return Timing(first, known);
+            return Timing(first, known, UsualElectionNanos);
+        }
+
+        if (_runs == 3 && known.Failovers.NeedLongerFault)
+        {
+            return Timing(first, known, SlowElectionNanos);
         }
 
         var special = (_runs % Cycle) switch
@@ -85,11 +93,11 @@ internal sealed class HuntOrder
         return [.. clusters.Skip(1), .. Enumerable.Repeat(clusters[0], sizes)];
     }
 
-    /// <summary>Takes the leader away for longer than usual election timeouts, and restarts a node.</summary>
-    private Trial Timing(HuntCluster cluster, StoreKnowledge known)
+    /// <summary>Takes the leader away for long enough for an election, and restarts a node.</summary>
+    private Trial Timing(HuntCluster cluster, StoreKnowledge known, long maxElectionNanos)
     {
         var hasElections = cluster.Limits is { HasLeader: true, Tolerance: > 0 };
-        var electionNanos = hasElections ? 4 * Second : 0;
+        var electionNanos = hasElections ? maxElectionNanos : 0;
         var schedule = NewSchedule(cluster, known, electionNanos + (3 * Second), cluster.SurvivesOutage);
         if (hasElections)
         {

@@ -10,12 +10,16 @@ internal sealed record Pace(long FailoverNanos, long RestartNanos, long RunNanos
     /// <summary>A run has room for about so many failovers and restarts.</summary>
     private const int RecoveriesPerRun = 12;
 
+    /// <summary>However slow the store is, a run has room for a whole episode.</summary>
+    private const int MinFailoversPerRun = 6;
+
     public static Pace Of(StoreKnowledge known, int nodes)
     {
         var failover = nodes == 1 ? MinFailoverNanos
-            : Math.Clamp(known.FailoverNanos ?? Second, MinFailoverNanos, 4 * Second);
+            : Math.Clamp(known.Failovers.MedianNanos ?? Second, MinFailoverNanos, 10 * Second);
         var restart = Math.Clamp(known.RestartNanos ?? (Second / 2), 100 * Milli, 4 * Second);
         var seconds = Math.Clamp(RecoveriesPerRun * (failover + restart) / Second, 6, nodes == 1 ? 10 : 16);
+        seconds = Math.Max(seconds, MinFailoversPerRun * failover / Second);
         return new Pace(failover, restart, seconds * Second);
     }
 }

@@ -16,8 +16,6 @@ internal sealed partial record StoreKnowledge
     private const int MaxKindsOfEvents = 1_000;
     private const int MinPhraseLength = 8;
 
-    private ImmutableList<long> FailoverTimes { get; init; } = [];
-
     private ImmutableList<long> RestartTimes { get; init; } = [];
 
     private ImmutableHashSet<string> KindsWithEffect { get; init; } = [];
@@ -27,11 +25,10 @@ internal sealed partial record StoreKnowledge
     /// <summary>The most operations a second that a closed loop has reached; null: not known yet.</summary>
     public double? Goodput { get; private init; }
 
-    /// <summary>The median time from the loss of the leader until another one was seen; null: never seen.</summary>
-    public long? FailoverNanos => Median(FailoverTimes);
+    public Failovers Failovers { get; private init; } = new();
 
     /// <summary>The median time from a node's start until it served; null: none was started again.</summary>
-    public long? RestartNanos => Median(RestartTimes);
+    public long? RestartNanos => RestartTimes.IsEmpty ? null : RestartTimes.Sort()[RestartTimes.Count / 2];
 
     /// <summary>The kinds of log lines and file events under load, with how often each came.</summary>
     public ImmutableDictionary<FaultTrigger, long> Events { get; private init; } = [];
@@ -54,11 +51,10 @@ internal sealed partial record StoreKnowledge
         var failed = run.Faults.Where(fault => hasRun && byClock.Contains(fault.Id) && !withEffect.Contains(fault.Kind))
             .Where(fault => HadItsChance(fault, applied))
             .DistinctBy(fault => fault.Kind).Select(fault => (fault.Kind, fault.Evidence));
-        var failovers = applied.Select(fault => FailoverAfter(fault, run.Nodes)).OfType<long>();
         return this with
         {
             Goodput = new[] { Goodput, GoodputOf(run) }.Max(),
-            FailoverTimes = FailoverTimes.AddRange(failovers),
+            Failovers = Failovers.With(run),
             RestartTimes = RestartTimes.AddRange(applied.Select(RestartAfter).OfType<long>()),
             KindsWithEffect = withEffect,
             RunsWithoutEffect = RunsWithoutEffect.AddRange(failed),
@@ -86,20 +82,6 @@ internal sealed partial record StoreKnowledge
             ? counts[counts.Count * 3 / 4] * WindowsPerSecond : null;
     }
 
-    /// <summary>Null: the fault did not take the leader away, or no other node was seen to lead meanwhile.</summary>
-    private static long? FailoverAfter(FaultRow fault, IReadOnlyList<NodeRow> samples)
-    {
-        var leaders = samples.Where(sample => sample.Role == "leader").OrderBy(sample => sample.TNs).ToList();
-        if (FaultKinds.Find(fault.Kind) is not { TakesAway: true }
-            || leaders.FindLast(sample => sample.TNs < fault.AppliedNs)?.Node != fault.Node)
-        {
-            return null;
-        }
-
-        var successor = leaders.Find(sample => sample.TNs > fault.AppliedNs && sample.Node != fault.Node);
-        return successor?.TNs < fault.HealRequestedNs ? successor.TNs - fault.AppliedNs : null;
-    }
-
     /// <summary>False where no node was found for the fault, or another fault had taken its node away.</summary>
     private static bool HadItsChance(FaultRow fault, List<FaultRow> applied)
     {
@@ -122,8 +104,6 @@ internal sealed partial record StoreKnowledge
     private static IEnumerable<KeyValuePair<FaultTrigger, long>> LogEventsOf(IEnumerable<string> lines) =>
         lines.Select(PhraseOf).OfType<string>().CountBy(phrase => phrase)
             .Select(each => KeyValuePair.Create(new FaultTrigger(EventKind.LogLine, each.Key), (long)each.Value));
-
-    private static long? Median(ImmutableList<long> times) => times.IsEmpty ? null : times.Sort()[times.Count / 2];
 
     private ImmutableDictionary<FaultTrigger, long> Counted(IEnumerable<KeyValuePair<FaultTrigger, long>> seen)
     {

@@ -82,6 +82,30 @@ public sealed class HuntOrderTests
         Assert.True(FaultsPerNano(300) > 2 * FaultsPerNano(3000), $"seed {Seed}");
     }
 
+    [Theory]
+    [InlineData(6000, true)]
+    [InlineData(1000, false)]
+    public void A_leader_that_was_not_replaced_is_taken_away_again_for_longer(long failoverMillis, bool isTimedAgain)
+    {
+        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(failoverMillis), []);
+
+        var third = Trials(Options(KnownSystems.Of("nats")).Scope, 3, known: known)[2];
+
+        Assert.Equal(isTimedAgain, third is { DurationNanos: 18_000_000_000, Faults.Count: 2 });
+    }
+
+    [Fact]
+    public void A_store_with_slow_elections_gets_runs_with_room_for_them()
+    {
+        var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(9000, seconds: 15), []);
+        var options = Options(KnownSystems.Of("nats"), spec => spec with { Nodes = 3 });
+
+        Assert.Equal(new Pace(9_000_000_000, 250_000_000, 54_000_000_000), Pace.Of(known, 3));
+        Assert.All(
+            Trials(options.Scope, 10, known: known).Skip(1),
+            trial => Assert.NotEmpty(options.RunOf(trial).CompilePlan().Faults));
+    }
+
     [Fact]
     public void The_rarest_log_lines_are_aimed_at_first()
     {

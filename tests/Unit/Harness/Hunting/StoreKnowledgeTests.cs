@@ -16,12 +16,26 @@ public sealed class StoreKnowledgeTests
     {
         var known = new StoreKnowledge().With(Failover(700), []);
 
-        Assert.Equal((700 * Milli, 250 * Milli), (known.FailoverNanos, known.RestartNanos));
+        Assert.Equal((700 * Milli, 250 * Milli), (known.Failovers.MedianNanos, known.RestartNanos));
     }
 
     [Fact]
     public void A_leader_that_is_elected_only_after_the_fault_was_healed_shows_no_failover() =>
-        Assert.Null(new StoreKnowledge().With(Failover(6000), []).FailoverNanos);
+        Assert.Null(new StoreKnowledge().With(Failover(6000), []).Failovers.MedianNanos);
+
+    [Theory]
+    [InlineData(4500, 100, 4500L)]
+    [InlineData(6000, 100, null)]
+    [InlineData(1900, 1000, 1000L)]
+    [InlineData(6000, 4000, 4000L)]
+    public void Only_leader_changes_that_took_about_an_election_timeout_count_as_failovers(
+        long firstMillis, long laterMillis, long? expectedMillis)
+    {
+        var later = Failover(laterMillis);
+        var known = new StoreKnowledge().With(Failover(firstMillis), []).With(later, []).With(later, []);
+
+        Assert.Equal(expectedMillis * Milli, known.Failovers.MedianNanos);
+    }
 
     [Theory]
     [InlineData("2026-01-02 10:00:00,123 INFO taking a snapshot at index 300", "INFO taking a snapshot at index")]
@@ -64,11 +78,12 @@ public sealed class StoreKnowledgeTests
         Assert.Empty(new StoreKnowledge().With(run, []).With(run, []).Futile);
     }
 
-    /// <summary>A run in which the leader is killed for five seconds, and another node leads so much later.</summary>
-    internal static RunData Failover(long millis)
+    /// <summary>A run in which the leader is killed for some seconds, and another node leads so much later.</summary>
+    internal static RunData Failover(long millis, int seconds = 5)
     {
-        var kill = new FaultRow(1, "kill", "n0", 1000 * Milli, 1000 * Milli, null, 6000 * Milli, 6250 * Milli, "", "");
-        return Run("kill:leader@1s for 5s", kill) with { Nodes = [Leader("n0", 900), Leader("n1", 1000 + millis)] };
+        var end = (1 + seconds) * 1000 * Milli;
+        var kill = new FaultRow(1, "kill", "n0", 1000 * Milli, 1000 * Milli, null, end, end + (250 * Milli), "", "");
+        return Run($"kill:leader@1s for {seconds}s", kill) with { Nodes = [Leader("n0", 900), Leader("n1", 1000 + millis)] };
 
         static NodeRow Leader(string node, long at) =>
             NodeStatus.Row(node, "up", default, null) with { TNs = at * Milli, Role = "leader" };

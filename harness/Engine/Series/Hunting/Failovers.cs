@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+using Testbed.Faults;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>How long a store took to replace a leader that a fault had taken away. Pure.</summary>
+internal sealed record Failovers
+{
+    /// <summary>Election timeouts are random, but those of one store differ by less than this factor.</summary>
+    private const int MaxSpread = 3;
+
+    private ImmutableList<long> Times { get; init; } = [];
+
+    /// <summary>The median time until another leader was seen; null: none was seen.</summary>
+    public long? MedianNanos => Times.IsEmpty ? null : Times.Sort()[Times.Count / 2];
+
+    /// <summary>The longest that a leader was away without a successor; null: no leader was.</summary>
+    public long? LongestVacancyNanos { get; private init; }
+
+    /// <summary>The leader was taken away, but never for long enough to be replaced.</summary>
+    public bool NeedLongerFault => Times.IsEmpty && LongestVacancyNanos is not null;
+
+    public Failovers With(RunData run)
+    {
+        var leaders = run.Nodes.Where(sample => sample.Role == "leader").OrderBy(sample => sample.TNs).ToList();
+        return run.Faults
+            .Where(fault => FaultKinds.Find(fault.Kind) is { TakesAway: true })
+            .Aggregate(this, (known, fault) => known.With(fault, leaders));
+    }
+
+    private Failovers With(FaultRow fault, List<NodeRow> leaders)
+    {
+        if (fault is not { AppliedNs: { } began, HealRequestedNs: { } ended }
+            || leaders.FindLast(sample => sample.TNs < began)?.Node != fault.Node)
+        {
+            return this;
+        }
+
+        var successor = leaders.Find(sample => sample.TNs > began && sample.TNs < ended && sample.Node != fault.Node);
+        if (successor is null)
+        {
+            return this with { LongestVacancyNanos = Math.Max(LongestVacancyNanos ?? 0, ended - began) };
+        }
+
+        var nanos = successor.TNs - began;
+        return IsHandover(nanos) ? this : this with { Times = Times.Add(nanos) };
+    }
+
+    /// <summary>
+    /// A leader that steps down, or whose connections close, can be replaced at once. Counting that would shorten the
+    /// faults until none outlasts an election timeout. A hunt's first failover is the yardstick, since that leader only
+    /// falls silent.
+    /// </summary>
+    private bool IsHandover(long nanos)
+    {
+        var yardstick = Times.IsEmpty ? LongestVacancyNanos : Times[0];
+        return nanos * MaxSpread < yardstick;
+    }
+}
