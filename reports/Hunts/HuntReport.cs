@@ -35,6 +35,7 @@ public static class HuntReport
                 .. hunt.Finding is null ? [] : FindingReport.Brief(hunt.Finding),
                 new LabelledList(
                 [
+                    new Labelled("store", showsCoverage && counted[0].Version is { } version ? [version] : []),
                     new Labelled("tried", $"{runs}; seed {hunt.Seed}"),
                     Counts("clusters", counted.Select(run => run.Cluster)),
                     Counts("workloads", counted.Select(run => run.Workload)),

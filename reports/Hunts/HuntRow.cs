@@ -6,6 +6,9 @@ namespace Testbed.Reports;
 /// <summary>What is remembered of one run of a hunt, which may make thousands.</summary>
 public sealed record HuntRow(string Cluster, string Workload, string Clients)
 {
+    /// <summary>The version that the store told; null: it told none.</summary>
+    public string? Version { get; private init; }
+
     public long Operations { get; private init; }
 
     /// <summary>The kind of each fault that took effect.</summary>
@@ -47,6 +50,7 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
         List<FaultMetrics> applied = done.FindAll(fault => !actions.Contains(fault.Id));
         return new HuntRow(cluster, workload, clients)
         {
+            Version = RunWords.Version(run.Manifest),
             Operations = summary.Check.Operations,
             Faults = [.. applied.Select(fault => fault.Kind)],
             Actions = [.. done.Except(applied).Select(action => action.Kind)],
