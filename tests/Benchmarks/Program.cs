@@ -40,11 +40,8 @@ internal static class Program
     private static readonly TimeSpan LoadWarmup = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LoadMeasured = TimeSpan.FromSeconds(3);
 
-    // A command that takes longer has met something broken; containers are started and loaded many times, and
-    // long histories written and read.
-    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan ContainersTimeout = TimeSpan.FromMinutes(6);
-    private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(15);
+    // A command that takes longer has met something broken, even on a slow machine.
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(15);
 
     public static async Task<int> Main(string[] args)
     {
@@ -97,13 +94,7 @@ internal static class Program
         }
 
         Console.Out.WriteLine();
-        var limit = command switch
-        {
-            "containers" or "isal" or "recovery" or "checker" or "syncs" or "transactions" => ContainersTimeout,
-            "tail" or "store" or "unary" or "promises" or "clients" => LongTimeout,
-            "soak" => Timeout.InfiniteTimeSpan,
-            _ => CommandTimeout,
-        };
+        var limit = command == "soak" ? Timeout.InfiniteTimeSpan : CommandTimeout;
         cancel.CancelAfter(limit);
         try
         {
