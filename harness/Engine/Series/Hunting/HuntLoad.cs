@@ -1,3 +1,7 @@
+using System.Globalization;
+using Testbed.Harness.Workloads;
+using Testbed.Operations;
+
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>A workload with its number of records and its mix of operations.</summary>
@@ -17,7 +21,28 @@ internal sealed record HuntLoad(string Workload, long? Records = null, string Mi
         new("append"),
     ];
 
-    public IEnumerable<KeyValuePair<string, string>> Properties => Mix.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+    /// <summary>The mix, with updates in place of the kinds of writes that a store lacks.</summary>
+    public Dictionary<string, string> PropertiesWithout(IEnumerable<OperationType> lacked)
+    {
+        var properties = Parse(Mix);
+        var defaults = Parse(KnownWorkloads.Find(Workload)?.Defaults ?? "");
+        var updates = PropertyOf(OperationType.Update);
+        foreach (var name in lacked.Select(PropertyOf))
+        {
+            properties[updates] = (ShareOf(updates) + ShareOf(name)).ToString(CultureInfo.InvariantCulture);
+            properties[name] = "0";
+        }
+
+        return properties;
+
+        decimal ShareOf(string name) =>
+            decimal.Parse(properties.GetValueOrDefault(name) ?? defaults[name], CultureInfo.InvariantCulture);
+    }
+
+    public static string PropertyOf(OperationType type) => $"{type}proportion".ToLowerInvariant();
+
+    private static Dictionary<string, string> Parse(string pairs) => pairs
+        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
         .Select(pair => pair.Split('='))
-        .Select(pair => KeyValuePair.Create(pair[0], pair[1]));
+        .ToDictionary(pair => pair[0], pair => pair[1]);
 }

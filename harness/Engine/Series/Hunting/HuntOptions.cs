@@ -124,14 +124,12 @@ internal sealed class HuntOptions
     {
         var workload = trial.Load.Workload;
         var known = KnownWorkloads.Find(workload);
+        var lacked = _lacked.Intersect(known?.Types ?? []).ToList();
 
         // Where the user says anything of the mix, the hunt's own would contradict it.
-        var properties = (_spec.Has(Flags.Properties) ? [] : trial.Load.Properties).ToDictionary();
-        foreach (var type in _lacked.Where(type => known?.Types.Contains(type) == true))
-        {
-            properties[$"{type}proportion".ToLowerInvariant()] = "0";
-        }
-
+        var properties = _spec.Has(Flags.Properties)
+            ? lacked.ToDictionary(HuntLoad.PropertyOf, _ => "0")
+            : trial.Load.PropertiesWithout(lacked);
         var settings = trial.Settings.Except(_badSettings).ToDictionary();
         var isShipped = WorkloadChoice.Names.Contains(workload);
         var chosen = SpecOf(trial.Cluster.Limits.Nodes, trial.Cluster.Level).With(Flags.Workload, workload)

@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness;
+using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Series.Hunting;
@@ -121,6 +122,16 @@ public sealed class HuntOrderTests
 
         Assert.Equal(["became leader", "installed snapshot"], aims[0].Order(StringComparer.Ordinal));
         Assert.Contains("served a request", aims[1]);
+    }
+
+    [Fact]
+    public void A_store_that_lacks_operations_gets_no_warning_about_the_mix_that_the_hunt_chose()
+    {
+        var options = Options(KnownSystems.Of("ecc"));
+        options.LeaveOut(OperationType.Delete, "it has none");
+
+        Assert.All(Trials(options.Scope, 12), trial =>
+            Assert.Empty(WorkloadChoice.Resolve(options.RunOf(trial), "/nowhere").Warnings));
     }
 
     [Fact]
