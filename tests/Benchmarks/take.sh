@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Takes the measurements and charts of the two pages of benchmarks anew, on a Linux machine that does nothing else:
-#   tests/Benchmarks/take.sh                     all sections, in about half an hour
+#   tests/Benchmarks/take.sh                     all sections, in about an hour
 #   tests/Benchmarks/take.sh codec isal          these alone
 #   tests/Benchmarks/take.sh --anyway codec      on a busy machine, too, to see that it works; the page says so
 #

@@ -4,7 +4,7 @@ using Testbed.Tests.Unit.Architecture;
 namespace Testbed.Tests.Unit.Benchmarks;
 
 /// <summary>
-/// <c>take.sh</c> puts what benchmarks print into docs/design/benchmarks.md. They take half an hour, so scripts that
+/// <c>take.sh</c> puts what benchmarks print into docs/design/benchmarks.md. They take an hour, so scripts that
 /// print at once stand in their place.
 /// </summary>
 [Slow]
