@@ -29,8 +29,9 @@ declare -A without=(
   [checker]='^growing|,000 +5 '
   [unary]=' 256  '
   [load]='^[ace] |open 20,000'
+  [tls]='^(workload|goodput|stor|heap|RSS|largest|[a-z]+ p99)'
   [leader]='^(workload|goodput|bytes|stor|heap|RSS|largest|[a-z]+ p99[.]9|[a-z]+ p99, )'
-  [paused]='^(etcd |workload|CPU|goodput|reads|updates|bytes|stor|heap|RSS|largest)'
+  [paused]='^(etcd |workload|(node |client )?CPU|goodput|reads|updates|bytes|stor|heap|RSS|largest)'
 )
 
 fail() {
@@ -156,11 +157,12 @@ take clients benchmark clients "$released/harness"
 take containers benchmark containers
 take links benchmark links
 take syncs benchmark syncs
+take tls harness compare --systems ecc --side 'ecc tls=true' --workload a --budget 2m
 take unary benchmark unary
 take leader harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
-  --kill 1 --kill-role leader --duration 15s --repeat 3
+  --kill 1 --kill-role leader --duration 15s --repeat 4
 take paused harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \
-  --fault 'pause:leader@5s for 5s' --duration 15s --repeat 3
+  --fault 'pause:leader@5s for 5s' --duration 15s --repeat 4
 take codec benchmark codec
 take isal benchmark isal
 take store benchmark store
