@@ -39,7 +39,7 @@ internal static class Reactions
             stoppedAfter = Math.Min(stoppedAfter, cause.RequestedNanos);
             stops.Add(new Reaction(
                 failure.AtStart ? ReactionKind.RefusedToStart : ReactionKind.Crashed, Names([failure.Node]),
-                cause.Fault.Kind.Name, failure.Exit?.ToString() ?? "it runs, but does not serve")
+                cause.Fault.Kind.Name, failure.Exit?.ToString() ?? "it runs, but is not ready")
             {
                 IsUnfair = failure.AtStart ? MustStart(failure, own, harm, options) : harm != DataHarm.Damages,
                 LastLines = failure.LastLines,

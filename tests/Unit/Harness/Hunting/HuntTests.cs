@@ -115,7 +115,7 @@ public sealed class HuntTests : IDisposable
     [InlineData("replace", false)]
     public void A_node_that_never_serves_again_is_suspect_unless_its_data_were_harmed(string fault, bool isSuspect)
     {
-        var stop = new Reaction(ReactionKind.RefusedToStart, ["n0"], fault, "it runs, but does not serve");
+        var stop = new Reaction(ReactionKind.RefusedToStart, ["n0"], fault, "it runs, but is not ready");
         var run = Sample.Summary("r", complete: true) with { Causes = [stop.ToCause()], Reactions = [stop] };
 
         Assert.Equal(isSuspect, Suspects.In(run).Any());
