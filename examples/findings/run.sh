@@ -12,7 +12,7 @@
 #
 # Each directory has run.options for `harness run`, and finding.sh. That sets `symptom`, a jq condition on summary.json, and
 # calls `shows` or `passes` with a store and further options. A store is an installed program, conda:PACKAGE=VERSION
-# from conda-forge, or nuget:TOOL=VERSION.
+# from conda-forge, or nuget:TOOL=VERSION. Where the installed version does not suit, it calls `skip` with the reason.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=${here%/examples/findings}
@@ -78,13 +78,17 @@ outcome() {
 
 say() { printf '%-26s %-12s %s\n' "$name" "$1" "$2"; }
 
+skip() {
+  say skipped "$1"
+  skipped=$((skipped + 1))
+}
+
 # try showed|passed RUNS STORE [OPTION...]
 try() {
   local wanted=$1 most=${runs:-$2} store=$3 path
   shift 3
   if ! path=$(provide "$store"); then
-    say skipped "$store: $path"
-    skipped=$((skipped + 1))
+    skip "$store: $path"
     return
   fi
 
