@@ -25,9 +25,6 @@ internal sealed record GeneratorJob
     /// <summary>How it reaches the cluster, as whom.</summary>
     public required KvClientOptions Client { get; init; }
 
-    /// <summary>How many such clients share its load.</summary>
-    public int Connections { get; init; } = 1;
-
     public required IReadOnlyDictionary<string, IReadOnlyList<string>> Further { get; init; }
     public required WorkloadSpec Workload { get; init; }
 

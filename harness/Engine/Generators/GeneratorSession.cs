@@ -93,7 +93,7 @@ internal sealed class GeneratorSession(
 
             var workload = KnownWorkloads.Of(job.Workload);
             _client = new Connections(
-                job.Connections, job.Client, one => connect(job with { Client = one }), job.Load.PinnedNodes > 0);
+                job.Load.Connections, job.Client, one => connect(job with { Client = one }), job.Load.PinnedNodes > 0);
             _sink = new SendingSink(stream);
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);
             await _client.AwaitPinnedAsync().ConfigureAwait(false);

@@ -59,16 +59,20 @@ internal sealed class Connections : IKvClient
     /// <summary>A read that shows whether the store answers.</summary>
     public Task<KvResult> ProbeAsync() => ProbeAsync(this, null);
 
-    public void Submit(KvOperation operation) =>
-        (operation is LoadSlot { PinnedNode: { } node } ? To(node)
-            : _clients[_clients.Length == 1 ? 0 : Interlocked.Increment(ref _submitted) % _clients.Length])
-        .Submit(operation);
+    public void Submit(KvOperation operation) => ClientOf(operation).Submit(operation);
 
     public IReadOnlyDictionary<string, long> Counters() => Sum(_working.SelectMany(one => one.Counters()));
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(
         _clients.Concat(_pinned.Where(one => one.IsValueCreated).Select(one => one.Value))
             .Select(one => one.DisposeAsync().AsTask())).ConfigureAwait(false);
+
+    private IKvClient ClientOf(KvOperation operation) => operation switch
+    {
+        LoadSlot { PinnedNode: { } node } => To(node),
+        LoadSlot slot => _clients[slot.Connection],
+        _ => _clients[Interlocked.Increment(ref _submitted) % _clients.Length],
+    };
 
     // A client program may know transactions and nothing else.
     private Task<KvResult> ProbeAsync(IKvClient client, TimeSpan? timeout) => _hasTransactions

@@ -34,6 +34,7 @@ internal sealed class LoadEngine
     private int _owner;
     private int _inFlight;
     private int _nextProcess;
+    private int _nextConnection;
     private long _latestEndNanos = long.MinValue;
 
     public LoadEngine(
@@ -50,15 +51,12 @@ internal sealed class LoadEngine
         var keys = workload.Spec.CreateKeyFormat();
         _keys = new KeyTable(keys, workload.Spec.RecordCount);
         _maxKeyBytes = keys.MaxKeyBytes;
-        _slots = new LoadSlot[slots];
+        _slots = [.. Enumerable.Range(0, slots).Select(CreateSlot)];
         _free = new Stack<LoadSlot>(slots);
         for (var i = slots - 1; i >= 0; i--)
         {
-            _slots[i] = new LoadSlot(this, i, i, _maxKeyBytes);
             Release(_slots[i]);
         }
-
-        _nextProcess = slots;
     }
 
     public RunClock Clock { get; }
@@ -183,6 +181,8 @@ internal sealed class LoadEngine
         slot.IntendedNanos = intendedNanos;
         slot.StartNanos = startNanos;
         slot.FirstDegraded = false;
+        slot.Connection = _nextConnection;
+        _nextConnection = (_nextConnection + 1) % _options.Connections;
 
         // Each generator has keys of its own, which must be seen through all nodes.
         var isWorkload = _phase is not ListPhase;
@@ -193,6 +193,13 @@ internal sealed class LoadEngine
         Counters.Attempted++;
         Shape.Begin(slot);
         Send(slot, startNanos);
+    }
+
+    private LoadSlot CreateSlot(int number)
+    {
+        int[] processes = [.. Enumerable.Range(_nextProcess, _options.Connections)];
+        _nextProcess += processes.Length;
+        return new LoadSlot(this, number, processes, _maxKeyBytes);
     }
 
     private void Send(LoadSlot slot, long nowNanos)
@@ -330,7 +337,7 @@ internal sealed class LoadEngine
             slot.InFlight = false;
             slot.Abandoned = true;
             Volatile.Write(ref _inFlight, _inFlight - 1);
-            _slots[i] = new LoadSlot(this, i, _nextProcess++, _maxKeyBytes);
+            _slots[i] = CreateSlot(i);
             _phase?.Gone();
             Release(_slots[i]);
             if (_failure is null)

@@ -21,6 +21,9 @@ internal sealed record LoadOptions
     /// <summary>Clients of the closed loop, each with one operation outstanding.</summary>
     public int Clients { get; init; } = 64;
 
+    /// <summary>Independent clients of the store, which take the operations in turn.</summary>
+    public int Connections { get; init; } = 1;
+
     /// <summary>
     /// Above 0: clients are sessions, spread over so many nodes. The open loop has <see cref="Clients"/> of them,
     /// and more while those are all busy.

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Load;
 /// One operation in flight and its buffers, used again and again. Filled and read by the engine's owner;
 /// between submission and completion it belongs to the client.
 /// </summary>
-internal sealed class LoadSlot(LoadEngine engine, int number, int process, int maxKeyBytes) : KvOperation
+internal sealed class LoadSlot(LoadEngine engine, int number, int[] processes, int maxKeyBytes) : KvOperation
 {
     private byte[] _value = [];
     private byte[] _expected = [];
@@ -20,8 +20,18 @@ internal sealed class LoadSlot(LoadEngine engine, int number, int process, int m
     /// <summary>The session of the operation under way, and the node it stays with; null: it has none.</summary>
     public int? Session, PinnedNode;
 
-    /// <summary>Number of the logical client in the history; a new one after an unknown outcome.</summary>
-    public int Process = process;
+    /// <summary>Which of the store's clients carries the operation under way.</summary>
+    public int Connection;
+
+    /// <summary>
+    /// Number of the logical client in the history; a new one after an unknown outcome. The slot has one for each
+    /// connection, because a process is held to session guarantees, which a store owes only within one client.
+    /// </summary>
+    public int Process
+    {
+        get => processes[Connection];
+        set => processes[Connection] = value;
+    }
 
     public WorkloadOperation Work;
 

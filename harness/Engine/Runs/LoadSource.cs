@@ -115,6 +115,7 @@ internal class LoadSource : IAsyncDisposable
         OperationCount = options.OperationCount,
         Arrival = options.Arrival == "constant" ? ArrivalKind.Constant : ArrivalKind.Poisson,
         Clients = options.Clients,
+        Connections = options.Connections,
         PinnedNodes = options.PinsClients ? cluster.Addresses.Count : 0,
         ReadsReplicas = options.System.ReadsReplicas,
         TimeoutMicros = options.TimeoutNanos / 1000,
@@ -132,7 +133,6 @@ internal class LoadSource : IAsyncDisposable
         Settings = KnownSystems.Options.Where(option => options.Settings.Said(option) is not null)
             .ToDictionary(option => option.Key, option => options.Settings.Said(option)!),
         Client = client,
-        Connections = options.Connections,
         Further = cluster.FurtherAddresses,
         Workload = workload,
         Load = load,

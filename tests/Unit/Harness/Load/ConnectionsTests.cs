@@ -1,6 +1,8 @@
 using Testbed.Client;
 using Testbed.Harness.Generators;
 using Testbed.Harness.Load;
+using Testbed.Harness.Workloads;
+using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Load;
@@ -27,6 +29,39 @@ public sealed class ConnectionsTests
 
         Assert.Equal([4, 4, 4], clients.Select(client => client.Submitted.Count));
         Assert.Equal(12, connections.Counters()["submitted"]);
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("f")]
+    public async Task A_process_stays_with_one_client_and_a_light_load_still_reaches_all_clients(string workload)
+    {
+        const long Milli = 1_000_000;
+        List<(int Process, ulong Client)> requests = [];
+        await using var connections = new Connections(3, s_options, client => new MemoryClient
+        {
+            Script = operation =>
+            {
+                requests.Add((((LoadSlot)operation).Process, client.Seed));
+                return requests.Count % 7 == 0 ? Outcome.Unknown : null;
+            },
+        });
+        var spec = WorkloadSpec.Parse(WorkloadFile.Shipped(workload)!, ["recordcount=10"]).Spec!;
+        var options = new LoadOptions { Connections = 3, RatePerSecond = 1000, Seed = 7 };
+        var clock = new ManualClock();
+        var generator = new LoadGenerator(connections, KnownWorkloads.Of(spec), options, new CountingSink(), clock);
+
+        generator.Engine.Start(generator.CreateOpenPhase(300 * Milli));
+        while (!generator.Engine.IsQuiet())
+        {
+            clock.Nanos += Milli;
+            generator.Engine.Pump();
+        }
+
+        var processes = requests.ToLookup(request => request.Process, request => request.Client);
+        Assert.All(processes, clients => Assert.Single(clients.Distinct()));
+        Assert.Contains(processes, clients => clients.Count() > 3);
+        Assert.Equal(3, requests.CountBy(request => request.Client).Count(client => client.Value > 80));
     }
 
     [Fact]
