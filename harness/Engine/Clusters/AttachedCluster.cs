@@ -19,6 +19,7 @@ internal sealed class AttachedCluster : ICluster
     private readonly INodeProbe _probe;
     private readonly IDisposable? _ownProbe;
     private readonly NodeStatus?[] _said;
+    private readonly LeaderClaims _leaderClaims = new();
 
     /// <summary>A cluster whose nodes listen at these addresses, in node order.</summary>
     /// <param name="addresses">host:port of every node.</param>
@@ -64,7 +65,7 @@ internal sealed class AttachedCluster : ICluster
         Commands!.HealAsync(fault, node, cancel);
 
     public async Task<int?> LeaderAsync(CancellationToken cancel) =>
-        NodeStatus.Leader(await Task.WhenAll(
+        _leaderClaims.Observe(await Task.WhenAll(
             Enumerable.Range(0, Count).Select(i => StatusAsync(i, cancel))).ConfigureAwait(false));
 
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)

@@ -22,6 +22,7 @@ internal sealed class Cluster : ICluster
 
     private readonly ClusterNode[] _nodes;
     private readonly NodeStatus?[] _said;
+    private readonly LeaderClaims _leaderClaims = new();
     private readonly Dictionary<FaultKind, FaultProvider> _providers;
     private readonly ConcurrentQueue<string> _crashes = new();
 
@@ -188,7 +189,7 @@ internal sealed class Cluster : ICluster
 
     public void UseProgram(int node, string program) => _nodes[node].Program = program;
 
-    public async Task<int?> LeaderAsync(CancellationToken cancel) => NodeStatus.Leader(
+    public async Task<int?> LeaderAsync(CancellationToken cancel) => _leaderClaims.Observe(
         await Task.WhenAll(_nodes.Select(node => StatusIfUpAsync(node.Index, cancel))).ConfigureAwait(false));
 
     public async Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)

@@ -68,7 +68,7 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
 
     /// <summary>
     /// The node that leads: of those that say so the one with the highest term, since a deposed leader may
-    /// not know yet. Null when none does.
+    /// not know yet, and the first of equals. Null when none does.
     /// </summary>
     public static int? Leader(IReadOnlyList<NodeStatus?> statuses) => Enumerable.Range(0, statuses.Count)
         .Where(node => statuses[node] is { IsLeader: true }).OrderByDescending(node => statuses[node]!.Term)
