@@ -1,0 +1,2 @@
+symptom='any(.promises[]; .promise == "monotonic-reads" and .held == false)'
+shows nats-server
