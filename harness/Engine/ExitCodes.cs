@@ -28,7 +28,7 @@ internal static class ExitCodes
 
     private static readonly int[] Worst = [Invalid, Interrupted, Void, Undecided, Missed, Ok];
 
-    /// <summary>The code of several runs together: that of the worst, as within a run.</summary>
+    /// <summary>The code of several runs together: that of the worst. Ctrl-C hides no earlier INVALID run.</summary>
     internal static int Worse(int one, int other) =>
         Array.IndexOf(Worst, one) < Array.IndexOf(Worst, other) ? one : other;
 }

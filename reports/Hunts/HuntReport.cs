@@ -48,7 +48,7 @@ public static class HuntReport
                     WithCause("stops", "had a node that stopped, as it may", CauseKind.AllowedStop, counted),
                     WithCause("unjudged", "left a promise open", CauseKind.PartlyJudged, counted),
                     new Labelled("in logs", [.. Kept(hunt.Alarms)]),
-                    Runs("seen once", "failed, but no repeat did", hunt.Unconfirmed),
+                    Runs("seen once", "failed, but no repeat confirmed it", hunt.Unconfirmed),
                     Runs("no proof", "proved nothing, and did not count", hunt.Uncounted),
                     new Labelled("not given", [.. NotGiven(hunt.Refused)]),
                 ]),
@@ -84,7 +84,7 @@ public static class HuntReport
 
         if (hunt.Unconfirmed.Count > 0)
         {
-            clauses.Add($"{Units.Count(hunt.Unconfirmed.Count, "other run")} failed, but no repeat did");
+            clauses.Add($"{Units.Count(hunt.Unconfirmed.Count, "other run")} failed, but no repeat confirmed it");
         }
 
         if (hunt.Alarms.Count > 0)

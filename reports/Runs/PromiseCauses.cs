@@ -68,6 +68,9 @@ public static class PromiseCauses
 
         bool hasSilentNode = judged.Replicas?.Gaps.Any(gap => gap.Kind == ReplicaGapKind.Silent) == true;
         bool hasWrongReads = judged.Isolation is null && judged.Check.Verdict != VerdictKind.Valid;
-        return hasSilentNode || hasWrongReads;
+
+        // Stale reads raise a doubt, which equal answers through all nodes settle as far as this client can see.
+        bool agreeInTheEnd = judged.Replicas is { AgreeWithoutLocalReads: true, Gaps: [] };
+        return hasSilentNode || (hasWrongReads && !agreeInTheEnd);
     }
 }

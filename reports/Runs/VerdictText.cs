@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -30,8 +31,17 @@ public static class VerdictText
             clauses.AddRange(VerdictTable.Deciding(causes).Select(cause => cause.Detail).Distinct());
         }
 
+        if (verdict == VerdictKind.Found)
+        {
+            clauses.AddRange(Details(CauseKind.AllowedStop).Take(1));
+
+            // Wrong answers raise the question whether the replicas agree in the end.
+            clauses.AddRange(causes.Where(cause => cause.Promise == Promise.Converges).Select(cause => cause.Detail));
+        }
+
         if (verdict.Counts())
         {
+            clauses.AddRange(Details(CauseKind.EndedEarly));
             clauses.Add(SuccessRule.Failures(operations));
         }
         else if (verdict != VerdictKind.Invalid && promises.HasAnomalies)

@@ -11,7 +11,7 @@ public static class ThresholdCheck
     /// </summary>
     public static Summary Judge(Summary run, IReadOnlyList<Threshold> thresholds)
     {
-        bool counts = run.Verdict.Counts();
+        bool counts = VerdictTable.AllowsThresholds(run.Causes);
         List<ThresholdFinding> findings = [.. run.Limits];
         List<Cause> missed = [];
         foreach (Threshold threshold in thresholds)

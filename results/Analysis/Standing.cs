@@ -42,6 +42,7 @@ public sealed record Standing(string Word, Look Look)
         var stop = summary.Reactions?.FirstOrDefault(reaction => reaction.IsStop && reaction.IsUnfair == isInvalid);
         var lacksSuccess = SuccessRule.WhyNoProof(summary.Operations) is not null;
         var isPartlyJudged = summary.Causes.Any(cause => cause.Kind == CauseKind.PartlyJudged);
+        var hasEndedEarly = summary.Causes.Any(cause => cause.Kind == CauseKind.EndedEarly);
         return summary switch
         {
             { ExitCode: VerdictTable.MissedExitCode } => "LIMIT MISSED",
@@ -49,6 +50,7 @@ public sealed record Standing(string Word, Look Look)
             { Verdict: VerdictKind.Valid, DeclaredLost: not null } => "DATA LOST",
             { Verdict: VerdictKind.Valid, Complete: false } => "NOT COMPLETE",
             { Verdict: VerdictKind.Valid or VerdictKind.Found } when lacksSuccess => "NO SUCCESS",
+            { Verdict: VerdictKind.Valid or VerdictKind.Found } when hasEndedEarly => "ENDED EARLY",
             { Verdict: VerdictKind.Valid } when isPartlyJudged => "PARTLY JUDGED",
             _ => null,
         };

@@ -26,11 +26,20 @@ public enum CauseKind
     ClusterDidNotStart,
     RecordsNotLoaded,
 
+    /// <summary>None of the first records read back as it was written, which points to the description.</summary>
+    RecordsNotReadBack,
+
     /// <summary>A node ended by itself before any fault.</summary>
     NodeEnded,
 
-    /// <summary>Something outside the run killed a node, such as the kernel when memory ran out.</summary>
+    /// <summary>The kernel killed a node for the memory that it used, though no fault asked for that.</summary>
+    OutOfMemory,
+
+    /// <summary>Something outside the run killed a node.</summary>
     NodeKilled,
+
+    /// <summary>A node ended after an error that the harness may have caused.</summary>
+    HarnessInterfered,
 
     /// <summary>The client cannot go on: its program ended or broke the protocol, or its login was refused.</summary>
     ClientFailed,
@@ -83,6 +92,9 @@ public enum CauseKind
 
     /// <summary>The history is valid, but the run could not judge another promise, or the end of a fault.</summary>
     PartlyJudged,
+
+    /// <summary>The load ended before its time, because the machine ran short of memory or disk space.</summary>
+    EndedEarly,
 }
 
 /// <summary>One cause of a run's verdict. Programs decide by all fields but <paramref name="Detail"/>.</summary>
@@ -110,9 +122,7 @@ public sealed record Cause(CauseKind Kind, string Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Threshold { get; init; }
 
-    /// <summary>A busy machine can bring this about with any store, so the same run may be worth another try.</summary>
-    [JsonIgnore]
-    public bool IsEnvironmental => Kind is CauseKind.LoadLate or CauseKind.PortTaken or CauseKind.NodeKilled;
+    public Blame Blame => BlameTable.Of(Kind);
 }
 
 internal sealed class CauseConverter()

@@ -27,6 +27,10 @@ public sealed record Reaction(ReactionKind Kind, IReadOnlyList<string> Nodes, st
     /// <summary>A node had no reason to stop, which makes the run invalid. Answers are judged by promises.</summary>
     public bool IsUnfair { get; init; }
 
+    /// <summary>The node gave up its start while another fault was in force, and started at a later try.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeededOthers { get; init; }
+
     /// <summary>Of the log of a node that ended.</summary>
     public IReadOnlyList<string> LastLines { get; init; } = [];
 

@@ -64,6 +64,10 @@ public sealed record ReplicaComparison(ReplicaState State)
 {
     public string? WhyNot { get; init; }
 
+    /// <summary>All answers were equal, but one leader may have given them all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AgreeWithoutLocalReads { get; init; }
+
     /// <summary>The nodes that were compared.</summary>
     public IReadOnlyList<string> Nodes { get => field ?? []; init; }
 

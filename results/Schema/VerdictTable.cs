@@ -19,6 +19,7 @@ public static class VerdictTable
         new(VerdictKind.Invalid, InvalidExitCode, CauseKind.Crashed, CauseKind.RefusedToStart),
         new(VerdictKind.Void, VoidExitCode,
             CauseKind.PortTaken, CauseKind.ClusterDidNotStart, CauseKind.RecordsNotLoaded, CauseKind.NodeEnded,
+            CauseKind.RecordsNotReadBack, CauseKind.OutOfMemory, CauseKind.HarnessInterfered,
             CauseKind.NodeKilled, CauseKind.ClientFailed, CauseKind.GeneratorFailed, CauseKind.FaultHadNoEffect,
             CauseKind.FaultNotAsPlanned, CauseKind.UpgradeUnfinished, CauseKind.CheckersDisagree,
             CauseKind.FilesIncomplete, CauseKind.LoadLate, CauseKind.LoadShed, CauseKind.NotRecorded),
@@ -30,7 +31,8 @@ public static class VerdictTable
         new(VerdictKind.Found, OkExitCode, CauseKind.AllowedAnomaly),
         new(VerdictKind.Valid, MissedExitCode, CauseKind.ThresholdMissed),
         new(VerdictKind.Valid, OkExitCode,
-            CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged),
+            CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged,
+            CauseKind.EndedEarly),
     ];
 
     /// <summary>The gravest first; causes of one row keep their order.</summary>
@@ -51,9 +53,19 @@ public static class VerdictTable
             return InterruptedExitCode;
         }
 
+        // A missed threshold is an answer, which a promise that stays open does not take back.
+        if (AllowsThresholds(causes) && causes.Any(cause => cause.Kind == CauseKind.ThresholdMissed))
+        {
+            return MissedExitCode;
+        }
+
         var codes = causes.Select(RankOf).Order().Select(rank => Rows[rank].ExitCode);
         return codes.FirstOrDefault(code => code != OkExitCode, OkExitCode);
     }
+
+    /// <summary>The history was checked and broke no promise, so thresholds can be judged.</summary>
+    public static bool AllowsThresholds(IEnumerable<Cause> causes) =>
+        causes.All(cause => cause.Kind == CauseKind.PromiseNotJudged || VerdictOf(cause).Counts());
 
     /// <summary>The summary with further causes, and the verdict and exit code that follow from all.</summary>
     public static Summary WithCauses(this Summary summary, params IEnumerable<Cause> further)

@@ -61,13 +61,23 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         var differences = Differences(nameOf);
         var result = new ReplicaComparison(ReplicaState.NotCompared)
         {
-            WhyNot = differences.Count == 0 ? WhyNotEqual(keys) : null,
+            WhyNot = differences.Count == 0 ? WhyTooFew(keys) : null,
             Gaps = [.. Enumerable.Range(0, Count).Select(GapOf).OfType<ReplicaGap>()],
             Corrupt = [.. _corrupt.Select(Name)],
         };
         if (result.WhyNot is not null)
         {
             return result;
+        }
+
+        // A single node that may forward is the leader.
+        if (differences.Count == 0 && _mayForward.Count > 1)
+        {
+            return result with
+            {
+                WhyNot = "the client has no local reads, so one leader may have given all answers",
+                AgreeWithoutLocalReads = true,
+            };
         }
 
         var unequal = isSettled ? ReplicaState.Differ : ReplicaState.Unsettled;
@@ -107,8 +117,8 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         }
     }
 
-    /// <summary>Why answers without a difference do not show that the replicas are equal; null: they do.</summary>
-    private string? WhyNotEqual(long comparedKeys)
+    /// <summary>Why there were too few answers to compare; null: there were enough.</summary>
+    private string? WhyTooFew(long comparedKeys)
     {
         if (_nodes.Count < 2)
         {
@@ -120,13 +130,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
             return "no node showed a key when asked alone";
         }
 
-        if (comparedKeys == 0)
-        {
-            return "no key lies on more than one node";
-        }
-
-        // A single such node is the leader.
-        return _mayForward.Count > 1 ? "the client has no local reads, so one leader may have given all answers" : null;
+        return comparedKeys == 0 ? "no key lies on more than one node" : null;
     }
 
     private ReplicaGap? GapOf(int node)

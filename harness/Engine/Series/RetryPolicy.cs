@@ -27,10 +27,6 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
     /// </summary>
     private const int QuietAttemptsPerRepeat = 4;
 
-    /// <summary>The causes that differ from run to run, whatever the store does.</summary>
-    private static readonly CauseKind[] Transient =
-        [CauseKind.LoadLate, CauseKind.FaultHadNoEffect, CauseKind.FaultNotAsPlanned, CauseKind.CheckUndecided];
-
     private int _quietAttempts;
     private int _disturbedRepeats;
 
@@ -69,29 +65,7 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
         return null;
     }
 
-    /// <summary>A wrong answer, a node that ended or a store that stays silent is no matter of luck.</summary>
-    private static bool IsReplaceable(Summary run)
-    {
-        if (run.Verdict.Counts())
-        {
-            return true;
-        }
-
-        // A taken port, or a kill from outside, explains whatever else made the run void.
-        var kinds = VerdictTable.Deciding(run.Causes).Select(cause => cause.Kind).ToHashSet();
-        if (kinds.Overlaps([CauseKind.PortTaken, CauseKind.NodeKilled]))
-        {
-            return true;
-        }
-
-        // A late generator sends in bursts, which any store may be too slow for.
-        if (kinds.Contains(CauseKind.LoadLate))
-        {
-            kinds.Remove(CauseKind.LoadShed);
-        }
-
-        return kinds.Count > 0 && kinds.IsSubsetOf(Transient);
-    }
+    private static bool IsReplaceable(Summary run) => run.Verdict.Counts() || run.HasFailedByChance();
 
     /// <summary>Damage that a store is allowed is a result, however busy the machine was.</summary>
     private static bool ShowsDamage(Summary run) => run.LostWrites > 0 || run.Reactions is not null;

@@ -8,7 +8,7 @@ using Xunit.v3;
 namespace Testbed.Tests.EndToEnd.Harness;
 
 /// <summary>Whose fault the runs of a failed test point to. <c>.ci/may-retry</c> reads these names.</summary>
-internal enum Blame
+internal enum Culprit
 {
     Unknown,
     Machine,
@@ -40,7 +40,7 @@ internal sealed class FailedRunsAttribute : BeforeAfterTestAttribute
         }
     }
 
-    public static Blame BlameOf(string root)
+    public static Culprit CulpritOf(string root)
     {
         var search = new EnumerationOptions
         {
@@ -52,16 +52,15 @@ internal sealed class FailedRunsAttribute : BeforeAfterTestAttribute
                 .Select(file => RunDirectory.Open(Path.GetDirectoryName(file)!).ReadSummary()!).ToList();
             if (runs.Exists(run => run.Verdict == VerdictKind.Invalid))
             {
-                return Blame.Product;
+                return Culprit.Product;
             }
 
-            // The gravest cause comes first, and decides the verdict.
-            return runs.Exists(run => run.IsDisturbed || run.Causes is [{ IsEnvironmental: true }, ..])
-                ? Blame.Machine : Blame.Unknown;
+            return runs.Exists(run => run.IsDisturbed || (run.HasFailedByChance() && run.Failures().Any(IsMachines)))
+                ? Culprit.Machine : Culprit.Unknown;
         }
         catch (ResultsException)
         {
-            return Blame.Product;
+            return Culprit.Product;
         }
     }
 
@@ -72,6 +71,8 @@ internal sealed class FailedRunsAttribute : BeforeAfterTestAttribute
             RemoveOrKeep(root);
         }
     }
+
+    private static bool IsMachines(Cause cause) => cause.Blame == Blame.Machine;
 
     private static void RemoveOrKeep(string root)
     {
@@ -89,7 +90,7 @@ internal sealed class FailedRunsAttribute : BeforeAfterTestAttribute
         if (Environment.GetEnvironmentVariable("TESTBED_FAILED_RUNS") is { Length: > 0 } list)
         {
             var method = $"{context.TestClass!.TestClassName}.{context.TestMethod!.MethodName}";
-            File.AppendAllText(list, $"{BlameOf(root)}\t{context.Test!.UniqueID}\t{method}\t{root}\n");
+            File.AppendAllText(list, $"{CulpritOf(root)}\t{context.Test!.UniqueID}\t{method}\t{root}\n");
         }
     }
 }

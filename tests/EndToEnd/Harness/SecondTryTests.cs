@@ -10,7 +10,7 @@ public sealed class SecondTryTests
     public async Task The_machine_is_blamed_only_for_its_own_causes_and_never_beside_an_invalid_run()
     {
         using var results = new ResultsDirectory();
-        Assert.Equal(Blame.Unknown, FailedRunsAttribute.BlameOf(results.Root));
+        Assert.Equal(Culprit.Unknown, FailedRunsAttribute.CulpritOf(results.Root));
 
         // No machine keeps this limit.
         var nested = Path.Combine(results.Root, "series");
@@ -22,18 +22,18 @@ public sealed class SecondTryTests
         var valid = late with { Verdict = VerdictKind.Valid, Causes = [] };
         var busy = new DisturbanceMetrics(2, 1, 0, [new DisturbedSpan(0, 1, 1, 0)]);
 
-        Assert.Equal(Blame.Machine, BlameOf(late));
-        Assert.Equal(Blame.Machine, BlameOf(valid with { Disturbance = busy }));
-        Assert.Equal(Blame.Unknown, BlameOf(valid));
-        Assert.Equal(Blame.Unknown, BlameOf(late with { Causes = [new(CauseKind.NodeEnded, ""), .. late.Causes] }));
-        Assert.Equal(Blame.Product, BlameOf(late with { Verdict = VerdictKind.Invalid, Disturbance = busy }));
+        Assert.Equal(Culprit.Machine, CulpritOf(late));
+        Assert.Equal(Culprit.Machine, CulpritOf(valid with { Disturbance = busy }));
+        Assert.Equal(Culprit.Unknown, CulpritOf(valid));
+        Assert.Equal(Culprit.Unknown, CulpritOf(late with { Causes = [new(CauseKind.NodeEnded, ""), .. late.Causes] }));
+        Assert.Equal(Culprit.Product, CulpritOf(late with { Verdict = VerdictKind.Invalid, Disturbance = busy }));
         File.WriteAllText(run.SummaryPath, "{");
-        Assert.Equal(Blame.Product, FailedRunsAttribute.BlameOf(results.Root));
+        Assert.Equal(Culprit.Product, FailedRunsAttribute.CulpritOf(results.Root));
 
-        Blame BlameOf(Summary summary)
+        Culprit CulpritOf(Summary summary)
         {
             run.Write(summary);
-            return FailedRunsAttribute.BlameOf(results.Root);
+            return FailedRunsAttribute.CulpritOf(results.Root);
         }
     }
 

@@ -213,7 +213,7 @@ internal sealed class HuntExecutor : IDisposable
         var repeater = new Repeater(_series, _suspectsByPath[first.DirectoryPath].Options, Shows, first);
         var counter = new PlanShrinker(tries, repeater.TryAsync);
         var best = await counter.ConfirmAsync(new TriedPlan(repeater.Whole, 0, 0)).ConfigureAwait(false);
-        if (best.Shown == 0 && !Suspects.IsCertain(suspect) && !counter.WasStopped)
+        if (best.Shown == 0 && !Suspects.IsCertain(suspect))
         {
             return null;
         }

@@ -8,8 +8,9 @@ namespace Testbed.Harness.Series.Hunting;
 internal static class Suspects
 {
     /// <summary>The suspect causes of a run: first those that are certain, and else the gravest.</summary>
-    public static IEnumerable<Cause> In(Summary run) =>
-        run.Causes.Where(cause => IsSuspect(cause, run)).OrderByDescending(IsCertain);
+    public static IEnumerable<Cause> In(Summary run) => run.RootCauses()
+        .Where(cause => cause.Blame == Blame.Store && IsSuspect(cause, run))
+        .OrderByDescending(IsCertain);
 
     /// <summary>
     /// The same where they can confirm a finding. Replicas that get no CPU time stay behind while the machine is busy,
@@ -28,15 +29,16 @@ internal static class Suspects
         CauseKind.PromiseBroken or CauseKind.RefusedToStart => true,
 
         // A node that runs after a plain kill, and never serves again.
-        CauseKind.AllowedStop => (run.Reactions ?? []).Any(reaction => reaction.Kind == ReactionKind.RefusedToStart
+        CauseKind.AllowedStop => (run.Reactions ?? []).Any(reaction =>
+            reaction is { Kind: ReactionKind.RefusedToStart, NeededOthers: false }
             && FaultKinds.Find(reaction.Fault) is { Harm: DataHarm.None, Empties: false, RunsOut: false }),
 
         // A crash before the first fault voids a run, but is as much a bug as a later one.
-        CauseKind.NodeEnded => run.Check.Operations > 0,
+        CauseKind.NodeEnded or CauseKind.OutOfMemory => run.Check.Operations > 0,
 
-        // A hunt gives only faults that the store should survive. In a VOID run the silence may have other reasons.
-        CauseKind.KeysUnanswered =>
-            run.Verdict == VerdictKind.Unknown && run.Faults.Any(fault => fault.AppliedNs is not null),
+        // A hunt gives only faults that the store should survive, unless one has gone otherwise than planned.
+        CauseKind.KeysUnanswered => run.Faults.Any(fault => fault.AppliedNs is not null)
+            && run.Causes.All(other => other.Kind != CauseKind.FaultNotAsPlanned),
         _ => false,
     };
 }

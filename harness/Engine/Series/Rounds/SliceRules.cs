@@ -39,11 +39,18 @@ internal static class SliceRules
     }
 
     /// <summary>True for a run of a trial round that failed, and neither by luck nor for lack of room.</summary>
-    public static bool HasFailed(Summary trial) => !trial.Verdict.Counts() && !LacksRoom(trial)
-        && trial.Causes is not [{ IsEnvironmental: true } or { Kind: CauseKind.CheckUndecided }, ..];
+    public static bool HasFailed(Summary trial) =>
+        !trial.Verdict.Counts() && !LacksRoom(trial) && !trial.HasFailedByChance();
 
-    private static bool LacksRoom(Summary run) => run.Causes is [var gravest, ..] && gravest.Kind
-        is CauseKind.ClusterDidNotStart or CauseKind.RecordsNotLoaded or CauseKind.NodeKilled or CauseKind.LoadShed;
+    private static bool LacksRoom(Summary run) =>
+        run.Failures().Any(MayBeCrowding) && !run.Failures().Any(IsFailureAloneToo);
+
+    private static bool MayBeCrowding(Cause cause) => cause.Kind is CauseKind.ClusterDidNotStart
+        or CauseKind.RecordsNotLoaded or CauseKind.NodeKilled or CauseKind.OutOfMemory or CauseKind.LoadShed;
+
+    /// <summary>A cluster without room may fall silent, but neither crash nor answer wrongly.</summary>
+    private static bool IsFailureAloneToo(Cause cause) => cause.Blame == Blame.Store && !MayBeCrowding(cause)
+        && cause.Kind is not (CauseKind.KeysUnanswered or CauseKind.NeverSucceeded);
 
     private static string? WhyNot(RunOptions run) => run switch
     {

@@ -97,9 +97,16 @@ internal static class FindRateExecutor
     {
         ExitCodes.Ok => RateResult.Met,
         ExitCodes.Missed => RateResult.Missed,
-        ExitCodes.Void when run.Causes.Any(cause => IsOverload(cause, run, earlier)) => RateResult.Overloaded,
+        ExitCodes.Void when WasOverloaded(run, earlier) => RateResult.Overloaded,
         _ => null,
     };
+
+    /// <summary>Overload can keep the test from its plan, but excuses no other failure, such as a crash.</summary>
+    private static bool WasOverloaded(Summary run, List<RateRun> earlier)
+    {
+        var overloads = run.Failures().Where(cause => IsOverload(cause, run, earlier)).ToList();
+        return overloads.Count > 0 && run.Failures().Except(overloads).All(cause => cause.Blame == Blame.Test);
+    }
 
     private static bool IsOverload(Cause cause, Summary run, List<RateRun> earlier)
     {

@@ -11,10 +11,10 @@ internal sealed record Symptom(Cause Cause, string Text)
     /// <summary>Any wrong answer shows it, so a run can stop at the first one.</summary>
     public bool AllowsFailFast => Cause is { Kind: CauseKind.PromiseBroken, Promise: Promise.Linearizable };
 
-    /// <summary>The gravest cause that faults could be to blame for; null: the run has none.</summary>
+    /// <summary>The gravest cause that faults could bring about, the store's failures first; null: none.</summary>
     public static Symptom? Of(Summary run)
     {
-        foreach (var cause in run.Causes)
+        foreach (var cause in run.RootCauses().OrderByDescending(IsStoresFailure))
         {
             if (Describe(cause, run) is { } text)
             {
@@ -29,7 +29,10 @@ internal sealed record Symptom(Cause Cause, string Text)
     public static bool AreSame(Cause one, Cause other) =>
         KindOf(one) == KindOf(other) && one.Promise == other.Promise && one.Threshold == other.Threshold;
 
-    public bool IsIn(Summary run) => run.Causes.Any(cause => AreSame(cause, Cause));
+    public bool IsIn(Summary run) => run.RootCauses().Any(cause => AreSame(cause, Cause));
+
+    private static bool IsStoresFailure(Cause cause) =>
+        cause.Blame == Blame.Store && !VerdictTable.VerdictOf(cause).Counts();
 
     /// <summary>A crash that still happens once all faults are left out is the same crash.</summary>
     private static CauseKind KindOf(Cause cause) => cause.Kind == CauseKind.NodeEnded ? CauseKind.Crashed : cause.Kind;
@@ -43,6 +46,7 @@ internal sealed record Symptom(Cause Cause, string Text)
         CauseKind.Crashed => "a node that crashed",
         CauseKind.RefusedToStart => "a node that refused to start",
         CauseKind.NodeEnded or CauseKind.AllowedStop => "a node that ended by itself or did not come back",
+        CauseKind.OutOfMemory => "a node that ran out of memory",
         CauseKind.FaultNotAsPlanned => "a fault that did not go as planned",
         CauseKind.KeysUnanswered => "keys that give no answer",
         CauseKind.CheckUndecided or CauseKind.PromiseNotJudged => "an undecided verdict",

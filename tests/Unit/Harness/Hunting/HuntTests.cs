@@ -80,6 +80,15 @@ public sealed class HuntTests : IDisposable
         Assert.Contains("not repeated", File.ReadAllText(Path.Combine(Hunt, "finding", "README.md")), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Ctrl_C_makes_no_finding_of_a_failure_that_needs_a_repeat()
+    {
+        var exitCode = await HuntAsync(_ => _runs.Count == 1 ? CauseKind.RefusedToStart : CtrlC());
+
+        Assert.Equal(ExitCodes.Interrupted, exitCode);
+        Assert.False(Directory.Exists(Path.Combine(Hunt, "finding")));
+    }
+
     [Theory]
     [InlineData(5, new[] { OperationType.CompareAndSet })]
     [InlineData(0, new OperationType[0])]

@@ -65,6 +65,19 @@ public sealed class FindRateTests : IDisposable
             CsvRows.Read<RateRow>(Path.Combine(Said[1], "find-rate.csv")), row => row.Result == "overloaded");
     }
 
+    [Theory]
+    [InlineData(CauseKind.NodeEnded, ExitCodes.Void)]
+    [InlineData(CauseKind.OutOfMemory, ExitCodes.Void)]
+    [InlineData(CauseKind.ClientFailed, ExitCodes.Void)]
+    [InlineData(CauseKind.KeysUnanswered, ExitCodes.Void)]
+    [InlineData(CauseKind.FaultHadNoEffect, ExitCodes.Ok)]
+    public async Task A_store_that_fails_at_a_high_rate_is_not_merely_overloaded(CauseKind other, int exitCode)
+    {
+        Cause[] causes = [new(CauseKind.LoadShed, ""), new(other, "")];
+
+        Assert.Equal(exitCode, await FindAsync(run => run.ExitCode == ExitCodes.Ok ? run : run.WithCauses(causes)));
+    }
+
     [Fact]
     public async Task A_run_that_misses_since_it_was_disturbed_is_made_again_and_does_not_count()
     {

@@ -128,6 +128,36 @@ public sealed partial class WholeRunTests
     public void Every_kind_of_cause_has_a_row_in_the_table_of_verdicts() => Assert.All(
         Enum.GetValues<CauseKind>(), kind => Assert.True(Enum.IsDefined(VerdictTable.VerdictOf(new Cause(kind, "")))));
 
+    [Fact]
+    public void Every_kind_of_cause_says_whose_it_is() =>
+        Assert.All(Enum.GetValues<CauseKind>(), kind => Assert.True(Enum.IsDefined(BlameTable.Of(kind))));
+
+    [Theory]
+    [InlineData(null, 1, ExitCodes.Ok)]
+    [InlineData(null, 1000, ExitCodes.Missed)]
+    [InlineData("converges", 1, ExitCodes.Undecided)]
+    [InlineData("converges", 1000, ExitCodes.Missed)]
+    [InlineData("converges, read-your-writes", 1, ExitCodes.Invalid)]
+    public void Lagging_replicas_without_local_reads_leave_thresholds_and_other_promises_judged(
+        string? asked, double minGoodput, int exitCode)
+    {
+        _store.Promises = Promises.Nothing.With(Promise.Converges);
+        _store.MayForward = true;
+        _store.ReplicaScript = (_, _) => null;
+        After(PhaseNames.WarmUp, 500, () => _store.Data.Script = each => each.IsRead ? Outcome.NotFound : null);
+        After(PhaseNames.WarmUp, 900, () => _store.Data.Script = null);
+
+        var (summary, _) = Run(Options with
+        {
+            Spec = asked is null ? Options.Spec : Options.Spec.WithOption("--promises", asked),
+            Thresholds = new() { MinGoodput = minGoodput }, Records = 5, DurationNanos = Second,
+        });
+
+        Assert.Equal(exitCode, summary.ExitCode);
+        Assert.Equal(exitCode == ExitCodes.Invalid, Assert.Single(summary.Limits).IsMet is null);
+        Assert.Contains(summary.Causes, cause => cause.Promise == Promise.Converges);
+    }
+
     private static void AssertAllIsJudged(Summary summary, Promises made)
     {
         var names = summary.Judgements.ToLookup(each => each.Subject, each => each.Name);

@@ -1,0 +1,106 @@
+using System.Text.Json.Serialization;
+
+namespace Testbed.Results;
+
+/// <summary>Whose a cause is.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<Blame>))]
+public enum Blame
+{
+    [JsonStringEnumMemberName("store")]
+    Store,
+
+    [JsonStringEnumMemberName("machine")]
+    Machine,
+
+    /// <summary>The harness, the client, the description or the options.</summary>
+    [JsonStringEnumMemberName("test")]
+    Test,
+}
+
+/// <summary>
+/// Says whose each cause is. Whatever repeats, discards or accuses a run asks here, with all causes of that run.
+/// </summary>
+public static class BlameTable
+{
+    /// <summary>Something other than the store has taken a node away.</summary>
+    private static readonly CauseKind[] LostNode =
+        [CauseKind.PortTaken, CauseKind.NodeKilled, CauseKind.HarnessInterfered];
+
+    private static readonly CauseKind[] LostClient = [CauseKind.ClientFailed, CauseKind.GeneratorFailed];
+
+    /// <summary>After any of these, a correct store may give no answers.</summary>
+    private static readonly CauseKind[] Outage = [.. LostNode, .. LostClient, CauseKind.Interrupted];
+
+    private static readonly Dictionary<CauseKind, Row> Rows = new()
+    {
+        [CauseKind.CorruptRead] = new(Blame.Store),
+        [CauseKind.PromiseBroken] = new(Blame.Store),
+
+        // Ctrl-C may reach the nodes too.
+        [CauseKind.Crashed] = new(Blame.Store) { ExplainedBy = [CauseKind.Interrupted] },
+        [CauseKind.RefusedToStart] = new(Blame.Store) { ExplainedBy = [CauseKind.Interrupted] },
+        [CauseKind.NodeEnded] = new(Blame.Store) { ExplainedBy = [CauseKind.Interrupted] },
+        [CauseKind.OutOfMemory] = new(Blame.Store),
+        [CauseKind.ClusterDidNotStart] = new(Blame.Store) { ExplainedBy = Outage },
+        [CauseKind.RecordsNotLoaded] = new(Blame.Store) { ExplainedBy = Outage },
+        [CauseKind.UpgradeUnfinished] = new(Blame.Store) { ExplainedBy = Outage },
+        [CauseKind.KeysUnanswered] = new(Blame.Store) { ExplainedBy = Outage },
+        [CauseKind.NeverSucceeded] = new(Blame.Store) { ExplainedBy = Outage },
+
+        // A late generator sends in bursts, which any store may be too slow for.
+        [CauseKind.LoadShed] = new(Blame.Store) { ExplainedBy = [.. Outage, CauseKind.LoadLate] },
+        [CauseKind.AllowedAnomaly] = new(Blame.Store),
+        [CauseKind.ThresholdMissed] = new(Blame.Store),
+        [CauseKind.AllowedStop] = new(Blame.Store),
+        [CauseKind.AllowedDataLoss] = new(Blame.Store),
+        [CauseKind.AllowedOutage] = new(Blame.Store),
+
+        [CauseKind.PortTaken] = new(Blame.Machine, IsTransient: true),
+        [CauseKind.NodeKilled] = new(Blame.Machine, IsTransient: true),
+        [CauseKind.LoadLate] = new(Blame.Machine, IsTransient: true) { ExplainedBy = LostClient },
+        [CauseKind.FilesIncomplete] = new(Blame.Machine),
+        [CauseKind.EndedEarly] = new(Blame.Machine),
+
+        [CauseKind.Interrupted] = new(Blame.Test),
+        [CauseKind.RecordsNotReadBack] = new(Blame.Test) { ExplainedBy = Outage },
+        [CauseKind.HarnessInterfered] = new(Blame.Test),
+        [CauseKind.ClientFailed] = new(Blame.Test) { ExplainedBy = LostNode },
+        [CauseKind.GeneratorFailed] = new(Blame.Test) { ExplainedBy = LostNode },
+        [CauseKind.FaultHadNoEffect] = new(Blame.Test, IsTransient: true),
+        [CauseKind.FaultNotAsPlanned] = new(Blame.Test, IsTransient: true),
+        [CauseKind.CheckUndecided] = new(Blame.Test, IsTransient: true),
+        [CauseKind.CheckersDisagree] = new(Blame.Test),
+        [CauseKind.NotRecorded] = new(Blame.Test),
+        [CauseKind.PromiseNotJudged] = new(Blame.Test),
+        [CauseKind.PartlyJudged] = new(Blame.Test),
+    };
+
+    public static Blame Of(CauseKind kind) => Rows[kind].Blame;
+
+    /// <summary>The causes that no other cause of the run explains.</summary>
+    public static IEnumerable<Cause> RootCauses(this Summary run)
+    {
+        var kinds = run.Causes.Select(cause => cause.Kind).ToHashSet();
+        return run.Causes.Where(cause => !kinds.Overlaps(Rows[cause.Kind].ExplainedBy));
+    }
+
+    /// <summary>The root causes of which each alone would keep the run's measurements from counting.</summary>
+    public static IEnumerable<Cause> Failures(this Summary run) =>
+        run.RootCauses().Where(cause => !VerdictTable.VerdictOf(cause).Counts());
+
+    public static bool HasStoreFailed(this Summary run) => run.Failures().Any(cause => cause.Blame == Blame.Store);
+
+    /// <summary>Another try may count, and would hide no failure of the store.</summary>
+    public static bool HasFailedByChance(this Summary run)
+    {
+        var deciding = VerdictTable.Deciding(run.Failures());
+        return deciding.Count > 0 && deciding.All(cause => Rows[cause.Kind].IsTransient) && !run.HasStoreFailed();
+    }
+
+    /// <param name="IsTransient">The cause comes and goes between equal runs, whatever the store does.</param>
+    private sealed record Row(Blame Blame, bool IsTransient = false)
+    {
+        /// <summary>Beside one of these, the cause is only a consequence.</summary>
+        public IReadOnlyList<CauseKind> ExplainedBy { get; init; } = [];
+    }
+}
