@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Docker.DotNet.Models;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Docker.Resources;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
 using static System.FormattableString;
 
@@ -114,12 +115,12 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     /// <summary>Lowers the memory limit until the kernel's OOM killer ends the node.</summary>
     private async Task<FaultEvidence> ExhaustMemoryAsync(ClusterNode node, CancellationToken cancel)
     {
-        var (killsBefore, lowest) = (OomKills(), long.MaxValue);
+        var (killsBefore, lowest) = (OomKiller.Kills(), long.MaxValue);
         var exit = await node.EndByAsync(LowerAsync, cancel).ConfigureAwait(false);
 
         // On control groups of version 1 the engine can miss why a process ended: its group is gone too soon.
         // The kernel counts all the same; where the engine runs on another machine, this one's tells nothing.
-        if (!exit.OutOfMemory && !(exit.Code == NodeEnd.Killed && OomKills() > killsBefore))
+        if (!exit.OutOfMemory && !(exit.Code == NodeEnd.Killed && OomKiller.Kills() > killsBefore))
         {
             throw new NodeControlException(
                 $"{node.Name} ended when its memory ran out, but not by the OOM killer: {exit}");
@@ -223,11 +224,6 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private Task UpdateAsync(ClusterNode node, ContainerUpdateParameters limits) =>
         Engine.CallAsync(c =>
             host.Engine.Client.Containers.UpdateContainerAsync(host.ContainerOf(node.Index), limits, c));
-
-    /// <summary>
-    /// How many processes this machine's kernel has killed for memory; null: it does not say.
-    /// </summary>
-    private static long? OomKills() => ControlGroup.Counter("/proc/vmstat", "oom_kill");
 
     private static RunningContainer Up(ClusterNode node) =>
         node is { State: NodeState.Up, Running: RunningContainer life }

@@ -323,7 +323,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             Bypasses = !HasSandboxes ? null : new BypassWatch(links.Places, () => Task.WhenAll(_sandboxes.Select(
                 sandbox => sandbox?.SocketsAsync() ?? Task.FromResult<IReadOnlyList<OpenSocket>>([])))),
         };
-        _ = proxy.ReportExitAsync("the link proxy", cluster);
+        _ = proxy.ReportExitAsync("the link proxy", cluster, isProxy: true);
         return ways[1..];
     }
 

@@ -145,13 +145,13 @@ internal sealed class RunningContainer : IRunningNode
     }
 
     /// <summary>For one that is no node, and should run until it is removed.</summary>
-    public async Task ReportExitAsync(string name, Cluster cluster)
+    public async Task ReportExitAsync(string name, Cluster cluster, bool isProxy = false)
     {
         var exit = await Exit.ConfigureAwait(false);
         if (!_isSignalled)
         {
-            cluster.ReportCrash(
-                $"{name} ended by itself with {exit}; its log ends with: {await LastLogLineAsync().ConfigureAwait(false)}");
+            var what = $"{name} ended by itself with {exit}; its log ends with: {await LastLogLineAsync().ConfigureAwait(false)}";
+            cluster.Report(new NodeFailure(-1, what) { IsOfInjection = isProxy });
         }
     }
 

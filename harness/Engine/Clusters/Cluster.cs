@@ -109,7 +109,6 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
 
-    /// <summary>More nodes have ended by themselves than the store can do without.</summary>
     public bool HasTooFewLeft => _nodes.Count(node => node.HasFailed)
         > Options.System.Tolerates(new ClusterLayout(Count, Options.DataElements, Options.Settings));
 
@@ -221,8 +220,11 @@ internal sealed class Cluster : ICluster
     public async Task<bool> AnswersAsync(int node) =>
         await InsistAsync(node, CancellationToken.None).ConfigureAwait(false) is not null;
 
-    /// <summary>Something that voids the run, in a sentence; of no node where none is named.</summary>
+    /// <summary>Voids the run for a failure of the store; of no node where none is named.</summary>
     public void ReportCrash(string what, int node = -1) => Report(new NodeFailure(node, what));
+
+    /// <summary>Voids the run because its faults cannot do what it says of them.</summary>
+    public void ReportFlaw(string what, int node = -1) => Report(new NodeFailure(node, what) { IsOfInjection = true });
 
     public void Report(NodeFailure failure)
     {

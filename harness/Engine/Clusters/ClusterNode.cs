@@ -38,6 +38,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private volatile IRunningNode? _killedWhileStarting;
     private volatile NodeState _state;
     private volatile bool _exitExpected;
+    private volatile bool _isSignalled;
+    private Task _watching = Task.CompletedTask;
     private bool _joins;
 
     // Counts beginnings and ends of actions: odd during one.
@@ -63,7 +65,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     /// <summary>Of its last start.</summary>
     public NodeRecipe Recipe { get; private set; } = new();
 
-    /// <summary>Its next exit is no crash.</summary>
+    /// <summary>A fault has taken what it needs, so it may end.</summary>
     public bool ExitExpected { get => _exitExpected; set => _exitExpected = value; }
 
     /// <summary>From its next start on; null: the cluster's.</summary>
@@ -114,7 +116,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     /// <summary>Does what makes the node end by itself, and waits until it has; that is no crash.</summary>
     public Task<NodeEnd> EndByAsync(Func<Task> cause, CancellationToken cancel) =>
-        ActAsync(() => EndAsync(Living("ended"), cause, cancel), cancel);
+        ActAsync(() => EndAsync(Living("ended"), cause, bySignal: false, cancel), cancel);
 
     public Task<FaultEvidence> PauseAsync(CancellationToken cancel) => ActAsync(
         async () =>
@@ -163,7 +165,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         if (site.Running is { } life)
         {
             (_life, _state) = (life, site.IsPaused ? NodeState.Paused : NodeState.Up);
-            _ = WatchAsync(life);
+            _watching = WatchAsync(life);
         }
     }
 
@@ -177,11 +179,15 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             .ConfigureAwait(false);
         lock (_lock)
         {
-            (_life, _state, _exitExpected, LastExit) = (life, NodeState.Starting, false, null);
+            _life = life;
+            _state = NodeState.Starting;
+            _exitExpected = false;
+            _isSignalled = false;
+            LastExit = null;
         }
 
         _joins |= !cluster.Site.KeepsData;
-        _ = WatchAsync(life);
+        _watching = WatchAsync(life);
         _ = cluster.Events.Raise(new ClusterEvent(EventKind.NodeStart, index));
     }
 
@@ -255,7 +261,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             && await cluster.Host.StillAnswersAsync(index, cancel).ConfigureAwait(false) && steps == _steps)
         {
             _isReportedAlive = true;
-            cluster.ReportCrash(
+            cluster.ReportFlaw(
                 $"{Name} is {(state == NodeState.Down ? "down" : "paused")}, but its port still answers: faults "
                 + "do not reach a server that a service manager, a container engine or another machine runs. "
                 + "Start the server itself, or exec it from your script",
@@ -268,7 +274,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     private async Task<FaultEvidence> KillNowAsync(CancellationToken cancel)
     {
         var life = Living("killed");
-        var exit = await EndAsync(life, () => life.SignalAsync(orderly: false, cancel), cancel)
+        var exit = await EndAsync(life, () => life.SignalAsync(orderly: false, cancel), bySignal: true, cancel)
             .ConfigureAwait(false);
         return new NodeKilled(exit, life.Where);
     }
@@ -283,7 +289,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
         var begun = Time.GetTimestamp();
         NodeEnd? orderly = null;
-        _ = await EndAsync(life, SignalAsync, cancel).ConfigureAwait(false);
+        _ = await EndAsync(life, SignalAsync, bySignal: true, cancel).ConfigureAwait(false);
         return new NodeStopped(
             orderly, orderly is null ? StopTimeout : Time.GetElapsedTime(begun), life.Where);
 
@@ -309,7 +315,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
 
     private async Task<FaultEvidence> RestartAsync(CancellationToken cancel)
     {
-        var (begun, former) = (Time.GetTimestamp(), _state == NodeState.Down ? _life : null);
+        var begun = Time.GetTimestamp();
         try
         {
             // A start that was given up half-way is taken up where it is.
@@ -323,9 +329,14 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         }
         catch (ClusterStartException e)
         {
-            if (_life != former && (LastExit?.IsOwn ?? (e.Stage == StartStage.Ready && _life!.Trouble is null)))
+            if (LastExit is not null)
             {
-                await ReportAsync(e.Message, _life!, LastExit, atStart: true).ConfigureAwait(false);
+                // The run must know of the exit before it goes on.
+                await _watching.ConfigureAwait(false);
+            }
+            else if (e.Stage == StartStage.Ready && _life!.Trouble is null)
+            {
+                await ReportAsync(e.Message, _life, exit: null, NodeActivity.Starting).ConfigureAwait(false);
             }
 
             throw new NodeControlException(e.Message);
@@ -334,20 +345,23 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         return new NodeStarted(Time.GetElapsedTime(begun), _life!.Where);
     }
 
-    private async Task<NodeEnd> EndAsync(IRunningNode life, Func<Task> cause, CancellationToken cancel)
+    private async Task<NodeEnd> EndAsync(IRunningNode life, Func<Task> cause, bool bySignal, CancellationToken cancel)
     {
-        _exitExpected = true;
+        var watching = _watching;
+        _isSignalled = bySignal;
+        _exitExpected |= !bySignal;
         try
         {
             await cause().ConfigureAwait(false);
             var exit = await ExitWithinAsync(life, ExitTimeout, cancel).ConfigureAwait(false)
                 ?? throw new NodeControlException(
                     FormattableString.Invariant($"{Name} was still there after {ExitTimeout.TotalSeconds} s"));
-            _ = MarkDown(life, exit);
+            await watching.ConfigureAwait(false);
             return exit;
         }
         catch (NodeControlException)
         {
+            _isSignalled = false;
             _exitExpected = false;
             throw;
         }
@@ -357,34 +371,47 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         Time.WithinAsync<NodeEnd?>(
             timeout, async token => await life.WaitForExitAsync(token).ConfigureAwait(false), cancel);
 
+    /// <summary>Every exit passes here, whatever the node was doing.</summary>
     private async Task WatchAsync(IRunningNode life)
     {
         var exit = await life.Exit.ConfigureAwait(false);
-        if (!MarkDown(life, exit))
+        exit = exit with { IsPortTaken = exit.Code == NodeEnd.PortInUse && cluster.Options.System.UsesBundledNode };
+        var activity = MarkDown(exit);
+        var isAsAsked = activity is NodeActivity.Stopping or NodeActivity.Deprived && (exit.Code == 0 || !exit.IsOwn);
+        if (isAsAsked || cluster.Closing.IsCancellationRequested)
         {
             return;
         }
 
         var what = $"{Name} {exit.Cause ?? $"ended by itself with {exit}"}";
-        if (exit.IsLost)
+        if (!exit.IsLost)
+        {
+            var lastLine = await life.LastLogLineAsync().ConfigureAwait(false);
+            await ReportAsync($"{what}; its log ends with: {lastLine}", life, exit, activity).ConfigureAwait(false);
+        }
+        else if (activity == NodeActivity.Serving)
         {
             Returning = ReturnAsync(what, cluster.Closing);
-            return;
         }
-
-        await ReportAsync(
-            $"{what}; its log ends with: {await life.LastLogLineAsync().ConfigureAwait(false)}", life, exit,
-            atStart: false).ConfigureAwait(false);
     }
 
-    private async Task ReportAsync(string what, IRunningNode life, NodeEnd? exit, bool atStart)
+    private async Task ReportAsync(string what, IRunningNode life, NodeEnd? exit, NodeActivity activity)
     {
-        HasFailed = true;
+        // The end of its fault starts a node again that was meant to go down.
+        HasFailed |= activity is NodeActivity.Serving or NodeActivity.Starting;
         var log = cluster.Options.System.Redact(await life.LogTailAsync().ConfigureAwait(false));
-        cluster.Report(new NodeFailure(index, what)
+        var lastLines = LogTail.LastLinesOf(log);
+        var isPanic = exit is { MayBePanic: true } && LogTail.ShowsCrash(lastLines);
+        var isCrash = isPanic || exit?.CrashSignal is not null;
+
+        // An orderly exit for want of a disk or of memory is the evidence of that fault.
+        if (isCrash || activity != NodeActivity.Deprived)
         {
-            Exit = exit, AtStart = atStart, LastLines = LogTail.LastLinesOf(log),
-        });
+            cluster.Report(new NodeFailure(index, what)
+            {
+                Exit = exit, During = activity, IsCrash = isCrash, LastLines = lastLines,
+            });
+        }
     }
 
     private async Task ReturnAsync(string what, CancellationToken closing)
@@ -406,19 +433,23 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         }
     }
 
-    /// <summary>True when it served and nobody expected this exit.</summary>
-    private bool MarkDown(IRunningNode life, NodeEnd exit)
+    /// <summary>Returns what the node was doing until then.</summary>
+    private NodeActivity MarkDown(NodeEnd exit)
     {
         lock (_lock)
         {
-            if (_life != life || _state == NodeState.Down)
+            var activity = _state switch
             {
-                return false;
-            }
+                _ when _exitExpected => NodeActivity.Deprived,
 
-            var isSurprise = IsRunning && !_exitExpected && !cluster.Closing.IsCancellationRequested;
-            (LastExit, _state) = (exit, NodeState.Down);
-            return isSurprise;
+                // A start that has crashed just before a kill is still a failed start.
+                NodeState.Starting when !_isSignalled || exit.CrashSignal is not null => NodeActivity.Starting,
+                _ when _isSignalled => NodeActivity.Stopping,
+                _ => NodeActivity.Serving,
+            };
+            LastExit = exit;
+            _state = NodeState.Down;
+            return activity;
         }
     }
 

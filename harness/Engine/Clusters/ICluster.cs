@@ -37,6 +37,9 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <summary>Why its faults were not what the run says of them, which makes the run void; one line each.</summary>
     IReadOnlyList<string> Flaws => [];
 
+    /// <summary>More nodes have ended by themselves, and not served since, than the store can do without.</summary>
+    bool HasTooFewLeft => false;
+
     /// <summary>
     /// The build of the nodes where the cluster knows better than the options; null otherwise.
     /// </summary>

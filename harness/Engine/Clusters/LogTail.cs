@@ -69,10 +69,13 @@ internal static partial class LogTail
         return [.. lines.Skip(report >= 0 ? Math.Min(report, last) : last).Take(LinesOfFailure).Select(Shortened)];
     }
 
+    /// <summary>Go and Rust end a panic with a plain exit code, so only the log shows it.</summary>
+    public static bool ShowsCrash(IEnumerable<string> lines) => lines.Any(CrashReport().IsMatch);
+
     private static string Shortened(string line) => line.Length > MaxLine ? line[..MaxLine] + "..." : line;
 
-    // Of Go, .NET and Redis.
-    [GeneratedRegex("^panic: |^fatal error: |^Unhandled exception|BUG REPORT START")]
+    // Of Go, Rust, .NET and Redis.
+    [GeneratedRegex("^panic: |^fatal error: |^thread .* panicked at |^Unhandled exception|BUG REPORT START")]
     private static partial Regex CrashReport();
 
     [GeneratedRegex(@"error|fatal|panic|exception|invalid|unknown|unrecognized|denied|in use|bad |no such", RegexOptions.IgnoreCase)]

@@ -17,6 +17,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     private readonly ProcessTree? _tree;
     private readonly string _logFile;
     private readonly bool _isAdopted;
+    private readonly long? _oomKillsBefore = OomKiller.Kills();
     private volatile bool _isEnding;
     private volatile int _daemon;
 
@@ -231,7 +232,9 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
             await Task.Delay(ExitPoll).ConfigureAwait(false);
         }
 
-        Ended = new NodeEnd(code);
+        // The kernel tells only how many it has killed, not which.
+        var isOutOfMemory = code == NodeEnd.Killed && !_isEnding && OomKiller.Kills() > _oomKillsBefore;
+        Ended = new NodeEnd(code) { OutOfMemory = isOutOfMemory };
         Looked();
         return Ended;
     }

@@ -296,7 +296,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 {
                     Bypasses = IsBuiltIn ? null : new BypassWatch(plan.Places, () => Task.FromResult(Sockets())),
                 };
-                _ = ReportExitAsync(proxy);
+                _ = ReportExitAsync(proxy, isProxy: true);
                 return;
             }
         }
@@ -353,10 +353,11 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         return process;
     }
 
-    private async Task ReportExitAsync(NodeProcess process)
+    private async Task ReportExitAsync(NodeProcess process, bool isProxy = false)
     {
         _ = await process.Exit.ConfigureAwait(false);
-        _cluster!.ReportCrash($"{process.Name} ended by itself with {process.LastWords}");
+        var what = $"{process.Name} ended by itself with {process.LastWords}";
+        _cluster!.Report(new NodeFailure(-1, what) { IsOfInjection = isProxy });
     }
 
     private void TellReaper()

@@ -102,7 +102,7 @@ internal sealed class PowerFailure(Cluster cluster)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InsufficientMemoryException)
         {
             var failure = NotJudged(node, $"has data that could not be put back: {e.Message}");
-            cluster.ReportCrash(failure.Message);
+            cluster.ReportFlaw(failure.Message);
             throw failure;
         }
     }

@@ -22,8 +22,8 @@ internal sealed class NodeCrashes(int tolerance)
         _all.Enqueue(failure);
 
         // A node that refuses to start is tried again, and counts once.
-        if (_all.Count(each => !each.AtStart) + _all.Where(each => each.AtStart).DistinctBy(each => each.Node).Count()
-            > tolerance)
+        var refusing = _all.Where(each => each.AtStart).DistinctBy(each => each.Node).Count();
+        if (refusing + _all.Count(each => each.During == NodeActivity.Serving) > tolerance)
         {
             _tooMany.Cancel();
         }

@@ -1,7 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
-using Testbed.Operations;
 using Testbed.Results;
 using static System.FormattableString;
 
@@ -19,36 +18,28 @@ internal static class Reactions
         var faults = found.Faults.Where(fault => fault.TookEffect).OrderBy(fault => fault.AppliedNanos).ToList();
         var stops = new List<Reaction>();
         var stoppedAfter = long.MaxValue;
-
-        // One that started at a later try was not kept from it by its files.
-        foreach (var failure in failures.Where(each => !each.AtStart).Concat(
-            failures.Where(each => each.AtStart && faults.Exists(fault => IsGone(fault, each.Node)))
-                .Reverse().DistinctBy(each => each.Node).OrderBy(each => each.Node)))
+        foreach (var failure in NodeStops.Distinct(failures, faults))
         {
-            var before = faults.FindAll(fault => fault.AppliedNanos <= failure.AtNanos);
-            if (!failure.IsStoresOwn || before.Count == 0)
+            if (failure is { During: NodeActivity.Stopping, IsCrash: false })
+            {
+                // Correct servers answer SIGTERM with all sorts of exit codes.
+                var note = $"{LinkPlan.NodeName(failure.Node)} ended with {failure.Exit} when it was stopped; see its log";
+                found = found with { Notes = [.. found.Notes.Union([note])] };
+            }
+            else if (NodeStops.FaultBehind(failure, faults, options) is { } fault)
+            {
+                stoppedAfter = Math.Min(stoppedAfter, fault.RequestedNanos);
+                stops.Add(NodeStops.ReactionOf(failure, fault, faults, options));
+            }
+            else
             {
                 found = found with { Causes = [.. found.Causes, CauseOf(failure)] };
-                continue;
             }
-
-            var own = before.FindAll(fault => fault.Node == failure.Node);
-            var cause = own.FindLast(fault => HarmOf(fault, options) == DataHarm.Damages)
-                ?? (failure.AtStart ? own : before)[^1];
-            var harm = cause.Node == failure.Node ? HarmOf(cause, options) : DataHarm.None;
-            stoppedAfter = Math.Min(stoppedAfter, cause.RequestedNanos);
-            stops.Add(new Reaction(
-                failure.AtStart ? ReactionKind.RefusedToStart : ReactionKind.Crashed, Names([failure.Node]),
-                cause.Fault.Kind.Name, failure.Exit?.ToString() ?? "it runs, but is not ready")
-            {
-                IsUnfair = failure.AtStart ? MustStart(failure, own, harm, options) : harm != DataHarm.Damages,
-                LastLines = failure.LastLines,
-            });
         }
 
         return found with
         {
-            Reactions = [.. stops.Concat(OfData(options, found, faults)).OrderByDescending(each => each.Kind)],
+            Reactions = [.. stops.Concat(OfData(options, found, faults, stops)).OrderByDescending(each => each.Kind)],
 
             // Later faults may have found their node gone, or the cluster too small to lose another.
             Faults = [.. found.Faults.Select(record => record.RequestedNanos > stoppedAfter
@@ -57,40 +48,11 @@ internal static class Reactions
         };
     }
 
-    /// <summary>
-    /// A store with a log must start from whatever a power failure or a kill leaves of it. After a kill only its own
-    /// exit counts, since a node that runs may just be waiting for others.
-    /// </summary>
-    private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, RunOptions options)
-    {
-        if (harm != DataHarm.None)
-        {
-            return harm == DataHarm.DropsUnsynced;
-        }
+    private static Cause CauseOf(NodeFailure failure) =>
+        new(failure.Kind, failure.What) { Node = failure.Node < 0 ? null : LinkPlan.NodeName(failure.Node) };
 
-        var hasItsData = options.Level > Durability.Memory
-            && !own.Exists(each => each.Fault.Kind is { Empties: true } or { RunsOut: true });
-        return hasItsData && failure.Exit is { IsOwn: true };
-    }
-
-    /// <summary>A store that was told not to sync can be left with files that make no sense.</summary>
-    private static DataHarm HarmOf(FaultRecord record, RunOptions options) =>
-        options.Level < record.Fault.Kind.SurvivedAt ? DataHarm.Damages : record.Fault.Kind.Harm;
-
-    private static Cause CauseOf(NodeFailure failure)
-    {
-        var kind = failure.Exit switch
-        {
-            { Code: NodeEnd.PortInUse } => CauseKind.PortTaken,
-            { IsOwn: false } => CauseKind.NodeKilled,
-            _ => CauseKind.NodeEnded,
-        };
-        return new Cause(kind, failure.What) { Node = failure.Node < 0 ? null : LinkPlan.NodeName(failure.Node) };
-    }
-
-    private static bool IsGone(FaultRecord fault, int node) => fault.Node == node && fault.State != FaultState.Healed;
-
-    private static List<Reaction> OfData(RunOptions options, RunFindings found, List<FaultRecord> faults)
+    private static List<Reaction> OfData(
+        RunOptions options, RunFindings found, List<FaultRecord> faults, List<Reaction> stops)
     {
         var harmful = faults.FindAll(fault => fault.Fault.Kind.Harm != DataHarm.None);
         if (harmful.Count == 0 || found is not { Check: { } check, WrongBeforeLoss: false })
@@ -128,6 +90,7 @@ internal static class Reactions
         }
 
         var back = damaged.FindAll(found.CaughtUp.ElementAtOrDefault);
+        back.RemoveAll(node => stops.Exists(stop => stop.IsUnfair && stop.Nodes.Contains(LinkPlan.NodeName(node))));
         return reactions.Count > 0 || back.Count == 0 || found.FinalRead is not { Unfinished: 0 } ? reactions
             : [new(ReactionKind.Healed, Names(back), kinds, "caught up, and no answer showed a loss")];
     }

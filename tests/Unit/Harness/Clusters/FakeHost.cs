@@ -20,6 +20,10 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
 
     public bool IgnoresSigterm { get; set; }
 
+    public int CodeAtSigterm { get; set; }
+
+    public string LastLogLine { get; set; } = "its last line";
+
     public bool KeepsData { get; init; } = true;
 
     /// <summary>So many of the next launches fail.</summary>
@@ -141,7 +145,7 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
         {
             if (!orderly || !host.IgnoresSigterm)
             {
-                End(new NodeEnd(orderly ? 0 : NodeEnd.Killed));
+                End(new NodeEnd(orderly ? host.CodeAtSigterm : NodeEnd.Killed));
             }
 
             return Task.CompletedTask;
@@ -161,6 +165,6 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
 
         public NodeUse Sample() => new(CpuSeconds: Age.TotalSeconds / 10, RssBytes: 10_000_000);
 
-        public Task<string> LastLogLineAsync() => Task.FromResult("its last line");
+        public Task<string> LastLogLineAsync() => Task.FromResult(host.LastLogLine);
     }
 }

@@ -10,7 +10,7 @@ namespace Testbed.Tests.Unit.Runs;
 public sealed class ReactionTests
 {
     private static readonly NodeFailure Refusal =
-        new(1, "n1 did not start") { AtStart = true, Exit = new NodeEnd(1), AtNanos = 9 };
+        new(1, "n1 did not start") { During = NodeActivity.Starting, Exit = new NodeEnd(1), AtNanos = 9 };
 
     [Theory]
     [InlineData("power-off", true)]
@@ -40,10 +40,27 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public void A_node_that_starts_at_the_second_try_has_not_refused()
+    public void A_node_that_is_slow_to_start_and_serves_in_the_end_has_not_refused()
     {
-        var found = Reactions.Add(new TestRun(), After("power-off", FaultState.Healed), [Refusal]);
+        var found = Reactions.Add(new TestRun(), After("power-off", FaultState.Healed), [Refusal with { Exit = null }]);
         Assert.Equal((0, 0), (found.Reactions.Count, found.Causes.Count));
+    }
+
+    [Theory]
+    [InlineData(NodeEnd.Killed, false, null, CauseKind.NodeKilled)]
+    [InlineData(NodeEnd.Killed, true, null, CauseKind.OutOfMemory)]
+    [InlineData(1, false, "a call was interrupted", CauseKind.HarnessInterfered)]
+    [InlineData(null, false, null, CauseKind.NodeEnded)]
+    public void An_exit_that_is_no_crash_of_the_store_has_a_cause_of_its_own(
+        int? code, bool isOutOfMemory, string? interference, CauseKind cause)
+    {
+        var exit = new NodeEnd(code) { OutOfMemory = isOutOfMemory, Interference = interference };
+        var failure = Refusal with { During = NodeActivity.Serving, Exit = exit };
+
+        var found = Reactions.Add(new TestRun(), After("kill", FaultState.Healed), [failure]);
+
+        Assert.Equal(cause, Assert.Single(found.Causes).Kind);
+        Assert.Empty(found.Reactions);
     }
 
     private static RunFindings After(string kinds, FaultState state) => new()

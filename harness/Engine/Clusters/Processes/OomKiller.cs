@@ -1,0 +1,22 @@
+using System.Globalization;
+
+namespace Testbed.Harness.Clusters.Processes;
+
+internal static class OomKiller
+{
+    private const string Counter = "oom_kill ";
+
+    /// <summary>How many processes this machine's kernel has killed for memory; null: it does not say.</summary>
+    public static long? Kills()
+    {
+        try
+        {
+            var line = File.ReadLines("/proc/vmstat").FirstOrDefault(each => each.StartsWith(Counter, StringComparison.Ordinal));
+            return line is null ? null : long.Parse(line.AsSpan(Counter.Length), CultureInfo.InvariantCulture);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+}

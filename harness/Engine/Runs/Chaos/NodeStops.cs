@@ -1,0 +1,112 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Harness.Runs.Chaos;
+
+/// <summary>
+/// Judges nodes that crashed or refused to start, given the faults that took effect, in their order. Pure.
+/// </summary>
+internal static class NodeStops
+{
+    /// <summary>
+    /// The failed starts after one fault count once: a crash if there was one, or else the last exit. A start that was
+    /// merely slow, and served in the end, is no failure.
+    /// </summary>
+    public static IEnumerable<NodeFailure> Distinct(IReadOnlyList<NodeFailure> failures, List<FaultRecord> faults)
+    {
+        var starts = failures
+            .Where(each => each.AtStart && (each.Exit is not null || StaysDown(each.Node, faults)))
+            .GroupBy(each => (each.Node, each.IsStoresOwn, OwnFaults(each, faults).Count))
+            .Select(tries => tries.OrderBy(each => each.IsCrash).ThenBy(each => each.Exit is not null).Last());
+        return failures.Where(each => !each.AtStart).Concat(starts.OrderBy(each => each.Node));
+    }
+
+    /// <summary>The fault that a failure is the store's reaction to; null: it is no such reaction.</summary>
+    public static FaultRecord? FaultBehind(NodeFailure failure, List<FaultRecord> faults, RunOptions options)
+    {
+        if (!failure.IsStoresOwn)
+        {
+            return null;
+        }
+
+        var own = OwnFaults(failure, faults);
+        if (own.FindLast(fault => HarmOf(fault, options) == DataHarm.Damages) is { } damage)
+        {
+            return damage;
+        }
+
+        return failure.During == NodeActivity.Serving
+            ? faults.FindLast(fault => CameBefore(fault, failure))
+            : own.LastOrDefault();
+    }
+
+    public static Reaction ReactionOf(
+        NodeFailure failure, FaultRecord fault, List<FaultRecord> faults, RunOptions options)
+    {
+        var harm = fault.Node == failure.Node ? HarmOf(fault, options) : DataHarm.None;
+        var detail = failure.Exit?.ToString() ?? "it runs, but is not ready";
+        var stop = new Reaction(ReactionKind.Crashed, [LinkPlan.NodeName(failure.Node)], fault.Fault.Kind.Name, detail)
+        {
+            LastLines = failure.LastLines,
+        };
+        if (!failure.AtStart)
+        {
+            return stop with { IsUnfair = harm != DataHarm.Damages && failure.During != NodeActivity.Deprived };
+        }
+
+        var own = OwnFaults(failure, faults);
+        var startedLater = !StaysDown(failure.Node, faults);
+        stop = stop with { Kind = ReactionKind.RefusedToStart };
+        if (startedLater && !failure.IsCrash && WasAnotherInForce(failure, own[^1], faults))
+        {
+            return stop with { NeededOthers = true, Detail = detail + " during another fault; a later start worked" };
+        }
+
+        return stop with
+        {
+            IsUnfair = MustStart(failure, own, harm, options),
+            Detail = startedLater ? detail + "; a later start worked" : detail,
+        };
+    }
+
+    /// <summary>
+    /// A store with a log must start from whatever a power failure or a kill leaves of it. After a kill only its own
+    /// exit counts, since a node that runs may just be waiting for others.
+    /// </summary>
+    private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, RunOptions options)
+    {
+        if (harm != DataHarm.None)
+        {
+            return harm == DataHarm.DropsUnsynced;
+        }
+
+        var hasItsData = options.Level > Durability.Memory
+            && !own.Exists(each => each.Fault.Kind is { Empties: true } or { RunsOut: true });
+        return hasItsData && failure.Exit is { IsOwn: true };
+    }
+
+    /// <summary>Some stores exit if they cannot reach the node that they join, and expect to be restarted.</summary>
+    private static bool WasAnotherInForce(NodeFailure failure, FaultRecord healing, List<FaultRecord> faults)
+    {
+        var startNanos = healing.HealRequestedNanos ?? failure.AtNanos;
+        return faults.Exists(other => other.Node != failure.Node && CameBefore(other, failure)
+            && (other.HealedNanos ?? long.MaxValue) >= startNanos);
+    }
+
+    /// <summary>A store that was told not to sync can be left with files that make no sense.</summary>
+    private static DataHarm HarmOf(FaultRecord record, RunOptions options) =>
+        options.Level < record.Fault.Kind.SurvivedAt ? DataHarm.Damages : record.Fault.Kind.Harm;
+
+    private static List<FaultRecord> OwnFaults(NodeFailure failure, List<FaultRecord> faults) =>
+        faults.FindAll(fault => fault.Node == failure.Node && CameBefore(fault, failure));
+
+    /// <summary>A resource counts as gone only once that was seen, which may be after the node has ended.</summary>
+    private static bool CameBefore(FaultRecord fault, NodeFailure failure) =>
+        (fault.Fault.Kind.RunsOut ? fault.RequestedNanos : fault.AppliedNanos) <= failure.AtNanos;
+
+    private static bool StaysDown(int node, List<FaultRecord> faults) =>
+        faults.Exists(fault => fault.Node == node && fault.State != FaultState.Healed);
+}
