@@ -67,8 +67,15 @@ public sealed record Violation(
     public string KindText => Describe(Kind);
 
     /// <summary>The answer is not merely old: nobody had written it.</summary>
-    public bool IsWrongData => Kind is ViolationKind.Phantom or ViolationKind.FutureRead or ViolationKind.WrongKey
-        or ViolationKind.FailedWriteVisible or ViolationKind.CorruptRead;
+    public bool IsWrongData => Kind switch
+    {
+        ViolationKind.Phantom or ViolationKind.FutureRead or ViolationKind.WrongKey => true,
+        ViolationKind.CorruptRead => true,
+
+        // A key that is absent beside a failed delete may simply have been lost.
+        ViolationKind.FailedWriteVisible => Offending is not { Kind: HistoryKind.Read, Value: 0 },
+        _ => false,
+    };
 
     public static Violation OfCorrupt(in HistoryOperation read, HistoryTexts? texts) =>
         new Explain(texts).Corrupt(read);

@@ -123,6 +123,13 @@ public sealed class ViolationTests
             Only(Write(1, 0, 1, Outcome.Failed), Read(1, 2, 3)).Kind);
 
     [Fact]
+    public void A_key_that_is_absent_beside_a_failed_delete_is_no_value_that_nobody_wrote()
+    {
+        Assert.False(Only(Write(1, 0, 1), Delete(2, 3, Outcome.Failed), Read(0, 4, 5)).IsWrongData);
+        Assert.True(Only(Write(1, 0, 1, Outcome.Failed), Read(1, 2, 3)).IsWrongData);
+    }
+
+    [Fact]
     public void A_failed_delete_that_took_effect_is_a_violation_of_its_own() =>
         Assert.Equal(ViolationKind.FailedWriteVisible,
             Only(Write(1, 0, 1), Delete(2, 3, Outcome.Failed), Read(0, 4, 5)).Kind);
