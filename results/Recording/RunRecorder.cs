@@ -34,6 +34,10 @@ public sealed class RunRecorder : IDisposable
     private readonly DowntimeMeter _downtime = new();
     private readonly OperationTimes _times = new();
     private readonly Dictionary<string, long> _reasons = [];
+
+    // By type of operation.
+    private readonly long[] _successes = new long[Enum.GetValues<OperationType>().Length];
+    private readonly long[] _failures = new long[Enum.GetValues<OperationType>().Length];
     private readonly ManualResetEventSlim _stop = new(false);
     private readonly DiskGuard _disk = new();
     private Thread? _thread;
@@ -80,6 +84,17 @@ public sealed class RunRecorder : IDisposable
         {
             Drain(_nowNanos());
             return _live.Ok;
+        }
+    }
+
+    /// <summary>The kinds of operation that have failed so often, and never succeeded.</summary>
+    public IReadOnlyList<OperationType> AlwaysFailing(int minFailures)
+    {
+        lock (_gate)
+        {
+            Drain(_nowNanos());
+            var types = Enum.GetValues<OperationType>();
+            return Array.FindAll(types, type => _successes[(int)type] == 0 && _failures[(int)type] >= minFailures);
         }
     }
 
@@ -202,6 +217,8 @@ public sealed class RunRecorder : IDisposable
             var shed = operation.Outcome == Outcome.Shed;
             var latency = shed ? 0 : Clamp(operation.EndNanos - operation.IntendedNanos);
             var service = shed ? 0 : Clamp(operation.EndNanos - operation.StartNanos);
+            var counts = operation.Outcome.IsAnswer() ? _successes : _failures;
+            counts[(int)operation.Type]++;
             _pauses.Add(operation.IntendedNanos, operation.StartNanos);
             _meter.Add(operation.Type, operation.Outcome, latency);
             _downtime.Add(operation.Type, operation.Outcome, operation.IntendedNanos, latency);

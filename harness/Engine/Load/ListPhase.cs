@@ -41,7 +41,7 @@ internal abstract class ListPhase(
         {
             Next(slot);
         }
-        else if (slot.Attempts < attempts && !IsStopping)
+        else if (HasAttemptsLeft(slot) && !IsStopping)
         {
             Rest(slot);
         }
@@ -53,6 +53,8 @@ internal abstract class ListPhase(
     }
 
     protected abstract bool IsAnswer(Outcome outcome);
+
+    protected bool HasAttemptsLeft(LoadSlot slot) => slot.Attempts < attempts;
 
     private void Next(LoadSlot slot)
     {

@@ -25,6 +25,7 @@ internal sealed class LoadGenerator
     private readonly int _maxInFlight;
     private readonly int _clients;
     private readonly int _loadConcurrency;
+    private readonly List<LoadedRecord> _firstRecords = [];
 
     /// <summary>A generator; it uses the client and sink but owns neither.</summary>
     public LoadGenerator(
@@ -65,9 +66,16 @@ internal sealed class LoadGenerator
 
     private bool IsOpenLoop => _options.RatePerSecond is not null;
 
-    /// <summary>
-    /// Inserts all records of the load phase; those that never succeeded are counted as unfinished.
-    /// </summary>
+    private IEnumerable<WorkloadOperation> Inserts => OperationStream.Inserts(_spec, _options.Seed);
+
+    /// <summary>What <see cref="LoadFirstRecordsAsync"/> has loaded.</summary>
+    public IReadOnlyList<LoadedRecord> FirstRecords => _firstRecords;
+
+    /// <summary>Inserts a few records ahead of the others, and keeps copies of them.</summary>
+    public Task<LoadReport> LoadFirstRecordsAsync(int count, CancellationToken cancel) =>
+        RunPhaseAsync(() => CreateInsertPhase(Inserts.Take(count), _firstRecords), cancel);
+
+    /// <summary>Inserts all other records; those that never succeeded are counted as unfinished.</summary>
     public Task<LoadReport> LoadRecordsAsync(CancellationToken cancel) =>
         RunPhaseAsync(CreateInsertPhase, cancel);
 
@@ -113,10 +121,7 @@ internal sealed class LoadGenerator
         return report with { Unfinished = phase.Unanswered };
     }
 
-    internal LoadPhase CreateInsertPhase() => new InsertPhase(
-        _engine, OperationStream.Inserts(_spec, _options.Seed).GetEnumerator(), _loadConcurrency,
-        _spec.InsertRetrySeconds is { } seconds ? (long)(seconds * 1e6) : _options.RetryPauseMicros,
-        _spec.InsertRetryLimit + 1 ?? _options.InsertAttempts);
+    internal LoadPhase CreateInsertPhase() => CreateInsertPhase(Inserts.Skip(_firstRecords.Count), loaded: null);
 
     internal OpenLoopPhase CreateOpenPhase(
         long durationNanos, OperationBudget? budget = null, long? startNanos = null) => new(
@@ -129,6 +134,19 @@ internal sealed class LoadGenerator
 
     internal FinalReadPhase CreateFinalReadPhase(int? attempts = null) => new(
         _engine, _loadConcurrency, _options.RetryPauseMicros, attempts ?? _options.FinalReadAttempts);
+
+    private InsertPhase CreateInsertPhase(IEnumerable<WorkloadOperation> inserts, List<LoadedRecord>? loaded)
+    {
+        var concurrency = Math.Min(_loadConcurrency, _options.MaxInsertsAtOnce);
+        var pauseMicros = _spec.InsertRetrySeconds is { } seconds ? (long)(seconds * 1e6) : _options.RetryPauseMicros;
+        var attempts = _spec.InsertRetryLimit + 1 ?? _options.InsertAttempts;
+        var hasOwnRetries = _spec.InsertRetryLimit is not null || _spec.InsertRetrySeconds is not null;
+        return new InsertPhase(_engine, inserts.GetEnumerator(), concurrency, pauseMicros, attempts)
+        {
+            PatienceNanos = hasOwnRetries ? null : _options.InsertPatienceNanos,
+            Loaded = loaded,
+        };
+    }
 
     private async Task<LoadReport> RunPhaseAsync(Func<LoadPhase> create, CancellationToken cancel)
     {
@@ -164,6 +182,11 @@ internal sealed class LoadGenerator
                 {
                     _engine.Abandon();
                 }
+            }
+            else
+            {
+                // An operation that is tried again gets its whole time again.
+                giveUpNanos = null;
             }
 
             if (!isPaced)

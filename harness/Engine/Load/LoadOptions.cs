@@ -52,6 +52,12 @@ internal sealed record LoadOptions
     /// <summary>Attempts per record of the load phase; every one writes a value of its own.</summary>
     public int InsertAttempts { get; init; } = 20;
 
+    /// <summary>Loading ends once no record was loaded for so long; null: only the attempts count.</summary>
+    public long? InsertPatienceNanos { get; init; }
+
+    /// <summary>Lowers <see cref="LoadConcurrency"/> while records are loaded.</summary>
+    public int MaxInsertsAtOnce { get; init; } = int.MaxValue;
+
     public int FinalReadAttempts { get; init; } = 30;
 
     /// <summary>Pause before a failed load insert or final read is tried again.</summary>

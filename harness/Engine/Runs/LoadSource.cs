@@ -22,6 +22,8 @@ internal class LoadSource : IAsyncDisposable
     private const long MinLoadedAtOnce = 4;
     private const long MaxLoadedAtOnce = 64;
 
+    private const long InsertPatienceNanos = 20_000_000_000;
+
     private readonly RunClock _clock;
 
     private LoadSource(Connections client, LoadGenerator own, RunClock clock) =>
@@ -121,6 +123,9 @@ internal class LoadSource : IAsyncDisposable
         TimeoutMicros = options.TimeoutNanos / 1000,
         LoadConcurrency = (int)Math.Clamp(
             LoadedAtOnceBytes / workload.Spec.MaxValueBytes, MinLoadedAtOnce, MaxLoadedAtOnce),
+        MaxInsertsAtOnce = options.Clients,
+        InsertPatienceNanos = options.CompilePlan().Faults.Any(fault => fault.Phase == FaultPhase.Load)
+            ? null : InsertPatienceNanos,
         Seed = options.Seed,
     };
 

@@ -23,6 +23,9 @@ internal sealed record RunFindings
     /// <summary>True after Ctrl-C.</summary>
     public bool Interrupted { get; init; }
 
+    /// <summary>The load was ended early because the run could only be void.</summary>
+    public bool WasGivenUp { get; init; }
+
     /// <summary>When the measured time began; null when it never did.</summary>
     public long? MeasuredFromNanos { get; init; }
 

@@ -33,7 +33,7 @@ internal sealed class RunPhases(
     /// A cluster that is LOST refuses for good, and one with too many nodes that ended by themselves gives no answer:
     /// asking again and again would only take time.
     /// </summary>
-    private bool IsBroken => watch.CatchUp.IsLost || crashes.TooMany.IsCancellationRequested;
+    private bool IsBroken => watch.CatchUp.IsLost || cluster.HasTooFewLeft;
 
     public async Task RunAsync(CancellationToken cancel)
     {
@@ -46,6 +46,7 @@ internal sealed class RunPhases(
         try
         {
             if (await ConnectAsync(cancel).ConfigureAwait(false)
+                && await TryFirstRecordsAsync(cancel).ConfigureAwait(false)
                 && await LoadRecordsAsync(cancel).ConfigureAwait(false)
                 && await AwaitStartAsync(cancel).ConfigureAwait(false) is { } warmupFrom
                 && await MeasureAsync(warmupFrom, cancel).ConfigureAwait(false))
@@ -96,6 +97,38 @@ internal sealed class RunPhases(
         return false;
     }
 
+    /// <summary>Tries a description on a few records. False: the run ends here.</summary>
+    private async Task<bool> TryFirstRecordsAsync(CancellationToken cancel)
+    {
+        if (options.System.UsesBundledNode || load.Own.Spec.InsertCount == 0)
+        {
+            return true;
+        }
+
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany);
+        var report = await load.Own.LoadFirstRecordsAsync(FirstRecords.Count, end.Token).ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        if (end.IsCancellationRequested)
+        {
+            return false;
+        }
+
+        if (report.Ok < Math.Min(FirstRecords.Count, load.Own.Spec.InsertCount))
+        {
+            return VoidAfterLoading(report.Ok);
+        }
+
+        var first = new FirstRecords(options, load.Client, _clock);
+        if (await first.ReadBackAsync(load.Own.FirstRecords, cancel).ConfigureAwait(false) is not { } cause)
+        {
+            return true;
+        }
+
+        // A node or client that has ended is the better explanation, and reports itself.
+        var isExplained = end.IsCancellationRequested || load.Client.Fault is not null;
+        return Void(cause.Kind, isExplained && cause.Blame == Blame.Test ? null : cause.Detail);
+    }
+
     /// <summary>False: the run ends here.</summary>
     private async Task<bool> LoadRecordsAsync(CancellationToken cancel)
     {
@@ -116,13 +149,19 @@ internal sealed class RunPhases(
             return false;
         }
 
-        if (report.Unfinished > 0)
+        var loaded = load.Own.FirstRecords.Count + report.Ok;
+        return loaded == records || VoidAfterLoading(loaded);
+    }
+
+    private bool VoidAfterLoading(long loaded)
+    {
+        if (loaded > 0 && options.Clients > 1)
         {
-            return Void(
-                CauseKind.RecordsNotLoaded, Invariant($"{records - report.Ok} of {records} records could not be loaded"));
+            Note("records are loaded concurrently; if the store takes one writer at a time, give --clients 1");
         }
 
-        return true;
+        var records = load.Own.Spec.InsertCount;
+        return Void(CauseKind.RecordsNotLoaded, Invariant($"{records - loaded} of {records} records could not be loaded"));
     }
 
     /// <summary>When the warm-up begins; null: never.</summary>
@@ -132,7 +171,7 @@ internal sealed class RunPhases(
         return await load.AgreeAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Warm-up and measured time with their faults. False: <c>--fail-fast</c> ended it.</summary>
+    /// <summary>Warm-up and measured time with their faults. False: the run ends here.</summary>
     private async Task<bool> MeasureAsync(long warmupFrom, CancellationToken cancel)
     {
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
@@ -147,6 +186,7 @@ internal sealed class RunPhases(
             BeginMeasuringAsync(executor, faultsEnd.Token));
         var running = load.RunAsync(warmupFrom, MeasuredUntil - warmupFrom, _measuredFrom, end.Token);
         var room = new RoomWatch(options, load.Own, recording).WatchAsync(running, end);
+        var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         await EndMeasuringAsync(running).ConfigureAwait(false);
         LoadReport? report = null;
         try
@@ -169,11 +209,16 @@ internal sealed class RunPhases(
         if (await room.ConfigureAwait(false) is { } shortage)
         {
             var duration = DurationText.Format(options.DurationNanos);
-            Note($"WARNING: the load ended early, before --duration {duration}: {shortage}");
+            Found = Found.With(CauseKind.EndedEarly, $"the load ended before --duration {duration}: {shortage}");
             if (watch.Faults.IsOneMissing(executor.Records))
             {
                 Void(CauseKind.FaultHadNoEffect, "the load ended before every fault had come: " + shortage);
             }
+        }
+
+        if (await futility.ConfigureAwait(false) is { } causes)
+        {
+            Found = Found with { Causes = [.. Found.Causes, .. causes], WasGivenUp = true };
         }
 
         if (report.CountReached && watch.Faults.IsOneMissing(executor.Records))
@@ -195,7 +240,7 @@ internal sealed class RunPhases(
         healing.ThrowIfCancellationRequested();
         await executor.HealAllAsync(healing).ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
-        return !_violation.IsCancellationRequested;
+        return !_violation.IsCancellationRequested && !Found.WasGivenUp;
     }
 
     private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)

@@ -37,6 +37,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .. OfSuccess(options, found, metrics),
             .. OfFinalRead(options, found, metrics, loss),
         ]);
+        causes = [.. causes.Select(cause => WithStoresWords(cause, metrics))];
         var reason = VerdictText.Reason(causes, promises, store, metrics.Operations);
         return new RunVerdict(
             [.. causes.Select(cause => cause with { Detail = options.System.Redact(cause.Detail) })],
@@ -65,6 +66,19 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     public static FaultRecord? BeyondLevel(RunOptions options, RunFindings found) =>
         found.Faults.Where(record => record.TookEffect
             && options.Level < record.Fault.Kind.SurvivedAt).MinBy(record => record.AppliedNanos);
+
+    private static Cause WithStoresWords(Cause cause, RunMetrics metrics)
+    {
+        if (cause.Kind is not (CauseKind.RecordsNotLoaded or CauseKind.NeverSucceeded))
+        {
+            return cause;
+        }
+
+        return cause with { Detail = string.Join("; ", MostFrequentError(metrics).Prepend(cause.Detail)) };
+    }
+
+    private static IEnumerable<string> MostFrequentError(RunMetrics metrics) =>
+        metrics.Reasons.Take(1).Select(reason => "the most frequent error: " + reason.Key);
 
     /// <summary>Why wrong answers break no promise in this run; null: the promises count.</summary>
     private static string? Excuse(RunOptions options, RunFindings found)
@@ -131,7 +145,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     private static IEnumerable<Cause> OfSuccess(RunOptions options, RunFindings found, RunMetrics metrics)
     {
         var endedEarly = found.MeasuredFromNanos is null && (found.Interrupted || found.Causes.Count > 0);
-        if (endedEarly || SuccessRule.WhyNoProof(metrics.Operations) is not { } why)
+        if (endedEarly || found.WasGivenUp || SuccessRule.WhyNoProof(metrics.Operations) is not { } why)
         {
             return [];
         }
@@ -175,7 +189,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         string[] clauses =
         [
             $"{Units.Count(unanswered, "key")} gave no answer after all faults were healed", .. found.Losses,
-            .. metrics.Reasons.Take(1).Select(reason => "the most frequent error: " + reason.Key),
+            .. MostFrequentError(metrics),
         ];
         return [new Cause(CauseKind.KeysUnanswered, string.Join("; ", clauses))];
     }

@@ -146,7 +146,7 @@ internal static class Flags
         "How offered operations are spread.", "poisson");
 
     public static readonly Flag<int> Clients = Add(OfLoad, "--clients", Forms.Number(1, 65_536),
-        "Logical clients.", 64, "64; 10 for append");
+        "Logical clients. No more records than this are loaded at once.", 64, "64; 10 for append");
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
         Forms.Number(1, Load.Connections.Max),

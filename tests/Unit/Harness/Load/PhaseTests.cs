@@ -130,7 +130,7 @@ public sealed class PhaseTests
     }
 
     [Fact]
-    public void An_insert_that_never_succeeds_is_unfinished_and_the_others_go_on()
+    public void An_insert_that_never_succeeds_is_unfinished_and_holds_up_no_other()
     {
         var bench = new Bench("a", Options, "recordcount=10");
         var bad = bench.Spec.CreateKeyFormat().Text(3);
@@ -158,8 +158,8 @@ public sealed class PhaseTests
 
         Assert.True(bench.Engine.IsQuiet());
 
-        // Four at once, three times; by then the next four had begun.
-        Assert.Equal((16, 8), (bench.Counters.Attempted, bench.Counters.Unfinished));
+        // Four at once, three times.
+        Assert.Equal((12, 4), (bench.Counters.Attempted, bench.Counters.Unfinished));
     }
 
     [Fact]

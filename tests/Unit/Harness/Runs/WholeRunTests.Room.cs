@@ -42,7 +42,8 @@ public sealed partial class WholeRunTests
 
         Assert.Equal((verdict, true), (summary.Verdict, summary.Complete));
         Assert.InRange(summary.MeasuredNs, 3 * Second, 4 * Second);
-        Assert.Contains(summary.Notes, note => note.Contains("the load ended early", StringComparison.Ordinal));
+        Assert.Contains(summary.Causes, cause => cause.Kind == CauseKind.EndedEarly);
+        Assert.NotEqual(Look.Good, Standing.Of(summary).Look);
     }
 
     [Theory]

@@ -60,8 +60,8 @@ public sealed partial class WholeRunTests : IDisposable
         Assert.Equal((800, 800), Measured(summary));
         Assert.Equal((Records, 0), (summary.ReadBack!.AnsweredKeys, summary.ReadBack.UnansweredKeys));
 
-        // All that the store was asked is in the history, but for the read that waits for its first answer.
-        Assert.Equal(_store.Data.Submitted.Count - 1, summary.Check.Operations);
+        // All that the store was asked is in the history, but for the reads that try its description.
+        Assert.Equal(_store.Data.Submitted.Count - 1 - FirstRecords.Count, summary.Check.Operations);
         Assert.All(summary.Nodes, node => Assert.Equal(0.8, node.CpuSeconds!.Value, 0.01));
         Assert.InRange(directory.ReadNodes().Count / 3, 4 * 10, 4 * 13);
         Assert.True(_host.IsDisposed);

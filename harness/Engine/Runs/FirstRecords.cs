@@ -1,0 +1,93 @@
+using System.Text;
+using Testbed.Client;
+using Testbed.Harness.Load;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+using Testbed.Workloads;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// Reads the first records back before the others are loaded. If none comes back as it was written, a wrong description
+/// is far likelier than a wrong store. These reads are not in the history.
+/// </summary>
+internal sealed class FirstRecords(RunOptions options, IKvClient client, RunClock clock)
+{
+    public const int Count = 3;
+
+    private const long PatienceNanos = 15_000_000_000;
+    private const long PauseNanos = 100_000_000;
+
+    /// <summary>A long value shows so many characters of its end, and twice as many of its start.</summary>
+    private const int ShownCharacters = 16;
+
+    /// <summary>Why the run cannot go on; null: it can.</summary>
+    public async Task<Cause?> ReadBackAsync(IReadOnlyList<LoadedRecord> records, CancellationToken cancel)
+    {
+        var timeout = TimeSpan.FromTicks(options.TimeoutNanos / TimeSpan.NanosecondsPerTick);
+        var deadline = clock.NowNanos + Math.Max(PatienceNanos, options.Promises.MaxStalenessNanos ?? 0);
+        while (true)
+        {
+            var asking = records.Select(async record =>
+                new Read(record, await client.GetAsync(record.Key, timeout).ConfigureAwait(false)));
+            var reads = await Task.WhenAll(asking).WaitAsync(cancel).ConfigureAwait(false);
+            var garbled = Array.Find(reads, read => read.IsGarbled);
+            if (Array.Exists(reads, read => read.IsRecord))
+            {
+                // The description works, so a wrong value is the store's.
+                return garbled is null ? null : new Cause(CauseKind.CorruptRead, "a value is corrupt: " + Describe(garbled));
+            }
+
+            // A store that promises nothing need not keep anything.
+            if (!options.Promises.All.Any() && Array.TrueForAll(reads, read => read.Answer.Outcome == Outcome.NotFound))
+            {
+                return null;
+            }
+
+            if (garbled is not null || clock.NowNanos >= deadline)
+            {
+                var description = options.System.SourceFile is { } file ? Path.GetFileName(file) : "the description";
+                return new Cause(CauseKind.RecordsNotReadBack,
+                    $"the first records do not read back as written: {Describe(garbled ?? reads[0])}; "
+                    + $"check how the client of {description} reads and writes");
+            }
+
+            await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, cancel).ConfigureAwait(false);
+        }
+    }
+
+    private string Describe(Read read)
+    {
+        var answer = read.Answer.Outcome switch
+        {
+            Outcome.Ok => "came back as " + Quote(read.Answer.Value.Span),
+            Outcome.NotFound => "is absent",
+            _ => "cannot be read: " + read.Answer.Reason,
+        };
+        return $"{Encoding.UTF8.GetString(read.Record.Key)} was written as {Quote(read.Record.Value)}, and {answer}";
+    }
+
+    /// <summary>Binary values are shown as text clients send them, so that what a store has added stands out.</summary>
+    private string Quote(ReadOnlySpan<byte> value)
+    {
+        var text = System.Text.Unicode.Utf8.IsValid(value) && !value.Contains((byte)0)
+            ? options.System.Redact(Encoding.UTF8.GetString(value))
+            : "base64:" + Convert.ToBase64String(value);
+        if (text.Length > 3 * ShownCharacters)
+        {
+            text = $"{text[..(2 * ShownCharacters)]}...{text[^ShownCharacters..]}";
+        }
+
+        return $"'{TableLayout.Printable(text)}' ({Units.Count(value.Length, "byte")})";
+    }
+
+    private sealed record Read(LoadedRecord Record, KvResult Answer)
+    {
+        /// <summary>Any whole record will do: whether it is the right one is for the checker to say.</summary>
+        public bool IsRecord => Answer.Outcome == Outcome.Ok
+            && RecordValue.Check(Answer.Value.Span, RecordValue.HashKey(Record.Key), out _) != RecordCheck.Corrupt;
+
+        public bool IsGarbled => Answer.Outcome == Outcome.Ok && !IsRecord;
+    }
+}

@@ -1,0 +1,70 @@
+using Testbed.Harness.Clusters;
+using Testbed.Operations;
+using Testbed.Results;
+using static System.FormattableString;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>Ends a long load that can only be void, so that the user need not wait for its end.</summary>
+internal sealed class FutilityWatch(
+    RunOptions options, ICluster cluster, LoadSource load, PhaseTracker faults, RunRecording recording)
+{
+    private const long PatienceNanos = 15_000_000_000;
+    private const long IntervalNanos = 1_000_000_000;
+
+    /// <summary>A rare kind of operation may fail a few times by chance.</summary>
+    private const int MinFailures = 20;
+
+    /// <summary>
+    /// Null: the load went on to its end. Otherwise <paramref name="end"/> is cancelled, for the causes returned or for
+    /// a client or nodes that have ended, which report themselves.
+    /// </summary>
+    public async Task<IReadOnlyList<Cause>?> WatchAsync(Task running, CancellationTokenSource end)
+    {
+        var clock = recording.Clock;
+        var begun = clock.NowNanos;
+        while (true)
+        {
+            var pause = clock.DelayUntilAsync(clock.NowNanos + IntervalNanos, end.Token);
+            await Task.WhenAny(running, pause).ConfigureAwait(false);
+            if (running.IsCompleted || end.IsCancellationRequested)
+            {
+                return null;
+            }
+
+            if (clock.NowNanos - begun >= PatienceNanos && Look(clock.NowNanos - begun) is { } causes)
+            {
+                await end.CancelAsync().ConfigureAwait(false);
+                return causes;
+            }
+        }
+    }
+
+    private List<Cause>? Look(long elapsedNanos)
+    {
+        if (load.Client.Fault is not null)
+        {
+            return [];
+        }
+
+        // What a fault has taken away may come back.
+        if (faults.Records.Any(fault => fault.TookEffect))
+        {
+            return null;
+        }
+
+        if (cluster.HasTooFewLeft)
+        {
+            return [];
+        }
+
+        var failing = recording.Recorder.AlwaysFailing(MinFailures).Select(OperationNames.Of).ToList();
+        if (failing.Count == 0 || options.AllowOutage)
+        {
+            return null;
+        }
+
+        var detail = Invariant($"no {string.Join(" or ", failing)} succeeded in the first {elapsedNanos / 1e9:F0} s");
+        return failing.ConvertAll(name => new Cause(CauseKind.NeverSucceeded, detail) { Operation = name });
+    }
+}
