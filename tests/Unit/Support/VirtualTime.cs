@@ -33,7 +33,8 @@ public static class VirtualTime
             }
             else
             {
-                spin.SpinOnce();
+                // A step takes microseconds, and a sleep at least a millisecond.
+                spin.SpinOnce(sleep1Threshold: -1);
             }
         }
 

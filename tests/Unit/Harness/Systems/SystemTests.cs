@@ -79,7 +79,7 @@ public sealed class SystemTests
         var state = new ClusterState
         {
             StartedUtc = "2026-01-02T03:04:05Z", Strategy = "ecc", DataElements = 2, Durability = "os", Seed = 7,
-            DataDirectory = "/d/data", LogDirectory = "/d/logs", Members = [],
+            DataDirectory = Path.Combine(directory.FullPath, "kept", "data"), LogDirectory = "logs", Members = [],
             Settings = SystemSettings.None.With(EccSystem.RebuildRate, "4096").With(EccSystem.Width, "fixed"),
         };
         state.Save(path);

@@ -176,7 +176,8 @@ public sealed class ViewTests
         {
             StartedUtc = "2026-11-23T10:00:00Z", Strategy = "ecc", DataElements = 3, Durability = "os",
             Seed = ulong.MaxValue,
-            LogDirectory = "/l", DataDirectory = "/d", Members = [new MemberState("127.0.0.1:1", null, 42, "7")],
+            LogDirectory = "logs", DataDirectory = Path.Combine(path + ".absent", "data"),
+            Members = [new MemberState("127.0.0.1:1", null, 42, "7")],
         };
         state.Save(path);
         try
