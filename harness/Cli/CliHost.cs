@@ -22,11 +22,17 @@ internal static class CliHost
         Console.SetOut(output);
         Console.SetError(new SurvivingWriter(Console.Error));
         using var stop = new CancellationTokenSource();
-        var signals = 0;
+        var requests = new StopRequests(TimeProvider.System);
         void OnSignal(PosixSignalContext signal)
         {
             signal.Cancel = true;
-            if (Interlocked.Increment(ref signals) == 1)
+            var request = requests.OnSignal();
+            if (request == StopRequest.Duplicate)
+            {
+                return;
+            }
+
+            if (request == StopRequest.Orderly)
             {
                 // A series may be in the middle of a line.
                 Console.Error.WriteLine();
