@@ -19,7 +19,7 @@ internal static partial class OptionFile
     public static IReadOnlyList<OptionLine> Read(string path, string directory)
     {
         var text = TypedFile.Read(OptionSources.File, path, directory);
-        var lines = (text.TrimStart() is ['{', ..] ? Members(path, text) : Lines(path, text)).ToList();
+        var lines = (JsonStart().IsMatch(text) ? Members(path, text) : Lines(path, text)).ToList();
         return lines.Count > 0 ? lines
             : throw new UsageException($"--options: {path} has no option; write one a line, such as rate=500");
     }
@@ -52,6 +52,10 @@ internal static partial class OptionFile
             : Remark().Replace(value, "").Trim();
 
     private static string Shorten(string line) => line.Length <= 60 ? line : line[..57] + "...";
+
+    // Comments may stand before the object.
+    [GeneratedRegex(@"^(?>\s+|//.*|/\*[\s\S]*?\*/)*\{")]
+    private static partial Regex JsonStart();
 
     [GeneratedRegex(@"^(?<name>[^\s=:]*)\s*[=:]?\s*(?<value>.*)$", RegexOptions.ExplicitCapture)]
     private static partial Regex Form();

@@ -120,6 +120,8 @@ public sealed class OptionSourceTests
         Add("capitals", "RATE: 500\nKill = 2\n");
         Add("as typed", "--rate 500\n--kill=2\n");
         Add("JSON", "{\n  \"$schema\": \"of an editor\", // by night\n  \"rate\": 500,\n  \"kill\": \"2\",\n}\n");
+        Add("JSON after comments", "// by night\n/* and\nday */ { \"rate\": 500, \"kill\": 2 }");
+        Add("a brace in a comment", "// { no JSON\nrate=500\nkill=2\n");
         Add("quotes", "rate: \"500\"\nkill: '2' # two\n");
         Add("YAML", "---\nrate: 500\nkill: 2\n");
         Add("tabs and spaces", "\trate\t=\t500 \n\u00A0kill 2\n");
