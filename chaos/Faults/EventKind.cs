@@ -25,6 +25,10 @@ public enum EventKind : byte
 public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
 {
     private const int MaxSubjectLength = 120;
+    private const long NotableDelayNanos = 100_000_000;
+
+    /// <summary>How long ago it may have happened when it was noticed.</summary>
+    public long MaxLateNanos { get; init; }
 
     /// <summary>When a fault came that followed this event by so long, for its evidence.</summary>
     public string Describe(long afterNanos)
@@ -44,6 +48,11 @@ public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
             EventKind.Rename => $"{node} was about to rename {subject}",
             _ => $"{node} was about to remove {subject}",
         };
+        if (MaxLateNanos >= NotableDelayNanos)
+        {
+            clause += FormattableString.Invariant($" (noticed up to {MaxLateNanos / 1_000_000} ms late)");
+        }
+
         return afterNanos == 0 ? $"when {clause}" : $"{DurationText.Format(afterNanos)} after {clause}";
     }
 }

@@ -12,16 +12,30 @@ internal static class LogEvents
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Follows the node's log from its present end, until the cluster closes.</summary>
-    public static async Task FollowAsync(Cluster cluster, ClusterNode node)
+    public static Task FollowAsync(Cluster cluster, ClusterNode node) => FollowAsync(
+        Path.Combine(cluster.Options.LogDirectory, node.Name + ".log"), node.Index, cluster.Options,
+        logged => cluster.Events.Raise(logged), cluster.Closing);
+
+    internal static async Task FollowAsync(
+        string path, int node, ClusterOptions options, Action<ClusterEvent> raise, CancellationToken cancel)
     {
-        var path = Path.Combine(cluster.Options.LogDirectory, node.Name + ".log");
         using var log = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Read, FileShare.ReadWrite);
         var offset = RandomAccess.GetLength(log);
         var buffer = new byte[MaxLineBytes];
+        var time = options.Time;
+
+        // All that is unread was logged after this moment.
+        var caughtUp = time.GetTimestamp();
+        var isBehind = false;
         while (true)
         {
-            await Task.Delay(Poll, cluster.Options.Time, cluster.Closing).ConfigureAwait(false);
-            var filled = await RandomAccess.ReadAsync(log, buffer, offset, cluster.Closing).ConfigureAwait(false);
+            if (!isBehind)
+            {
+                await Task.Delay(Poll, time, cancel).ConfigureAwait(false);
+            }
+
+            var begun = time.GetTimestamp();
+            var filled = await RandomAccess.ReadAsync(log, buffer, offset, cancel).ConfigureAwait(false);
             var whole = Array.LastIndexOf(buffer, (byte)'\n', Math.Max(0, filled - 1), filled) + 1;
             if (whole == 0 && filled == buffer.Length)
             {
@@ -29,10 +43,17 @@ internal static class LogEvents
             }
 
             offset += whole;
-            var text = cluster.Options.System.Redact(Encoding.UTF8.GetString(buffer, 0, whole));
-            foreach (var line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            var text = ColourCodes.Strip(Encoding.UTF8.GetString(buffer, 0, whole));
+            var lateNanos = (long)time.GetElapsedTime(caughtUp).TotalNanoseconds;
+            foreach (var line in options.System.Redact(text).Split('\n', StringSplitOptions.RemoveEmptyEntries))
             {
-                _ = cluster.Events.Raise(new ClusterEvent(EventKind.LogLine, node.Index, line.Trim()));
+                raise(new ClusterEvent(EventKind.LogLine, node, line.Trim()) { MaxLateNanos = lateNanos });
+            }
+
+            isBehind = filled == buffer.Length;
+            if (!isBehind)
+            {
+                caughtUp = begun;
             }
         }
     }

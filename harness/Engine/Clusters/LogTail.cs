@@ -29,7 +29,7 @@ internal static partial class LogTail
                 file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
             stream.Seek(-Math.Min(stream.Length, TailBytes), SeekOrigin.End);
             using var reader = new StreamReader(stream, Encoding.UTF8);
-            return reader.ReadToEnd();
+            return ColourCodes.Strip(reader.ReadToEnd());
         }
         catch (IOException)
         {
