@@ -13,6 +13,7 @@ namespace Testbed.Clients.Embedded;
 internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalClient(options)
 {
     private const int PauseMillis = 25;
+    private const string BrokeProtocol = "the store's program broke the protocol";
 
     private readonly DnsEndPoint _relay = HostAndPort.Parse(options.Nodes[0], defaultPort: 0);
     private readonly ExecErrors _errors = new(options.Redact);
@@ -62,9 +63,15 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
     private ClientAnswer Interpret(ExecCall request, EmbeddedCall call)
     {
         var reply = call.Reply;
+        if (reply is { IsError: true, Code: EmbeddedRelay.BrokenProtocol })
+        {
+            ReportFault($"{BrokeProtocol}: {reply.Text}");
+            return Unanswered(request, BrokeProtocol);
+        }
+
         if (ExecAnswers.Of(request, reply, _errors) is not { } answer)
         {
-            ReportFault("the store's program broke the protocol: " + (call.Mistake ?? ExecMistakes.OfReply(request, reply)));
+            ReportFault($"{BrokeProtocol}: {call.Mistake ?? ExecMistakes.OfReply(request, reply)}");
             return Unanswered(request, "the answer does not fit the request");
         }
 

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json.Nodes;
 using Testbed.Clients.Exec;
 
 namespace Testbed.Clients.Embedded;
@@ -15,14 +16,17 @@ namespace Testbed.Clients.Embedded;
 /// </summary>
 public sealed class EmbeddedRelay : IAsyncDisposable
 {
+    /// <summary>The code of the error that the relay gives for a program whose output it cannot follow.</summary>
+    internal const int BrokenProtocol = int.MinValue;
+
     private const int MaxLineBytes = 32 * 1024 * 1024;
-    private const int MaxLoggedLines = 100;
 
     /// <summary>A request is forgotten when so many have followed it without its answer.</summary>
     private const int MaxUnanswered = 1 << 20;
 
     private readonly Stream _input;
     private readonly Action<string> _log;
+    private readonly StrayOutput _stray;
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _writing = new(1);
@@ -31,24 +35,44 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     // Each client counts its own requests, so the program gets other numbers: the keys here.
     private readonly ConcurrentDictionary<long, (Stream Client, long Number)> _requests = new();
     private long _lastNumber = ExecMessages.Init;
-    private int _loggedLines;
+    private volatile string? _breach;
+    private Task? _closingInput;
     private Task? _accepting;
 
     /// <param name="input">The program's standard input.</param>
     /// <param name="output">The program's standard output.</param>
     /// <param name="log">Takes lines for the node's log.</param>
-    public EmbeddedRelay(IPEndPoint address, Stream input, Stream output, Action<string> log)
+    public EmbeddedRelay(IPEndPoint address, Stream input, Stream output, Action<string> log, StrayOutput stray)
     {
         _input = input;
         _log = log;
+        _stray = stray;
         _listener = new TcpListener(address);
         _running = RunAsync(output);
     }
+
+    /// <summary>Asks the program to exit, after the request that is being written.</summary>
+    public void CloseInput() => _closingInput ??= CloseInputAsync();
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
+        await (_closingInput ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    private async Task CloseInputAsync()
+    {
+        try
+        {
+            // It is never released: no request may follow.
+            await _writing.WaitAsync(_stop.Token).ConfigureAwait(false);
+            await _input.DisposeAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsEnd(e))
+        {
+            // The program has ended already.
+        }
     }
 
     private async Task RunAsync(Stream output)
@@ -56,7 +80,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         try
         {
             await _input.WriteAsync(InitLine(), _stop.Token).ConfigureAwait(false);
-            await ReadLinesAsync(output, PassReplyAsync).ConfigureAwait(false);
+            await PassRepliesAsync(output).ConfigureAwait(false);
         }
         catch (Exception e) when (e is InvalidDataException or SocketException)
         {
@@ -84,6 +108,36 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         return [.. text.WrittenSpan, (byte)'\n'];
     }
 
+    private async Task PassRepliesAsync(Stream output)
+    {
+        try
+        {
+            await ReadLinesAsync(output, PassReplyAsync).ConfigureAwait(false);
+        }
+        catch (InvalidDataException e) when (_accepting is not null)
+        {
+            // The pipes stay open. Closing them would end the program, and that would count as its crash.
+            _log("error: " + e.Message);
+            _breach = e.Message;
+            foreach (var number in _requests.Keys)
+            {
+                await RefuseAsync(number).ConfigureAwait(false);
+            }
+
+            await output.CopyToAsync(Stream.Null, _stop.Token).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask RefuseAsync(long number)
+    {
+        var error = new JsonObject
+        {
+            ["type"] = "error", ["code"] = BrokenProtocol, ["text"] = _breach, ["in_reply_to"] = number,
+        };
+        var line = new JsonObject { ["body"] = error }.ToJsonString() + "\n";
+        await PassReplyAsync(Encoding.UTF8.GetBytes(line)).ConfigureAwait(false);
+    }
+
     private async ValueTask PassReplyAsync(byte[] line)
     {
         var number = MessageNumber.OfReply(line) ?? default;
@@ -103,11 +157,9 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         {
             Open(ExecMessages.Read(line));
         }
-        else if (_loggedLines < MaxLoggedLines)
+        else if (_breach is null && _stray.Add(line) is { } complaint)
         {
-            _loggedLines++;
-            var shown = LastWords.Plain(Encoding.UTF8.GetString(line));
-            _log($"the program wrote '{shown}', which is no answer; {ExecMistakes.OfLine(line)}");
+            _log(complaint);
         }
     }
 
@@ -164,6 +216,12 @@ public sealed class EmbeddedRelay : IAsyncDisposable
             _lastNumber++;
             _requests[_lastNumber] = (client, number.Value);
             _requests.TryRemove(_lastNumber - MaxUnanswered, out _);
+            if (_breach is not null)
+            {
+                await RefuseAsync(_lastNumber).ConfigureAwait(false);
+                return;
+            }
+
             await _input.WriteAsync(number.Replace(line, _lastNumber), _stop.Token).ConfigureAwait(false);
         }
         finally
@@ -176,23 +234,26 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     private async Task ReadLinesAsync(Stream stream, Func<byte[], ValueTask> take)
     {
         var reader = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 64 * 1024));
+        var searched = 0L;
         ReadResult read;
         do
         {
             read = await reader.ReadAsync(_stop.Token).ConfigureAwait(false);
             var rest = read.Buffer;
-            while (rest.PositionOf((byte)'\n') is { } lineBreak)
+            while (rest.Slice(searched).PositionOf((byte)'\n') is { } lineBreak)
             {
                 var end = rest.GetPosition(1, lineBreak);
                 await take(rest.Slice(0, end).ToArray()).ConfigureAwait(false);
                 rest = rest.Slice(end);
+                searched = 0;
             }
 
             if (rest.Length > MaxLineBytes)
             {
-                throw new InvalidDataException("the program wrote a line of more than 32 MiB");
+                throw new InvalidDataException("a line of the program has more than 32 MiB; log to standard error");
             }
 
+            searched = rest.Length;
             reader.AdvanceTo(rest.Start, rest.End);
         }
         while (!read.IsCompleted);

@@ -291,7 +291,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         NodeEnd? orderly = null;
         _ = await EndAsync(life, SignalAsync, bySignal: true, cancel).ConfigureAwait(false);
         return new NodeStopped(
-            orderly, orderly is null ? StopTimeout : Time.GetElapsedTime(begun), life.Where);
+            orderly, orderly is null ? StopTimeout : Time.GetElapsedTime(begun), life.Where, life.StopRequest);
 
         async Task SignalAsync()
         {
@@ -481,11 +481,11 @@ internal sealed record NodeKilled(NodeEnd Exit, string Where) : FaultEvidence
 }
 
 /// <summary>The exit is null where SIGTERM did not end it.</summary>
-internal sealed record NodeStopped(NodeEnd? Exit, TimeSpan Took, string Where) : FaultEvidence
+internal sealed record NodeStopped(NodeEnd? Exit, TimeSpan Took, string Where, string Request) : FaultEvidence
 {
     protected override FormattableString Words => Exit is null
-        ? $"did not end within {Took.TotalSeconds} s of SIGTERM, then killed{AfterComma(Where)}"
-        : (FormattableString)$"{Exit} {Took.TotalMilliseconds:F0} ms after SIGTERM{AfterComma(Where)}";
+        ? $"did not end within {Took.TotalSeconds} s of {Request}, then killed{AfterComma(Where)}"
+        : (FormattableString)$"{Exit} {Took.TotalMilliseconds:F0} ms after {Request}{AfterComma(Where)}";
 }
 
 internal sealed record NodeStarted(TimeSpan Took, string Where) : FaultEvidence

@@ -99,4 +99,7 @@ internal interface IRunningNode
 
     /// <summary>The last hundreds of lines of its log, where the host has them at hand.</summary>
     Task<string> LogTailAsync() => LastLogLineAsync();
+
+    /// <summary>What told it to end in an orderly way.</summary>
+    string StopRequest => "SIGTERM";
 }

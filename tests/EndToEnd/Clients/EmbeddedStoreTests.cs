@@ -14,6 +14,8 @@ namespace Testbed.Tests.EndToEnd.Clients;
 
 public sealed class EmbeddedStoreTests : IDisposable
 {
+    private const string Init = """read l; echo '{"body":{"type":"init_ok","in_reply_to":1}}'""";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly byte[] Key = "k"u8.ToArray();
 
@@ -103,6 +105,44 @@ public sealed class EmbeddedStoreTests : IDisposable
         var failure = await Assert.ThrowsAsync<ClusterStartException>(() => StartAsync(Script(script)));
 
         Assert.Contains("the file is locked", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stray_output_of_an_earlier_life_is_among_the_notes()
+    {
+        await using var cluster = await StartAsync(Script($"echo; mkdir once && echo banner; {Init}; read l"));
+        await cluster[0].KillAsync(Cancel);
+        await cluster[0].StartAsync(Cancel);
+
+        Assert.Contains(cluster.Notes, note => note.Contains("'banner'", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_line_that_is_too_long_fails_the_client_and_does_not_end_the_program()
+    {
+        var system = Script($"{Init}; read l; head -c 34000000 /dev/zero; read l");
+        await using var cluster = await StartAsync(system);
+        await using var client = Connect(system, cluster);
+
+        var write = await client.PutAsync(Key, Key, Patience);
+        var read = await client.GetAsync(Key, Patience);
+
+        Assert.Equal(Outcome.Unknown, write.Outcome);
+        Assert.Equal(write.Reason, read.Reason);
+        Assert.Contains("32 MiB", client.Fault, StringComparison.Ordinal);
+        Assert.Equal(NodeState.Up, cluster[0].State);
+    }
+
+    [Theory]
+    [InlineData($"{Init}; read l; echo > saved")]
+    [InlineData($"trap 'echo > saved; exit 0' TERM; {Init}; read l")]
+    public async Task A_stop_lets_a_program_save_at_the_end_of_its_input_or_in_its_handler(string script)
+    {
+        await using var cluster = await StartAsync(Script(script));
+
+        await cluster[0].StopAsync(Cancel);
+
+        Assert.True(File.Exists(Path.Combine(_files.Path, "data", "n0", "saved")));
     }
 
     private ExternalSystem Script(string script)

@@ -83,6 +83,11 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     /// <summary>Called after each look at its processes, and before and after its end.</summary>
     public Action Looked { get; set; } = () => { };
 
+    /// <summary>Set for a program that exits when its input closes.</summary>
+    public Action? CloseInput { get; set; }
+
+    public string StopRequest { get; private set; } = "SIGTERM";
+
     public string Where => FormattableString.Invariant($"pid {(_daemon == 0 ? Pid : _daemon)}");
 
     /// <summary>Those that lived when it was last looked at.</summary>
@@ -119,6 +124,12 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         {
             // Windows has no SIGTERM; the end of its input tells the node to end.
             _process.StandardInput.Close();
+        }
+        else if (orderly && CloseInput is not null && _tree?.Look().Any(stat => stat.HandlesTerminate) == false)
+        {
+            // Without a handler, SIGTERM would end it as a kill does, before it has closed its store.
+            StopRequest = "the end of its input";
+            CloseInput();
         }
         else
         {

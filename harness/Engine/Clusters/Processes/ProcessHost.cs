@@ -36,6 +36,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     // The newest life of each, by the name of its log.
     private readonly ConcurrentDictionary<string, NodeProcess> _processes = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<int, NodeLaunch> _launches = new();
+    private readonly StrayOutput _strayOutput = new(options.System.Redact);
     private readonly Lock _telling = new();
     private readonly PortReservation _reservation = new();
     private readonly SharedSegments _segments = new();
@@ -51,8 +52,30 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     public IReadOnlyDictionary<string, string> Facts => options.System.Program is not { } program ? []
         : new Dictionary<string, string> { ["program"] = program, ["version"] = _version ?? "" };
 
-    public IReadOnlyList<string> Notes => _movedData is null ? []
-        : [$"the nodes' data lay in {SharedTemporary}, since the user {_user!.Name} may not enter the run's directory"];
+    public IReadOnlyList<string> Notes
+    {
+        get
+        {
+            List<string> notes = [];
+            if (_movedData is not null)
+            {
+                notes.Add($"the nodes' data lay in {SharedTemporary}, since the user {_user!.Name} may not enter the run's directory");
+            }
+
+            if (_strayOutput.Warning is { } stray)
+            {
+                notes.Add(stray);
+            }
+
+            if (_processes.Values.Any(process => process.Tree is { MayMissChildren: true }))
+            {
+                notes.Add("WARNING: CPU time and disk bytes of the nodes may be too low: a process ignores SIGCHLD, "
+                    + "so its children count only until their last sample; let it wait for them");
+            }
+
+            return notes;
+        }
+    }
 
     public string? Leftover => _ports.FirstOrDefault(port => !Ports.IsFree(port)) is > 0 and var taken
         ? $"port {taken} is still in use: something that a node started was not ended with it"
@@ -347,7 +370,8 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         if (isEmbedded)
         {
             var address = IPEndPoint.Parse(_cluster!.Site.Nodes[0].Address);
-            _relay = new EmbeddedRelay(address, process.Input, process.Output, process.Log);
+            _relay = new EmbeddedRelay(address, process.Input, process.Output, process.Log, _strayOutput);
+            process.CloseInput = _relay.CloseInput;
         }
 
         return process;

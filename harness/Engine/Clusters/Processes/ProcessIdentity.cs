@@ -47,6 +47,9 @@ internal sealed record ProcessStat(
     /// <summary>The children's part of the ticks.</summary>
     public long ChildTicks { get; init; }
 
+    /// <summary>It has a handler for SIGTERM, be it only that of its runtime.</summary>
+    public bool HandlesTerminate { get; init; }
+
     /// <summary>The first 15 characters of its program's name.</summary>
     public string Name { get; init; } = "";
 
@@ -64,11 +67,12 @@ internal sealed record ProcessStat(
         // From the third field on; the second, the name, may itself hold spaces and parentheses.
         var text = Text(pid, "stat");
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return fields.Length <= 30 ? null : new ProcessStat(
+        return fields.Length <= 31 ? null : new ProcessStat(
             pid, fields[0][0], (int)At(1), At(11) + At(12) + At(13) + At(14), At(17), At(19),
             (At(30) & (1 << (ChildSignal - 1))) != 0)
         {
             ChildTicks = At(13) + At(14),
+            HandlesTerminate = (At(31) & (1 << (UnixSignal.Terminate - 1))) != 0,
             Name = text[(text.IndexOf('(', StringComparison.Ordinal) + 1)..text.LastIndexOf(')')],
         };
 

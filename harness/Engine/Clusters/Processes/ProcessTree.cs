@@ -58,6 +58,11 @@ internal sealed class ProcessTree
     /// <summary>Those that lived when it was last looked at, parents first.</summary>
     public IReadOnlyList<ProcessStat> Known => _living;
 
+    /// <summary>
+    /// A sample has met a process that ignores SIGCHLD. Linux drops what its children used when they end (times(2)).
+    /// </summary>
+    public bool MayMissChildren { get; private set; }
+
     /// <summary>Cheap while one of those known lives.</summary>
     public bool IsAlive =>
         _living.Any(known => ProcessIdentity.IsAlive(known.Pid, known.StartToken)) || Look().Count > 0;
@@ -135,6 +140,7 @@ internal sealed class ProcessTree
         lock (_lock)
         {
             var living = Look();
+            MayMissChildren |= living.Any(stat => stat.IgnoresChildren);
             var (own, shared) = (0L, 0L);
             foreach (var pages in living.Select(stat => ProcessStat.Text(stat.Pid, "statm").Split(' ')))
             {

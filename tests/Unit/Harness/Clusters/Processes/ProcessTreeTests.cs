@@ -105,6 +105,20 @@ public sealed class ProcessTreeTests
         Assert.InRange(after.RssBytes ?? 0, 1, 10_000_000);
     }
 
+    [Theory]
+    [InlineData("-", false)]
+    [InlineData("''", true)]
+    public async Task A_node_that_ignores_the_ends_of_its_children_is_warned_of(string disposition, bool warns)
+    {
+        _ = Installed.Program("bash");
+        using var nodes = new ScriptedNodes(Data + $"""exec bash -c "trap {disposition} CHLD; exec tee serving" """);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
+
+        _ = await cluster.SampleAsync(0, Cancel);
+
+        Assert.Equal(warns, cluster.Notes.Any(note => note.Contains("SIGCHLD", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task The_reaper_finds_by_their_mark_processes_that_it_was_never_told_of()
     {
