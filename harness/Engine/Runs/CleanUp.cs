@@ -11,6 +11,12 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     private const int KeysAtOnce = 64;
     private const int Attempts = 5;
     private const long PauseNanos = 500_000_000;
+    private const string NoAnswer = "the store did not answer";
+
+    private readonly TimeSpan _timeout = TimeSpan.FromMicroseconds(timeoutNanos / 1000);
+
+    /// <summary>Returns why it failed, or null.</summary>
+    private delegate Task<string?> KeyStep(byte[] key);
 
     /// <summary>The note of a run that leaves its records.</summary>
     public string Left => $"the run leaves {Keys} in the store; a run with --clean-up deletes its own";
@@ -24,40 +30,64 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     /// </summary>
     public async Task<string> DeleteAsync()
     {
+        // The answer to a delete proves little: a server that lacks the route says "not found", too.
+        return await ForAllKeysAsync(DeleteKeyAsync).ConfigureAwait(false)
+            ?? await ForAllKeysAsync(ConfirmAbsenceAsync).ConfigureAwait(false)
+            ?? $"--clean-up deleted the run's {Keys}";
+    }
+
+    /// <summary>Returns a warning, or null if the step succeeded for every key.</summary>
+    private async Task<string?> ForAllKeysAsync(KeyStep step)
+    {
         var names = load.Own.Spec.CreateKeyFormat();
         var left = load.Own.WrittenKeyCount;
+        string? why = null;
         foreach (var batch in load.Own.WrittenKeys.Chunk(KeysAtOnce))
         {
-            var results = await Task.WhenAll(batch.Select(key => DeleteAsync(names.Text(key)))).ConfigureAwait(false);
-            left -= results.Count(IsGone);
+            var results = await Task.WhenAll(batch.Select(key => RepeatAsync(step, names.Text(key))))
+                .ConfigureAwait(false);
+            var failures = results.OfType<string>().ToList();
+            left -= batch.Length - failures.Count;
+            why ??= failures.FirstOrDefault();
 
             // A store that takes no delete would keep the harness for hours.
-            if (!results.Any(IsGone))
+            if (failures.Count == batch.Length)
             {
-                return Warning(left) + ": " + (results[0].Reason ?? "the store did not answer");
+                break;
             }
         }
 
-        return left == 0 ? $"--clean-up deleted the run's {Keys}" : Warning(left);
+        return why is null ? null : $"WARNING: --clean-up could not delete {Units.Count(left)} of the run's {Keys}: {why}";
     }
 
-    private static bool IsGone(KvResult result) => result.Outcome is Outcome.Ok or Outcome.NotFound;
-
-    private string Warning(long left) =>
-        $"WARNING: --clean-up could not delete {Units.Count(left)} of the run's {Keys}";
-
-    private async Task<KvResult> DeleteAsync(string key)
+    private async Task<string?> RepeatAsync(KeyStep step, string key)
     {
-        var timeout = TimeSpan.FromMicroseconds(timeoutNanos / 1000);
         for (var attempt = 1; ; attempt++)
         {
-            var result = await load.Client.DeleteAsync(Encoding.ASCII.GetBytes(key), timeout).ConfigureAwait(false);
-            if (IsGone(result) || attempt == Attempts)
+            var failure = await step(Encoding.ASCII.GetBytes(key)).ConfigureAwait(false);
+            if (failure is null || attempt == Attempts)
             {
-                return result;
+                return failure;
             }
 
             await clock.DelayUntilAsync(clock.NowNanos + PauseNanos, CancellationToken.None).ConfigureAwait(false);
         }
+    }
+
+    private async Task<string?> DeleteKeyAsync(byte[] key)
+    {
+        var result = await load.Client.DeleteAsync(key, _timeout).ConfigureAwait(false);
+        return result.Outcome is Outcome.Ok or Outcome.NotFound ? null : result.Reason ?? NoAnswer;
+    }
+
+    private async Task<string?> ConfirmAbsenceAsync(byte[] key)
+    {
+        var result = await load.Client.GetAsync(key, _timeout).ConfigureAwait(false);
+        return result.Outcome switch
+        {
+            Outcome.NotFound => null,
+            Outcome.Ok => "they can still be read after their deletes; check how the client deletes",
+            _ => $"no read confirmed the deletes ({result.Reason ?? NoAnswer})",
+        };
     }
 }

@@ -19,7 +19,24 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
     private const double ScratchFactor = 2.2;
     private const double MemoryFactor = 2;
 
+    /// <summary>A smaller log is not to blame for a full disk.</summary>
+    private const long MinLargeLogBytes = 1 << 20;
+
     private long _lastFilledBytes;
+
+    /// <summary>Names the logs that take more of their disk than is left of it.</summary>
+    public static IEnumerable<string> WarningsOfLogs(string directory, MachineRoom room)
+    {
+        if (room.FreeDiskBytes is not { } free || !Directory.Exists(directory))
+        {
+            return [];
+        }
+
+        return new DirectoryInfo(directory).GetFiles()
+            .Where(log => log.Length > Math.Max(free, MinLargeLogBytes))
+            .Select(log => $"WARNING: logs/{log.Name} fills the disk: it has {Units.Bytes(log.Length)}, and "
+                + $"{Units.Bytes(free)} are free; let the store log less, or choose another disk with --results");
+    }
 
     /// <summary>Returns what ran short, after cancelling <paramref name="end"/>; null if the load ended.</summary>
     public async Task<string?> WatchAsync(Task running, CancellationTokenSource end)

@@ -64,16 +64,31 @@ public sealed partial class WholeRunTests
     }
 
     [Theory]
-    [InlineData(false, "the run leaves")]
-    [InlineData(true, "could not delete")]
-    public void A_guest_names_the_prefix_of_the_records_that_stay(bool cleansUp, string words)
+    [InlineData(false, Outcome.Failed, "the run leaves")]
+    [InlineData(true, Outcome.Failed, "could not delete")]
+    [InlineData(true, Outcome.NotFound, "could not delete")]
+    [InlineData(true, Outcome.Ok, "could not delete")]
+    public void A_guest_names_the_prefix_of_the_records_that_stay(bool cleansUp, Outcome ofDelete, string words)
     {
-        _store.Data.Script = operation => operation.Kind == RequestKind.Delete ? Outcome.Failed : null;
+        _store.Data.Script = operation => operation.Kind == RequestKind.Delete ? ofDelete : null;
         var (summary, directory) = Run(AsGuest(cleansUp));
 
         var prefix = directory.ReadManifest().Options["key_prefix"];
         var note = Assert.Single(summary.Notes, note => note.Contains($"'{prefix}'", StringComparison.Ordinal));
         Assert.Contains($"{words} {_store.Data.Records.Count} ", note, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_log_is_named_if_it_is_larger_than_the_free_space()
+    {
+        using var logs = new Results.ScratchDirectory();
+        File.WriteAllText(logs.In("n0.log"), "started");
+        File.WriteAllBytes(logs.In("n1.log"), new byte[2 << 20]);
+
+        var warning = Assert.Single(RoomWatch.WarningsOfLogs(logs.FullPath, new MachineRoom(Gibibyte, 0)));
+
+        Assert.Contains("n1.log", warning, StringComparison.Ordinal);
+        Assert.Empty(RoomWatch.WarningsOfLogs(logs.FullPath, new MachineRoom(Gibibyte, Gibibyte)));
     }
 
     private TestRun AsGuest(bool cleansUp)
