@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Testbed.Clients;
 
@@ -50,6 +51,10 @@ public sealed class ClientSecurity
     /// <summary>Connections are encrypted, and the server's certificate is verified.</summary>
     public bool UsesTls { get; }
 
+    /// <summary>The credentials of HTTP's basic authentication.</summary>
+    internal static string BasicLogin(string? user, string? password) =>
+        Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
+
     public SslClientAuthenticationOptions Tls(string? host = null)
     {
         var tls = new SslClientAuthenticationOptions { TargetHost = host };
@@ -83,9 +88,11 @@ public sealed class ClientSecurity
         try
         {
             var server = new Uri("tcp://" + address);
-            if (UsesTls && await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
+
+            // Plain text comes first: a server without TLS logs a handshake as an error, which misleads its reader.
+            if (await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
             {
-                return $"{address} does not speak TLS; take the tls settings out of client.settings";
+                return UsesTls ? $"{address} does not speak TLS; take the tls settings out of client.settings" : null;
             }
 
             using var socket = new TcpClient();

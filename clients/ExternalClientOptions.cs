@@ -32,6 +32,12 @@ public sealed record ExternalClientOptions
     /// <inheritdoc cref="Client.KvClientOptions.Isolation"/>
     public string? Isolation { get; init; }
 
+    /// <inheritdoc cref="Client.KvClientOptions.MaxValueBytes"/>
+    public long? MaxValueBytes { get; init; }
+
+    /// <summary>Whether bytes may be the beginning of one of the workload's values, without its end.</summary>
+    public Func<byte[], bool> IsIncomplete { get; init; } = _ => false;
+
     /// <summary>Maximum operations outstanding.</summary>
     public int MaxInFlight { get; init; } = 4096;
 

@@ -110,6 +110,23 @@ public static class RecordValue
         head.Length >= HeaderBytes && BinaryPrimitives.ReadUInt32LittleEndian(head) == Magic
             ? BinaryPrimitives.ReadUInt64LittleEndian(head[IdentityAt..]) : null;
 
+    /// <summary>True when the bytes may be the beginning of a value whose end is missing.</summary>
+    public static bool IsIncomplete(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < sizeof(uint))
+        {
+            return true;
+        }
+
+        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)
+        {
+            return false;
+        }
+
+        return bytes.Length < HeaderBytes
+            || BinaryPrimitives.ReadUInt64LittleEndian(bytes[LengthAt..]) > (ulong)bytes.Length;
+    }
+
     private static void Seal(Span<byte> value, ulong identity, ulong keyHash)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(value, Magic);

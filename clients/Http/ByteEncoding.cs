@@ -25,7 +25,16 @@ internal static class ByteEncodings
     };
 
     /// <summary>Text that cannot be decoded is returned as it is, so that the check finds a damaged value.</summary>
-    public static byte[] Decode(this ByteEncoding encoding, byte[] text)
+    public static byte[] Decode(this ByteEncoding encoding, byte[] text) => TryDecode(encoding, text) ?? text;
+
+    /// <summary>The same for a text that may end within a group of characters.</summary>
+    public static byte[] DecodeBeginning(this ByteEncoding encoding, byte[] text)
+    {
+        const int GroupLength = 4;
+        return TryDecode(encoding, text) ?? encoding.Decode(text[..^(text.Length % GroupLength)]);
+    }
+
+    private static byte[]? TryDecode(ByteEncoding encoding, byte[] text)
     {
         try
         {
@@ -39,7 +48,7 @@ internal static class ByteEncodings
         }
         catch (FormatException)
         {
-            return text;
+            return null;
         }
     }
 }

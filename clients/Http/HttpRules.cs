@@ -14,6 +14,9 @@ internal readonly record struct HttpStep(ClientAnswer Result, bool MayRepeat = f
     public bool IsRefusal { get; init; }
 
     public (int Node, string Target)? Redirect { get; init; }
+
+    /// <summary>Why the run cannot judge the store with such answers; null: it can.</summary>
+    public string? Fault { get; init; }
 }
 
 /// <summary>What answers mean. Whatever the description does not name leaves a write unknown.</summary>
@@ -24,6 +27,7 @@ internal sealed class HttpRules
 
     private readonly HttpApi _api;
     private readonly Func<string, string> _redact;
+    private readonly Func<byte[], bool> _isIncomplete;
     private readonly Dictionary<(string Host, int Port), int> _nodes = [];
     private readonly ConcurrentDictionary<string, string> _reasons = new(StringComparer.Ordinal);
 
@@ -31,6 +35,7 @@ internal sealed class HttpRules
     {
         _api = api;
         _redact = options.Redact;
+        _isIncomplete = options.IsIncomplete;
         IReadOnlyList<string>[] lists = [options.Nodes, options.Peers, .. options.Aliases];
         foreach (var (node, address) in lists.SelectMany(list => list.Take(options.Nodes.Count).Index()))
         {
@@ -46,9 +51,35 @@ internal sealed class HttpRules
         _ => Unproven(call, "the connection broke"),
     };
 
+    /// <summary>The operation ends with this, so that the summary shows how often it happened.</summary>
+    public static HttpStep CutOff(HttpCall call) =>
+        Unproven(call, "an answer without Content-Length seems cut off") with { MayRepeat = false };
+
+    /// <summary>Whether the answer may have lost an end that would change its meaning.</summary>
+    public bool MayBeCutOff(HttpCall call, HttpAnswer answer)
+    {
+        if (!answer.Body.IsUnframed || answer.Body.Problem is not null)
+        {
+            return false;
+        }
+
+        if (BodyDecides(call.Endpoint, answer) && answer.LooksUnfinished)
+        {
+            return true;
+        }
+
+        return call is { IsRead: true, Endpoint.ValuePath: null }
+            && answer.IsAny(call.Endpoint.Ok) && !answer.IsAny(call.Endpoint.Absent)
+            && _isIncomplete(_api.ValueEncoding.DecodeBeginning(answer.Body.Bytes));
+    }
+
     public HttpStep Judge(HttpCall call, HttpAnswer answer)
     {
         var endpoint = call.Endpoint;
+        if (answer.Body.Problem is not null && BodyDecides(endpoint, answer))
+        {
+            return Unreadable(call, answer);
+        }
 
         // 307 and 308 ask for the same request elsewhere. Other redirects also follow a write that was carried out.
         if (answer.IsAny(_api.NoEffect) || (answer.Location is not null && (call.IsRead || answer.Status >= 307)))
@@ -72,14 +103,35 @@ internal sealed class HttpRules
             return answer.Status == 401 ? new(step.Result with { IsDenied = true }) : step;
         }
 
-        if (!call.IsRead)
+        return call.IsRead ? ValueOf(call, answer) : new(new ClientAnswer(Outcome.Ok));
+    }
+
+    private HttpStep ValueOf(HttpCall call, HttpAnswer answer)
+    {
+        // A value that is longer than any that was written is corrupt, and its beginning shows that to the check.
+        var path = call.Endpoint.ValuePath;
+        var isCorrupt = path is null && answer.Body.IsDeclaredTooLong;
+        if (answer.Body.Problem is not null && !isCorrupt)
         {
-            return new(new ClientAnswer(Outcome.Ok));
+            return Unreadable(call, answer);
         }
 
-        return answer.ValueAt(endpoint.ValuePath) is { } value
-            ? new(new ClientAnswer(Outcome.Ok) { Value = _api.ValueEncoding.Decode(value) })
-            : new(new ClientAnswer(Outcome.Failed, ReasonOf(answer, $"the answer has no string at '{endpoint.ValuePath}'")));
+        if (answer.ValueAt(path) is not { } value)
+        {
+            return new(new ClientAnswer(Outcome.Failed, ReasonOf(answer, $"no string at '{path}' in the answer {answer.Text}")));
+        }
+
+        return new(new ClientAnswer(Outcome.Ok) { Value = _api.ValueEncoding.Decode(value) });
+    }
+
+    private bool BodyDecides(HttpEndpoint endpoint, HttpAnswer answer) =>
+        _api.NoEffect.Concat(endpoint.Absent).Concat(endpoint.Conflict).Concat(endpoint.Ok)
+            .Any(pattern => pattern.Status == answer.Status && pattern.LooksAtBody);
+
+    private HttpStep Unreadable(HttpCall call, HttpAnswer answer)
+    {
+        var reason = ReasonOf(answer, answer.Body.Problem!);
+        return Unproven(call, reason) with { MayRepeat = false, Fault = "the client cannot read an answer with " + reason };
     }
 
     private static HttpStep Unproven(HttpCall call, string reason) =>

@@ -15,6 +15,7 @@ internal sealed class HttpStoreClient : ExternalClient
 
     private const string PoolSetting = "pool_size";
     private const int DefaultPoolSize = 64;
+    private const int Confirmations = 2;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(25);
 
     private readonly ExternalClientOptions _options;
@@ -22,6 +23,7 @@ internal sealed class HttpStoreClient : ExternalClient
     private readonly HttpRules _rules;
     private readonly HttpTransport _transport;
     private readonly CancellationTokenSource _stop = new();
+    private readonly Lazy<Task> _tlsWatch;
     private int _preferred;
     private uint _turn;
     private long _resends;
@@ -35,14 +37,16 @@ internal sealed class HttpStoreClient : ExternalClient
         _rules = new HttpRules(_api, options);
         _preferred = (int)(options.Seed % (ulong)options.Nodes.Count);
         var security = new ClientSecurity(options);
-        _transport = new HttpTransport(security, RoutingClient.CountOf(options, PoolSetting) ?? DefaultPoolSize);
-        _ = WatchTlsAsync(security, options.OwnNodes, _stop.Token);
+        var poolSize = RoutingClient.CountOf(options, PoolSetting) ?? DefaultPoolSize;
+        _transport = new HttpTransport(security, poolSize, HttpBody.LimitFor(options.MaxValueBytes));
+        _tlsWatch = new(() => WatchTlsAsync(security, options.OwnNodes, _stop.Token));
     }
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>
     {
         ["resends"] = Interlocked.Read(ref _resends),
         ["redirects"] = Interlocked.Read(ref _redirects),
+        [PoolWaits.Counter] = _transport.Waits.Count,
     };
 
     // HttpClient's calls cost too much for the thread that keeps a load generator's schedule.
@@ -103,11 +107,15 @@ internal sealed class HttpStoreClient : ExternalClient
             ?? (isLocal ? (int)(Interlocked.Increment(ref _turn) % count) : Volatile.Read(ref _preferred));
         var ownTarget = call.Endpoint.Target.FillText(call.Arguments);
         var target = ownTarget;
+        string? lastAnswer = null;
         for (var attempts = 1; ; attempts++)
         {
-            var (delivery, answer) =
-                await _transport.SendAsync(_options.Nodes[node], target, call, deadline).ConfigureAwait(false);
-            var step = answer is null ? HttpRules.WithoutAnswer(call, delivery) : _rules.Judge(call, answer);
+            var (step, isAnswered) = await AttemptAsync(node, target, call, deadline).ConfigureAwait(false);
+            if (isAnswered)
+            {
+                lastAnswer = step.Result.Reason;
+            }
+
             var result = step.Result with { Node = node, MayBeForwarded = !isLocal };
             if (result.Outcome is not (Outcome.Failed or Outcome.Unknown))
             {
@@ -131,12 +139,66 @@ internal sealed class HttpStoreClient : ExternalClient
 
             if (deadline.IsCancellationRequested)
             {
-                return result;
+                // What the store said tells more than the attempt that the deadline cut short.
+                return result with { Reason = lastAnswer ?? result.Reason };
             }
 
             Interlocked.Increment(ref redirect is null ? ref _resends : ref _redirects);
             node = stays ? node : next;
             target = redirect?.Target ?? ownTarget;
         }
+    }
+
+    private async Task<(HttpStep Step, bool IsAnswered)> AttemptAsync(
+        int node, string target, HttpCall call, CancellationToken deadline)
+    {
+        var address = _options.Nodes[node];
+        var (delivery, answer) = await _transport.SendAsync(address, target, call, deadline).ConfigureAwait(false);
+        if (answer is null or { Status: 400 })
+        {
+            // Only such a failure can come from a TLS mismatch, and the search for one shows in the store's log.
+            _ = _tlsWatch.Value;
+        }
+
+        if (answer is null)
+        {
+            return (HttpRules.WithoutAnswer(call, delivery), false);
+        }
+
+        if (_rules.MayBeCutOff(call, answer)
+            && !await IsConfirmedAsync(answer, address, target, call, deadline).ConfigureAwait(false))
+        {
+            return (HttpRules.CutOff(call), true);
+        }
+
+        var step = _rules.Judge(call, answer);
+        if (step.Fault is { } fault)
+        {
+            ReportFault(fault);
+        }
+
+        return (step, true);
+    }
+
+    /// <summary>A node that holds a short value gives it again; one that was killed while it sent does not.</summary>
+    private async Task<bool> IsConfirmedAsync(
+        HttpAnswer first, string address, string target, HttpCall call, CancellationToken deadline)
+    {
+        if (!call.IsRead)
+        {
+            return false;
+        }
+
+        for (var i = 0; i < Confirmations; i++)
+        {
+            Interlocked.Increment(ref _resends);
+            var (_, again) = await _transport.SendAsync(address, target, call, deadline).ConfigureAwait(false);
+            if (again?.Status != first.Status || !again.Body.Bytes.SequenceEqual(first.Body.Bytes))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 }

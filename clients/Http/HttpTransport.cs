@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Testbed.Clients.Connections;
 using Testbed.Transport;
 
@@ -9,9 +8,8 @@ namespace Testbed.Clients.Http;
 internal sealed record HttpCall(HttpEndpoint Endpoint, HttpArguments Arguments, bool IsRead);
 
 /// <summary>Sends a request to one node, a write at most once: through no proxy, and along no redirect.</summary>
-internal sealed class HttpTransport(ClientSecurity security, int poolSize) : IDisposable
+internal sealed class HttpTransport(ClientSecurity security, int poolSize, long maxAnswerBytes) : IDisposable
 {
-    private const int MaxAnswerBytes = 64 * 1024 * 1024;
     private static readonly UriCreationOptions AsWritten =
         new() { DangerousDisablePathAndQueryCanonicalization = true };
 
@@ -22,25 +20,31 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize) : IDi
     // that, and end as unknown. So connections are used again only once a server has shown that it keeps them.
     private volatile bool _serversKeepConnections;
 
+    public PoolWaits Waits { get; } = new(poolSize);
+
     /// <summary>The answer is null unless the request was <see cref="Delivery.Answered"/>.</summary>
     public async Task<(Delivery Delivery, HttpAnswer? Answer)> SendAsync(
         string node, string target, HttpCall call, CancellationToken deadline)
     {
         var origin = (security.UsesTls ? "https://" : "http://") + node;
         using var request = RequestOf(call, new Uri(origin + target, AsWritten));
+        HttpAnswer? answer = null;
+        Waits.Enter(node);
         try
         {
             var client = _serversKeepConnections ? _keeping : _closing;
-            using var response = await client.SendAsync(request, deadline).ConfigureAwait(false);
+            using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline)
+                .ConfigureAwait(false);
             _serversKeepConnections = response.Version >= HttpVersion.Version11;
-            var body = await response.Content.ReadAsByteArrayAsync(deadline).ConfigureAwait(false);
+            var body = await HttpBody.ReadAsync(response, maxAnswerBytes, deadline).ConfigureAwait(false);
             Uri? location = null;
             if (response.Headers.Location is { } written)
             {
                 _ = Uri.TryCreate(new Uri(origin + target), written, out location);
             }
 
-            return (Delivery.Answered, new HttpAnswer((int)response.StatusCode, body, location));
+            answer = new HttpAnswer((int)response.StatusCode, body, location, call.Arguments.Key);
+            return (Delivery.Answered, answer);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -52,6 +56,10 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize) : IDi
             }
 
             return (deadline.IsCancellationRequested ? Delivery.Late : Delivery.Broken, null);
+        }
+        finally
+        {
+            Waits.Leave(node, isAnswered: answer is not null);
         }
     }
 
@@ -95,18 +103,22 @@ internal sealed class HttpTransport(ClientSecurity security, int poolSize) : IDi
             ConnectCallback = CountingStream.ConnectAsync,
             ConnectTimeout = TimeSpan.FromSeconds(5),
             MaxConnectionsPerServer = poolSize,
+            MaxResponseDrainSize = 0,
             PooledConnectionLifetime = connectionLifetime,
             SslOptions = security.Tls(),
         })
         {
-            Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MaxAnswerBytes,
+            Timeout = Timeout.InfiniteTimeSpan,
         };
+
+        // Compression would be measured as latency. A description that wants it has its own header, which wins.
+        client.DefaultRequestHeaders.AcceptEncoding.ParseAdd("identity");
 
         // Not the handler's Credentials, with which it answers a challenge by sending the request again.
         if ((security.User ?? security.Password) is not null)
         {
-            var login = Encoding.UTF8.GetBytes($"{security.User}:{security.Password}");
-            client.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(login));
+            var login = ClientSecurity.BasicLogin(security.User, security.Password);
+            client.DefaultRequestHeaders.Authorization = new("Basic", login);
         }
 
         return client;

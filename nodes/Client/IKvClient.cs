@@ -73,6 +73,9 @@ public sealed record KvClientOptions
     /// <summary>The isolation level that transactions are held to, by its word; null: there will be none.</summary>
     public string? Isolation { get; init; }
 
+    /// <summary>The longest value that the workload writes; null: not known.</summary>
+    public long? MaxValueBytes { get; init; }
+
     /// <summary>Maximum operations outstanding.</summary>
     public int MaxInFlight { get; init; } = 4096;
 

@@ -49,6 +49,7 @@ internal class LoadSource : IAsyncDisposable
         var clientOptions = ClientOptionsOf(options, cluster, certificates) with
         {
             Isolation = workload.Spec.HasTransactions ? options.Promises.Isolation.ToString() : null,
+            MaxValueBytes = workload.Spec.MaxValueBytes,
         };
         var load = LoadOptionsOf(options, workload, cluster);
         var (clock, recorder) = (recording.Clock, recording.Recorder);

@@ -65,9 +65,19 @@ internal static class RunExecutor
         var clock = options.Slices ?? new RunClock(time);
         var session = new RunSession(
             options, KnownWorkloads.Of(workload), plan, directory, manifest, view, clock, host);
-        var summary = await session.RunAsync(cancel).ConfigureAwait(false);
-        options.System.RedactLogs(directory.In("logs"));
-        return Report(options, manifest, summary, directory, view);
+        Summary summary;
+        List<string> warnings = [];
+        try
+        {
+            summary = await session.RunAsync(cancel).ConfigureAwait(false);
+            warnings.AddRange(RoomWatch.WarningsOfLogs(directory.In("logs"), options.RoomOf(directory.FullPath)));
+        }
+        finally
+        {
+            warnings.AddRange(options.System.RedactLogs(directory.In("logs")));
+        }
+
+        return Report(options, manifest, summary with { Notes = [.. warnings, .. summary.Notes] }, directory, view);
     }
 
     /// <summary>

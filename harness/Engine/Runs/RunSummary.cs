@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Clients.Http;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Operations;
@@ -203,6 +204,11 @@ internal static class RunSummary
         if (metrics.Problem is { } problem)
         {
             notes.Add(problem);
+        }
+
+        if (PoolWaits.Warning(found.ClientCounters, metrics.Attempted) is { } waits)
+        {
+            notes.Add(waits);
         }
 
         if (metrics.Clamped > 0)

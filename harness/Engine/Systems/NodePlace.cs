@@ -33,9 +33,12 @@ internal sealed record NodePlace
     /// <summary>It was taken out of the cluster, and is nobody's peer.</summary>
     public bool IsRemoved { get; init; }
 
+    /// <summary>Nothing is known of how it was started.</summary>
+    public bool IsAddressOnly { get; private init; }
+
     /// <summary>Places of nodes of which no more is known than where clients reach them.</summary>
     public static IReadOnlyList<NodePlace> Of(IEnumerable<string> addresses) =>
-        [.. addresses.Select(address => new NodePlace { Address = address, Reach = address })];
+        [.. addresses.Select(address => new NodePlace { Address = address, Reach = address, IsAddressOnly = true })];
 
     /// <summary>host:port of each of its ports, by name.</summary>
     public IReadOnlyDictionary<string, string> Listeners =>

@@ -74,6 +74,8 @@ internal abstract class SystemDescription
 
     public virtual bool CanCompareAndSet => true;
 
+    public virtual bool CanDelete => true;
+
     /// <summary>Its client can send transactions over several keys.</summary>
     public virtual bool CanTransact => false;
 
@@ -150,18 +152,8 @@ internal abstract class SystemDescription
         copy.Write(text);
     }
 
-    /// <summary>Takes the secrets out of the logs in a directory, once nobody writes them any more.</summary>
-    public void RedactLogs(string directory)
-    {
-        foreach (var log in HasSecrets && Directory.Exists(directory) ? Directory.GetFiles(directory) : [])
-        {
-            if (File.ReadLines(log).Any(line => Redact(line) != line))
-            {
-                File.WriteAllLines(log + ".new", File.ReadLines(log).Select(Redact));
-                File.Move(log + ".new", log, overwrite: true);
-            }
-        }
-    }
+    /// <summary>Takes the secrets out of the logs in a directory. Returns warnings for the summary.</summary>
+    public virtual IReadOnlyList<string> RedactLogs(string directory) => [];
 
     /// <summary>What its program says about its version, in one line; null where it is not asked.</summary>
     public virtual Task<string?> VersionAsync(CancellationToken cancel) => Task.FromResult<string?>(null);
@@ -196,8 +188,8 @@ internal abstract class SystemDescription
         new Dictionary<string, SettingSection>();
 
     /// <summary>The requests of each action that a node can be asked for.</summary>
-    public virtual IReadOnlyDictionary<string, IReadOnlyList<Probe>> Actions =>
-        new Dictionary<string, IReadOnlyList<Probe>>();
+    public virtual IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions =>
+        new Dictionary<string, IReadOnlyList<ActionStep>>();
 
     /// <summary>Paths of the programs that an image made of <see cref="Program"/> needs besides.</summary>
     public virtual IEnumerable<string> Tools => [];

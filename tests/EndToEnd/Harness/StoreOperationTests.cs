@@ -148,6 +148,21 @@ public sealed class StoreOperationTests : IAsyncDisposable
         Assert.All(Directory.GetFiles(run.In("logs")), log => Assert.Single(File.ReadLines(log), "the next etcd"));
     }
 
+    [Theory]
+    [InlineData("etcd", "compact:leader")]
+    [InlineData("postgres", "vacuum:follower")]
+    public async Task An_action_that_the_node_itself_has_no_work_for_leaves_the_run_valid(string store, string action)
+    {
+        StoreContractTests.Require(store);
+
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            "run", "--system", store, "--nodes", "2", "--workload", "c", "--records", "10", "--rate", "50",
+            "--warmup", "0s", "--duration", "3s", "--fault", action + "@0s", "--fault", action + "@2s",
+            "--timeout", "10s", "--max-lag", "10s", "--no-report", "--results", _directory.Root);
+
+        Assert.True(exitCode == 0, output + error);
+    }
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     private async Task<RunDirectory> RunEtcdAsync(params string[] more)

@@ -9,6 +9,8 @@ namespace Testbed.Tests.Unit.Clients;
 /// <summary>An HTTP server on loopback that keeps its requests, and answers with a test's bytes, as Latin-1.</summary>
 internal sealed class HttpStandIn : IDisposable
 {
+    private const string UnframedHead = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n";
+
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly Func<string, string?> _answer;
     private int _connections;
@@ -30,6 +32,9 @@ internal sealed class HttpStandIn : IDisposable
 
     public static string Answer(int status, string body = "", string header = "Server: test") =>
         $"HTTP/1.1 {status} X\r\n{header}\r\nContent-Length: {body.Length}\r\n\r\n{body}";
+
+    /// <summary>An answer that ends with its connection.</summary>
+    public static string Unframed(string body) => UnframedHead + body;
 
     public void Dispose() => _listener.Dispose();
 
@@ -74,6 +79,10 @@ internal sealed class HttpStandIn : IDisposable
             }
 
             await stream.WriteAsync(Encoding.Latin1.GetBytes(answer));
+            if (answer.StartsWith(UnframedHead, StringComparison.Ordinal))
+            {
+                return;
+            }
         }
     }
 }

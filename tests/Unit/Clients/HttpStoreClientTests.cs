@@ -15,7 +15,7 @@ using static Testbed.Tests.Unit.Clients.HttpStandIn;
 namespace Testbed.Tests.Unit.Clients;
 
 /// <summary>From the text of a description to the bytes that a server gets.</summary>
-public sealed class HttpStoreClientTests
+public sealed partial class HttpStoreClientTests
 {
     private const string Read = "'read': 'GET /kv/{key}', ";
     private const string Plain = Read + "'write': 'PUT /kv/{key}', ";
@@ -216,5 +216,6 @@ public sealed class HttpStoreClientTests
 
     private static IKvClient Connect(string keys, string[] nodes, int? pinned = null) =>
         new ExternalSystem(Describe(keys)).Connect(
-            new KvClientOptions { Strategy = "mine", Nodes = nodes, Seed = 0, PinnedNode = pinned }, SystemSettings.None);
+            new KvClientOptions { Strategy = "mine", Nodes = nodes, Seed = 0, PinnedNode = pinned, MaxValueBytes = 100 },
+            SystemSettings.None);
 }

@@ -27,6 +27,11 @@ internal sealed class DescribedActions(Cluster cluster)
             var answer = await cluster.Options.Time
                 .WithinAsync(ProbeTimeout, token => step.AskAsync(transport, values, token), cancel)
                 .ConfigureAwait(false);
+            if (answer is not null && step.IsAlreadyDone(answer, values))
+            {
+                return "the node answered that this is already done or under way";
+            }
+
             if (answer?.Match is not { } match)
             {
                 throw new NodeControlException(answer?.Failure?.Why ?? "no answer came in time");

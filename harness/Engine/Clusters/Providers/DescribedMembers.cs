@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 
@@ -115,19 +114,16 @@ internal sealed class DescribedMembers(Cluster cluster, ExternalSystem system)
         var (values, member) =
             (system.Values(cluster.Site.Places, asked), system.Values(cluster.Site.Nodes[asked].Places, node));
         values[Placeholders.Found] = found;
-        var pattern = probe.Matches.ToString();
-        foreach (var name in probe.Texts.Append(pattern).SelectMany(Placeholders.Names)
+        foreach (var name in probe.Texts.SelectMany(Placeholders.Names)
             .Where(name => name.StartsWith(Placeholders.Member, StringComparison.Ordinal)))
         {
             values[name] = member.Expand($"{{{name[Placeholders.Member.Length..]}}}");
-            pattern = pattern.Replace($"{{{name}}}", Regex.Escape(values[name]), StringComparison.Ordinal);
         }
 
         using var transport = new ProbeTransport(system.Security());
-        var sent = probe with { Matches = new Regex(pattern, probe.Matches.Options, probe.Matches.MatchTimeout) };
         var answer = await cluster.Options.Time.WithinAsync(
             probe.Command.Count > 0 ? system.StartTimeout : ProbeTimeout,
-            token => sent.AskAsync(transport, values, token), cancel).ConfigureAwait(false);
+            token => probe.AskAsync(transport, values, token), cancel).ConfigureAwait(false);
         return answer is { IsYes: true } || (answer?.Text is not null && ReferenceEquals(probe, Steps.Find)) ? answer
             : throw new NodeControlException($"at n{asked}, {answer?.Failure?.Why ?? "no answer came in time"}");
     }

@@ -12,6 +12,8 @@ internal sealed class ExternalProbe(
     Probe ready, LeaderProbe? leader, IReadOnlyDictionary<string, NodeValues> nodes,
     ClientSecurity? security) : INodeProbe, IDisposable
 {
+    private static readonly Probe Connects = new();
+
     private readonly ProbeTransport _transport = new(security);
     private readonly ConcurrentDictionary<string, ProbeFailure?> _failures = new();
     private readonly ConcurrentDictionary<string, ProbeFailure?> _leaderFailures = new();
@@ -41,20 +43,20 @@ internal sealed class ExternalProbe(
         var result = await ready.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
         _failures[address] = result.Failure;
         _hasAnswered |= !string.IsNullOrEmpty(result.Text);
-        return result.IsYes || await MismatchesAsync(usesTls: false).ConfigureAwait(false);
+        return result.IsYes || (!result.IsPortClosed && await MismatchesAsync(usesTls: false).ConfigureAwait(false));
     }
 
     public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(
         string address, CancellationToken cancel)
     {
-        var result = await (leader ?? new()).AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+        var result = await (leader ?? Connects).AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
         _leaderFailures[address] = result.Failure;
         if (result.Text is null && leader?.Fallback is { } fallback)
         {
             result = await fallback.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
         }
 
-        if (result.Text is null)
+        if (!await HasAnsweredAsync(result, address, cancel).ConfigureAwait(false))
         {
             return null;
         }
@@ -73,4 +75,16 @@ internal sealed class ExternalProbe(
     }
 
     public void Dispose() => _transport.Dispose();
+
+    /// <summary>Followers refuse the leader probe. But a command also fails for a node that is down.</summary>
+    private async Task<bool> HasAnsweredAsync(ProbeResult result, string address, CancellationToken cancel)
+    {
+        if (result.Refusal is null)
+        {
+            return result.Text is not null;
+        }
+
+        var connection = await Connects.AskAsync(_transport, nodes[address], cancel).ConfigureAwait(false);
+        return connection.IsYes;
+    }
 }

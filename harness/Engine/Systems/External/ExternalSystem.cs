@@ -6,6 +6,7 @@ using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Systems.External;
 
@@ -62,6 +63,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override bool CanCompareAndSet => !file.Client.IsHttp || file.Client.Cas is not null;
 
+    public override bool CanDelete => !file.Client.IsHttp || file.Client.Delete is not null;
+
     public override bool CanTransact => file.Client.Kind.CanTransact;
 
     public override bool ReadsReplicas => file.Client.ReadsReplicas;
@@ -94,7 +97,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override IReadOnlyDictionary<string, SettingSection> NamedSettings => file.Settings;
 
-    public override IReadOnlyDictionary<string, IReadOnlyList<Probe>> Actions => file.Actions;
+    public override IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions => file.Actions;
 
     /// <summary>Any word of a line of shell may name one, and xargs runs echo.</summary>
     public override IEnumerable<string> Tools =>
@@ -122,6 +125,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override string Redact(string text) => file.Secrets.Redact(text);
 
+    public override IReadOnlyList<string> RedactLogs(string directory) => file.Secrets.RedactLogs(directory);
+
     public override async Task<string?> VersionAsync(CancellationToken cancel)
     {
         var text = Start.Version.Count == 0 ? null : await TimeProvider.System.WithinAsync(
@@ -147,7 +152,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         using var transport = new ProbeTransport(Security());
         var answer = await TimeProvider.System
             .WithinAsync(ProbeTimeout, token => probe.AskAsync(transport, node, token), cancel).ConfigureAwait(false);
-        if ((answer?.Match ?? probe.Matches.Match(printed ?? "")) is not { Success: true } match)
+        if ((answer?.Match ?? node.Expand(probe.Matches).Match(printed ?? "")) is not { Success: true } match)
         {
             return null;
         }
@@ -186,10 +191,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     public override async Task<string?> SetUpAsync(IReadOnlyList<NodePlace> places, CancellationToken cancel)
     {
         using var transport = new ProbeTransport(Security());
-
-        // What would mislead the nodes, such as PGDATABASE, would mislead the store's tools, too.
-        string[] unset = [.. Start.Environment.Where(each => each.Value is null).Select(each => each.Key)];
-        foreach (var (number, step) in Start.Setup.Select(step => step with { Unset = unset }).Index())
+        foreach (var (number, step) in Start.Setup.Index())
         {
             foreach (var node in step.NodesOf(Start, places.Count))
             {
@@ -244,6 +246,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             Arguments = values.Expand(file.Client.Arguments), Settings = file.Client.Expand(values),
             Directory = file.Here, Redact = Redact, Isolation = options.Isolation,
             Http = file.Client.ToApi(file.Variables), Aliases = [.. further?.Values ?? []],
+            MaxValueBytes = options.MaxValueBytes, IsIncomplete = value => RecordValue.IsIncomplete(value),
         }));
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Systems.External;
 
@@ -14,6 +15,11 @@ internal sealed class NodeValues
         ulong seed = 0)
     {
         _file = file;
+        if (places.ElementAtOrDefault(node) is { IsAddressOnly: false })
+        {
+            UnsetVariables = [.. file.Start.Environment.Where(each => each.Value is null).Select(each => each.Key)];
+        }
+
         var all = places.Select((place, index) => Own(place, index, places.Count)).ToList();
         _lists = new() { ["nodes"] = [.. places.Select(place => place.Address)] };
         _values = new(all.ElementAtOrDefault(node) ?? Common())
@@ -45,6 +51,12 @@ internal sealed class NodeValues
         }
     }
 
+    /// <summary>
+    /// What the commands of probes do not inherit. A variable that would mislead a node, such as PGDATABASE, would
+    /// mislead the store's tools, too. For an attached node the user may have set it on purpose.
+    /// </summary>
+    public IReadOnlyList<string> UnsetVariables { get; } = [];
+
     public string this[string name] { get => _values[name]; set => _values[name] = value; }
 
     public string Redact(string text) => _file.Secrets.Redact(text);
@@ -55,6 +67,15 @@ internal sealed class NodeValues
 
     /// <summary>Throws <see cref="UsageException"/> for a placeholder without a value.</summary>
     public string Expand(string text) => Placeholders.Expand(text, _values);
+
+    /// <summary>The values of a pattern's placeholders match literally.</summary>
+    public Regex Expand(Regex pattern)
+    {
+        var parts = Placeholders.Parts(pattern.ToString())
+            .Select(part => part.IsPlaceholder ? Regex.Escape(Expand("{" + part.Text + "}")) : part.Text);
+        var text = string.Concat(parts);
+        return text == pattern.ToString() ? pattern : new Regex(text, pattern.Options, pattern.MatchTimeout);
+    }
 
     /// <summary>A word with <c>{nodes...}</c>, or another list, is repeated for each entry.</summary>
     public IReadOnlyList<string> Expand(IEnumerable<string> words) =>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -17,6 +18,12 @@ namespace Testbed.Harness.Systems.External;
 internal sealed record ProbeResult(string? Text, Match? Match, ProbeFailure? Failure)
 {
     public bool IsYes => Match is not null;
+
+    /// <summary>The answer that came with a status or an exit code of failure; null when no such answer came.</summary>
+    public string? Refusal { get; init; }
+
+    /// <summary>Nothing listens at the node's port.</summary>
+    public bool IsPortClosed { get; init; }
 }
 
 /// <summary>How probes reach nodes: with the TLS of the store's client, if it has any.</summary>
@@ -27,6 +34,10 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
     public HttpClient Http { get; } = new(new SocketsHttpHandler
     {
         UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1), SslOptions = security?.Tls(),
+        AutomaticDecompression = DecompressionMethods.All,
+
+        // A probe asks one node. If it followed a redirect, the leader would answer for its followers.
+        AllowAutoRedirect = false, UseCookies = false,
     })
     {
         MaxResponseContentBufferSize = ProgramRun.MaxOutput,
@@ -58,10 +69,7 @@ internal record Probe : JsonSection
     [Key("A regular expression that the answer must match.")]
     public Regex Matches { get; init; } = new("");
 
-    /// <summary>Environment variables that its command does not inherit.</summary>
-    public IReadOnlyList<string> Unset { get; init; } = [];
-
-    public IEnumerable<string> Texts => [Http ?? "", Post ?? "", Send ?? "", .. Command];
+    public IEnumerable<string> Texts => [Http ?? "", Post ?? "", Send ?? "", Matches.ToString(), .. Command];
 
     public override void Check(JsonPart part) => part.Refuse(
         new[] { Http is not null, Send is not null, Command.Count > 0 }.Count(way => way) > 1,
@@ -75,9 +83,19 @@ internal record Probe : JsonSection
             var (text, failure) = await (Http is not null ? PageAsync(transport, node, cancel)
                 : Command.Count > 0 ? CommandAsync(node, cancel)
                 : LineAsync(transport.Security, node, cancel)).ConfigureAwait(false);
-            return failure is not null ? Failed(failure + (text.Trim() == "" ? "" : ": " + Quote(text)))
-                : Matches.Match(text) is { Success: true } match ? new(text, match, null)
-                : new(text, null, new($"the answer {Quote(text)} does not match '{Matches}'"));
+            if (failure is not null)
+            {
+                var why = string.IsNullOrWhiteSpace(text) ? failure : $"{failure}: {Quote(text)}";
+                return Failed(why) with { Refusal = text };
+            }
+
+            var pattern = node.Expand(Matches);
+            if (pattern.Match(text) is { Success: true } match)
+            {
+                return new(text, match, null);
+            }
+
+            return Failed($"the answer {Quote(text)} does not match '{pattern}'") with { Text = text };
         }
         catch (RegexMatchTimeoutException)
         {
@@ -93,10 +111,15 @@ internal record Probe : JsonSection
             return Failed(e.Message, isFinal: true);
         }
         catch (Exception e)
-            when (e is HttpRequestException or SocketException or IOException or AuthenticationException)
+            when (e is HttpRequestException or SocketException or IOException or AuthenticationException
+                or InvalidDataException)
         {
             cancel.ThrowIfCancellationRequested();
-            return Failed(e.GetBaseException().Message);
+            var cause = e.GetBaseException();
+            return Failed(cause.Message) with
+            {
+                IsPortClosed = cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
+            };
         }
 
         ProbeResult Failed(string why, bool isFinal = false) => new(null, null, new(node.Redact(why), isFinal));
@@ -122,7 +145,7 @@ internal record Probe : JsonSection
 
     private async Task<(string Text, string? Failure)> CommandAsync(NodeValues node, CancellationToken cancel)
     {
-        var result = await ProgramRun.RunAsync(node.Command(Command), null, null, cancel, Unset)
+        var result = await ProgramRun.RunAsync(node.Command(Command), null, null, cancel, node.UnsetVariables)
             .ConfigureAwait(false);
         UsageException.ThrowIf(result.IsEndless, ProgramRun.Endless);
         return (result.Output + result.Errors,
@@ -139,8 +162,27 @@ internal record Probe : JsonSection
             address.StartsWith('/') ? $"{scheme}://{node["host"]}:{node["port"]}{address}" : address);
         request.Content = Post is null ? null : new StringContent(node.Expand(Post), Encoding.UTF8, "application/json");
         using var response = await transport.Http.SendAsync(request, cancel).ConfigureAwait(false);
-        var text = await response.Content.ReadAsStringAsync(cancel).ConfigureAwait(false);
-        return (text, response.IsSuccessStatusCode ? null : $"{address} has status {(int)response.StatusCode}");
+        var text = await TextOfAsync(response.Content, cancel).ConfigureAwait(false);
+        if (response.IsSuccessStatusCode)
+        {
+            return (text, null);
+        }
+
+        var redirect = response.Headers.Location is { } target ? $" (probes follow no redirect, here to {target})" : "";
+        return (text, $"{address} has status {(int)response.StatusCode}{redirect}");
+    }
+
+    private static async Task<string> TextOfAsync(HttpContent content, CancellationToken cancel)
+    {
+        try
+        {
+            return await content.ReadAsStringAsync(cancel).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is InvalidOperationException or NotSupportedException)
+        {
+            // .NET knows few charsets, and not "utf8". Nearly all others agree with UTF-8 on ASCII.
+            return Encoding.UTF8.GetString(await content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false));
+        }
     }
 
     /// <summary>What comes back for a line, until what is looked for is there or the node closes.</summary>
@@ -163,6 +205,7 @@ internal record Probe : JsonSection
         }
 
         await stream.WriteAsync(Encoding.UTF8.GetBytes(node.Expand(Send)), cancel).ConfigureAwait(false);
+        var pattern = node.Expand(Matches);
 
         // Nodes are probed all through a run, and new arrays of this size cause full collections.
         var answer = ArrayPool<byte>.Shared.Rent(MaxBytes);
@@ -170,7 +213,7 @@ internal record Probe : JsonSection
         var text = "";
         try
         {
-            while (filled < answer.Length && (filled == 0 || !Matches.IsMatch(text))
+            while (filled < answer.Length && (filled == 0 || !pattern.IsMatch(text))
                 && await stream.ReadAsync(answer.AsMemory(filled), cancel).ConfigureAwait(false) is > 0 and var more)
             {
                 filled += more;

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Testbed.Clients;
 
 namespace Testbed.Harness.Systems.External;
 
@@ -31,9 +32,9 @@ internal sealed partial class Secrets
     ];
 
     private readonly Dictionary<string, string> _placeholders = new(StringComparer.Ordinal);
-    private readonly Regex? _literals;
-    private readonly Regex? _all;
-    private readonly Regex? _likely;
+    private readonly Redactor _literals;
+    private readonly Redactor _all;
+    private readonly Redactor _likely;
 
     public Secrets(JsonPart description, IReadOnlyDictionary<string, string> variables)
     {
@@ -60,19 +61,27 @@ internal sealed partial class Secrets
             }
         }
 
-        _literals = AnyOf(literals);
-        _all = AnyOf(_placeholders.Keys);
-        _likely = AnyOf(likely);
+        if (BasicLogin(description["client"]?["settings"], variables) is { } login)
+        {
+            Hide(login, "login");
+            likely.Add(login);
+        }
+
+        _literals = new Redactor(_placeholders.IntersectBy(literals, each => each.Key));
+        _all = new Redactor(_placeholders);
+        _likely = new Redactor(_placeholders.IntersectBy(likely, each => each.Key));
     }
 
     /// <summary>There is something to hide.</summary>
-    public bool Exist => _all is not null;
+    public bool Exist => !_all.IsEmpty;
 
     /// <summary>A message or a line of a log without them.</summary>
-    public string Redact(string text) => Replace(_all, text);
+    public string Redact(string text) => _all.Redact(text);
+
+    public IReadOnlyList<string> RedactLogs(string directory) => LogRedaction.Apply(_all, directory);
 
     /// <summary>True where a file of the user's, which redacting might break, cannot be handed on.</summary>
-    public bool AreIn(string text) => Replace(_likely, text) != text;
+    public bool AreIn(string text) => _likely.Redact(text) != text;
 
     /// <summary>The text of the description without them, and otherwise as it was written.</summary>
     public string RedactJson(string json)
@@ -81,7 +90,7 @@ internal sealed partial class Secrets
         var reader = new Utf8JsonReader(
             bytes, JsonPart.Reading with { CommentHandling = JsonCommentHandling.Allow });
         var (copy, copied, key) = (new StringBuilder(), 0, "");
-        while (_literals is not null && reader.Read())
+        while (!_literals.IsEmpty && reader.Read())
         {
             var (from, to) = ((int)reader.TokenStartIndex, (int)reader.BytesConsumed);
             var written = Encoding.UTF8.GetString(bytes, from, to - from);
@@ -91,14 +100,15 @@ internal sealed partial class Secrets
             }
             else if (reader.TokenType == JsonTokenType.Comment)
             {
-                written = Replace(_literals, written);
+                written = _literals.Redact(written);
             }
             else if (
                 reader.TokenType is JsonTokenType.String or JsonTokenType.Number && !Verbatim.Contains(key))
             {
                 var text = reader.TokenType == JsonTokenType.String ? reader.GetString()! : written;
-                written = !_literals.IsMatch(text) ? written
-                    : $"\"{JsonEncodedText.Encode(Replace(_literals, text), JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+                var redacted = _literals.Redact(text);
+                written = redacted == text ? written
+                    : $"\"{JsonEncodedText.Encode(redacted, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
             }
 
             copy.Append(Encoding.UTF8.GetString(bytes, copied, from - copied)).Append(written);
@@ -108,15 +118,21 @@ internal sealed partial class Secrets
         return copy.Append(Encoding.UTF8.GetString(bytes.AsSpan(copied))).ToString();
     }
 
-    private void Hide(string value, string name)
-    {
-        // Also as it stands in a command line that was quoted for a shell.
-        _placeholders.TryAdd(value, $"{{{name}}}");
-        _placeholders.TryAdd(value.Replace("'", @"'\''", StringComparison.Ordinal), $"{{{name}}}");
-    }
+    private void Hide(string value, string name) => _placeholders.TryAdd(value, $"{{{name}}}");
 
-    private string Replace(Regex? secrets, string text) =>
-        secrets?.Replace(text, found => _placeholders.GetValueOrDefault(found.Value, found.Value)) ?? text;
+    /// <summary>The client's password as HTTP's basic authentication sends it; null where there is none.</summary>
+    private static string? BasicLogin(JsonPart? settings, IReadOnlyDictionary<string, string> variables)
+    {
+        var user = settings?["user"]?.Text ?? "";
+        var password = settings?["password"]?.Text ?? "";
+        if (password.Length == 0 || !Placeholders.Names(user + password).All(variables.ContainsKey))
+        {
+            return null;
+        }
+
+        return ClientSecurity.BasicLogin(
+            Placeholders.Expand(user, variables), Placeholders.Expand(password, variables));
+    }
 
     private static IEnumerable<string> In(string key, JsonPart part) => part.Kind switch
     {
@@ -131,16 +147,6 @@ internal sealed partial class Secrets
         _ => Within().Matches(part.Text).Select(found => found.Groups["value"].Value)
             .Where(value => value is not (['-', '-', ..] or ['$', ..])),
     };
-
-    /// <summary>
-    /// Short secrets count as whole words only, and nothing counts inside a placeholder: a password may be
-    /// "data".
-    /// </summary>
-    private static Regex? AnyOf(IReadOnlyCollection<string> secrets) => secrets.Count == 0 ? null : new Regex(
-        string.Join('|', secrets.OrderByDescending(secret => secret.Length)
-            .Select(secret => secret.Length < 8 ? $@"(?<![^\W_]){Regex.Escape(secret)}(?![^\W_])" : Regex.Escape(secret))
-            .Prepend(@"\{(?:env:)?\w+\}")),
-        RegexOptions.CultureInvariant);
 
     [GeneratedRegex(Name + "$|^authorization$|^cookie$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex EndsWithName();

@@ -55,8 +55,8 @@ internal sealed record SystemFile : JsonSection
 
     [Key("Requests that --fault and a hunt can send to a node, by their names: a probe, or a list of probes. "
         + "A group (?<found>...) of matches becomes {found} in the next one.")]
-    public IReadOnlyDictionary<string, IReadOnlyList<Probe>> Actions { get; init; } =
-        new Dictionary<string, IReadOnlyList<Probe>>();
+    public IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions { get; init; } =
+        new Dictionary<string, IReadOnlyList<ActionStep>>();
 
     [Key("How clients talk to the store.")]
     public ClientSection Client { get; init; } = null!;

@@ -1,0 +1,64 @@
+namespace Testbed.Clients.Http;
+
+/// <summary>
+/// Counts the requests that join a standing queue for the connections to their node. From any thread. Those that pile
+/// up before a node which answers nothing do not count: more connections would not help them.
+/// </summary>
+internal sealed class PoolWaits(int poolSize)
+{
+    public const string Counter = "pool_waits";
+
+    /// <summary>Fewer waits do not reach the 99th percentile.</summary>
+    private const double MinShare = 0.01;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Pool> _pools = new(StringComparer.Ordinal);
+    private long _count;
+
+    public long Count => Interlocked.Read(ref _count);
+
+    /// <summary>Null unless the waits distort the latencies of so many operations.</summary>
+    public static string? Warning(IReadOnlyDictionary<string, long> counters, long operations)
+    {
+        var waits = counters.GetValueOrDefault(Counter);
+        if (waits <= operations * MinShare)
+        {
+            return null;
+        }
+
+        return FormattableString.Invariant($"WARNING: {waits:N0} requests waited in the harness for a connection, ")
+            + "which their latencies include; raise pool_size in client.settings";
+    }
+
+    public void Enter(string node)
+    {
+        lock (_lock)
+        {
+            var pool = _pools.GetValueOrDefault(node);
+            if (pool.InFlight < poolSize)
+            {
+                pool.AnswersWhileFull = 0;
+            }
+            else if (pool.AnswersWhileFull >= poolSize)
+            {
+                Interlocked.Increment(ref _count);
+            }
+
+            pool.InFlight++;
+            _pools[node] = pool;
+        }
+    }
+
+    public void Leave(string node, bool isAnswered)
+    {
+        lock (_lock)
+        {
+            var pool = _pools[node];
+            pool.InFlight--;
+            pool.AnswersWhileFull = isAnswered ? pool.AnswersWhileFull + 1 : 0;
+            _pools[node] = pool;
+        }
+    }
+
+    private record struct Pool(int InFlight, long AnswersWhileFull);
+}

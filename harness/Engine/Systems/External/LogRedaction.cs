@@ -1,0 +1,67 @@
+namespace Testbed.Harness.Systems.External;
+
+/// <summary>Takes the secrets out of the logs in a directory, once nobody writes them any more.</summary>
+internal static class LogRedaction
+{
+    /// <summary>Returns a warning for each log that could not be redacted, as on a full disk.</summary>
+    public static IReadOnlyList<string> Apply(Redactor redactor, string directory)
+    {
+        if (redactor.IsEmpty || !Directory.Exists(directory))
+        {
+            return [];
+        }
+
+        List<string> warnings = [];
+        foreach (var log in Directory.GetFiles(directory))
+        {
+            var copy = log + ".new";
+            try
+            {
+                Rewrite(redactor, log, copy);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                _ = TryDelete(copy);
+                var consequence = TryDelete(log) ? "so it was removed" : "so do not publish it";
+                warnings.Add($"WARNING: secrets could not be taken out of {Path.GetFileName(log)}, {consequence}: {e.Message}");
+            }
+        }
+
+        return warnings;
+    }
+
+    private static void Rewrite(Redactor redactor, string log, string copy)
+    {
+        // Most logs have no secret, and need no room for a copy.
+        if (!CopyTo(TextWriter.Null))
+        {
+            return;
+        }
+
+        using (var target = File.CreateText(copy))
+        {
+            CopyTo(target);
+        }
+
+        File.Move(copy, log, overwrite: true);
+
+        bool CopyTo(TextWriter target)
+        {
+            using var source = File.OpenText(log);
+            return redactor.Copy(source, target);
+        }
+    }
+
+    private static bool TryDelete(string path)
+    {
+        try
+        {
+            File.Delete(path);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Testbed.Harness.Systems.External;
+
+/// <summary>Replaces secrets by placeholders, also where they are escaped for a URL, JSON or a shell.</summary>
+internal sealed class Redactor
+{
+    /// <summary>A log is redacted in pieces of about this length, however long its lines are.</summary>
+    public const int PieceLength = 32 * 1024;
+
+    // Shorter secrets count as whole words only, and nothing counts inside a placeholder: a password may be "data".
+    private const int MinLengthWithinWords = 8;
+    private const string Placeholder = @"\{(?:env:)?\w+\}";
+
+    // A word also begins after a percent-encoded byte or a colour code, which end with a letter or digit.
+    private const string WordStart = @"(?:(?<![^\W_])|(?<=%[0-9A-Fa-f]{2}|\e\[[\d;]{0,20}m))";
+    private const string WordEnd = @"(?![^\W_])";
+
+    // Three bytes of UTF-8, percent-encoded.
+    private const int MaxEscapedLength = 9;
+
+    // What the pattern may look at before and after a secret.
+    private const int ContextLength = 256;
+
+    private readonly string[] _placeholders;
+    private readonly Regex _pattern;
+    private readonly int _overlap;
+
+    /// <param name="placeholders">Each secret with the text that replaces it.</param>
+    public Redactor(IEnumerable<KeyValuePair<string, string>> placeholders)
+    {
+        var longestFirst = placeholders.OrderByDescending(each => each.Key.Length).ToList();
+        var groups = longestFirst.Select(each => GroupOf(each.Key));
+        _placeholders = [.. longestFirst.Select(each => each.Value)];
+        _pattern = new Regex(string.Join('|', groups.Prepend(Placeholder)), RegexOptions.CultureInvariant);
+        _overlap = IsEmpty ? 0 : (longestFirst[0].Key.Length * MaxEscapedLength) + ContextLength;
+    }
+
+    public bool IsEmpty => _placeholders.Length == 0;
+
+    public string Redact(string text) => IsEmpty ? text : _pattern.Replace(text, ReplacementOf);
+
+    /// <summary>Copies a text of any length without its secrets. Returns whether it had any.</summary>
+    public bool Copy(TextReader source, TextWriter target)
+    {
+        var piece = new char[PieceLength + _overlap];
+        var text = "";
+        var copied = 0;
+        var hadSecrets = false;
+        var isLast = false;
+        while (!isLast)
+        {
+            var read = source.ReadBlock(piece);
+            isLast = read < piece.Length;
+            var context = Math.Min(copied, ContextLength);
+            text = string.Concat(text.AsSpan(copied - context), piece.AsSpan(0, read));
+            copied = context;
+
+            // A secret that begins within the overlap may end in the next piece.
+            var end = isLast ? text.Length : text.Length - _overlap;
+            foreach (var found in _pattern.Matches(text, copied).TakeWhile(found => found.Index < end))
+            {
+                var replacement = ReplacementOf(found);
+                hadSecrets |= replacement != found.Value;
+                target.Write(text.AsSpan(copied..found.Index));
+                target.Write(replacement);
+                copied = found.Index + found.Length;
+            }
+
+            if (copied < end)
+            {
+                target.Write(text.AsSpan(copied..end));
+                copied = end;
+            }
+        }
+
+        return hadSecrets;
+    }
+
+    private string ReplacementOf(Match found) =>
+        _placeholders.Where((_, index) => found.Groups[index + 1].Success).FirstOrDefault(found.Value);
+
+    private static string GroupOf(string secret)
+    {
+        var group = $"({string.Concat(secret.EnumerateRunes().Select(FormsOf))})";
+        return secret.Length < MinLengthWithinWords ? WordStart + group + WordEnd : group;
+    }
+
+    /// <summary>Encoders disagree on which characters they escape, so each may stand in any of its forms.</summary>
+    private static string FormsOf(Rune character)
+    {
+        var plain = character.ToString();
+        if (char.IsAsciiLetterOrDigit(plain[0]))
+        {
+            return plain;
+        }
+
+        var percent = string.Concat(Encoding.UTF8.GetBytes(plain).Select(each => $"%{each:X2}"));
+        var unicode = string.Concat(plain.Select(each => $@"\u{(int)each:X4}"));
+        var json = JsonEncodedText.Encode(plain, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value;
+        var shell = plain == "'" ? @"'\''" : plain;
+        var form = plain == " " ? "+" : plain;
+        string[] forms = [percent, unicode, json, shell, form, @"\" + plain, plain];
+        var longestFirst = forms.Distinct().OrderByDescending(each => each.Length);
+        return $"(?i:{string.Join('|', longestFirst.Select(Regex.Escape))})";
+    }
+}

@@ -1,0 +1,28 @@
+using System.Text.RegularExpressions;
+
+namespace Testbed.Harness.Systems.External;
+
+/// <summary>One request of an action.</summary>
+internal sealed record ActionStep : Probe
+{
+    [Key("A regular expression for a refusal which says that the work is done or under way. The action ends as a success.")]
+    public Regex? AlreadyDone { get; init; }
+
+    public bool IsAlreadyDone(ProbeResult answer, NodeValues node)
+    {
+        if (AlreadyDone is null || (answer.Text ?? answer.Refusal) is not { } text)
+        {
+            return false;
+        }
+
+        try
+        {
+            return node.Expand(AlreadyDone).IsMatch(text);
+        }
+        catch (Exception e) when (e is RegexMatchTimeoutException or UsageException)
+        {
+            // A pattern that does not work excuses nothing, so the refusal is reported.
+            return false;
+        }
+    }
+}

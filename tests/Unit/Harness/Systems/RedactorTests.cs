@@ -1,0 +1,75 @@
+using System.Text.Json;
+using System.Web;
+using CsCheck;
+using Testbed.Clients.Http;
+using Testbed.Harness.Systems.External;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Systems;
+
+public sealed class RedactorTests
+{
+    private const string Hidden = "{env:X}";
+
+    private static readonly string[] Words = ["a.b", "a%2Eb", "x", " "];
+
+    [Fact]
+    public void A_secret_is_found_however_it_was_escaped() =>
+        Gen.String[Gen.Char["aZ9.+/=% '\"\\&<\nü€"], 4, 20].Sample(secret =>
+        {
+            string[] forms =
+            [
+                secret, Sent(secret, TextPlace.Url), Sent(secret, TextPlace.JsonString), Uri.EscapeDataString(secret),
+                HttpUtility.UrlEncode(secret), JsonEncodedText.Encode(secret).Value,
+            ];
+            var redactor = Of(secret);
+            Assert.All(forms, form => Assert.Equal($"({Hidden})", redactor.Redact($"({form})")));
+        });
+
+    [Theory]
+    [InlineData("Bearer%20data", "Bearer%20" + Hidden)]
+    [InlineData("\e[0mdata", "\e[0m" + Hidden)]
+    [InlineData("metadata {data}", "metadata {data}")]
+    public void A_short_secret_counts_only_as_a_word(string text, string redacted) =>
+        Assert.Equal(redacted, Of("data").Redact(text));
+
+    [Fact]
+    public void The_login_of_basic_authentication_is_a_secret()
+    {
+        var file = SystemFile.Read(
+            "mine", """{ "like": "etcd", "client": { "kind": "etcd", "settings": { "user": "me", "password": "mine" } } }""");
+
+        Assert.Equal("Basic {login}", file.Secrets.Redact("Basic " + Convert.ToBase64String("me:mine"u8)));
+    }
+
+    [Fact]
+    public void A_long_line_is_redacted_in_pieces_as_it_would_be_whole() =>
+        Gen.Int[0, Words.Length - 1].Select(index => Words[index]).Array[Redactor.PieceLength * 2].Sample(
+            words =>
+            {
+                var line = string.Concat(words);
+                using var source = new StringReader(line);
+                using var target = new StringWriter();
+                return Of("a.b").Copy(source, target) && target.ToString() == Of("a.b").Redact(line);
+            },
+            iter: 20);
+
+    [Fact]
+    public void A_log_that_cannot_be_rewritten_is_removed_with_a_warning_and_the_others_are_redacted()
+    {
+        using var directory = new ScratchDirectory();
+        File.WriteAllText(directory.In("n0.log"), "hunter2");
+        File.WriteAllText(directory.In("n1.log"), "hunter2");
+        Directory.CreateDirectory(directory.In("n0.log.new"));
+
+        var warnings = LogRedaction.Apply(Of("hunter2"), directory.FullPath);
+
+        Assert.Contains("n0.log", Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.Equal([Hidden], Directory.GetFiles(directory.FullPath).Select(File.ReadAllText));
+    }
+
+    private static Redactor Of(string secret) => new([new(secret, Hidden)]);
+
+    private static string Sent(string secret, TextPlace place) =>
+        new HttpTemplate([new("x", true)], place, new Dictionary<string, string> { ["x"] = secret }).FillText(default);
+}
