@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Docker.DotNet.Models;
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Docker.Resources;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Injectors;
 using static System.FormattableString;
