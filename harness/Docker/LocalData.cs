@@ -112,6 +112,7 @@ internal sealed class LocalData : IDisposable
         using var launcher = server.Poll(LauncherTimeout, SelectMode.SelectRead) ? server.Accept() : null;
         var listener = (launcher is null ? null : ListenerFrom(launcher)) ?? throw new ClusterStartException(
             $"the syncs of {LinkPlan.NodeName(node)} cannot be watched: its container may not install a seccomp filter");
+        started.Interference = _watches[node].Errors.ExplainExit;
         _watches[node].Listen(listener, new WatchedLife(DirectoryOf(node), ContainerLayout.DataDirectory));
         return started;
     }

@@ -47,6 +47,9 @@ internal sealed class RunningContainer : IRunningNode
     /// <summary>True a little before <see cref="Exit"/> says how.</summary>
     public bool HasEnded => _ended.IsCancellationRequested;
 
+    /// <summary>Asked at its exit; see <see cref="NodeEnd.Interference"/>.</summary>
+    public Func<string?> Interference { get; set; } = () => null;
+
     public string MetricSource => _resources.Source;
 
     /// <summary>Throws <see cref="EngineException"/>.</summary>
@@ -208,6 +211,6 @@ internal sealed class RunningContainer : IRunningNode
             await _ended.CancelAsync().ConfigureAwait(false);
         }
 
-        return new NodeEnd((int?)ended?.ExitCode) { OutOfMemory = ended?.OOMKilled == true };
+        return new NodeEnd((int?)ended?.ExitCode) { OutOfMemory = ended?.OOMKilled == true }.After(Interference());
     }
 }

@@ -30,9 +30,10 @@ internal static class ProgramRun
     /// much, and when it is cancelled, it is killed with all that it started.
     /// </summary>
     /// <param name="unset">Variables that it does not inherit, named as for <see cref="Apply"/>.</param>
+    /// <param name="start">In place of <see cref="Process.Start(ProcessStartInfo)"/>.</param>
     public static async Task<ProgramResult> RunAsync(
         IReadOnlyList<string> command, string? directory, IReadOnlyDictionary<string, string>? environment,
-        CancellationToken cancel, IEnumerable<string>? unset = null)
+        CancellationToken cancel, IEnumerable<string>? unset = null, Func<ProcessStartInfo, Process?>? start = null)
     {
         var info = new ProcessStartInfo(command[0], command.Skip(1))
         {
@@ -48,7 +49,7 @@ internal static class ProgramRun
         }
 
         var mark = info.Environment[Mark] = Guid.NewGuid().ToString("N");
-        using var process = Start(info);
+        using var process = Start(info, start ?? Process.Start);
         try
         {
             process.StandardInput.Close();
@@ -85,11 +86,11 @@ internal static class ProgramRun
         }
     }
 
-    private static Process Start(ProcessStartInfo info)
+    private static Process Start(ProcessStartInfo info, Func<ProcessStartInfo, Process?> start)
     {
         try
         {
-            return Process.Start(info)!;
+            return start(info)!;
         }
         catch (System.ComponentModel.Win32Exception e)
         {

@@ -90,7 +90,7 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyDictionary<string, string> Facts => Host.Facts;
 
-    public IReadOnlyList<string> Notes => Syncs?.NeverSynced is { } files ? [.. Host.Notes, files] : Host.Notes;
+    public IReadOnlyList<string> Notes => [.. Host.Notes, .. Syncs?.Notes ?? []];
 
     public string? WhyNoLeader => Array.Find(_nodes, node => node.State == NodeState.Up) is { } asked
         && Probe.LeaderFailureAt(Site.Nodes[asked.Index].Address) is { } failure ? $"at {asked.Name} {failure.Why}" : null;

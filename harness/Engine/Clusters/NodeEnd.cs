@@ -52,9 +52,13 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
     /// <summary>The exit codes of a panic in Go and in Rust.</summary>
     public bool MayBePanic => Code is 2 or 101;
 
+    /// <summary>An error that the harness gave a node explains only a failure that the node chose itself.</summary>
+    public NodeEnd After(string? interference) =>
+        Code is 0 or Killed or Terminated ? this : this with { Interference = interference };
+
     protected override FormattableString Words => Code switch
     {
-        null => $"{Cause ?? "gone without an exit code"}",
+        null => $"{Cause ?? Interference ?? "gone without an exit code"}",
         _ when OutOfMemory => $"exit code {Code}, killed for memory (OOM)",
         _ when IsPortTaken => $"exit code {Code} (port in use)",
         _ when Interference is not null => $"exit code {Code} ({Interference})",

@@ -84,6 +84,9 @@ internal sealed record RunFindings
     /// <summary>See <see cref="PromiseScope.DurabilityDoubt"/>.</summary>
     public string? DurabilityDoubt { get; init; }
 
+    /// <summary>What a verdict against the store has to add about the order that a power failure chose.</summary>
+    public string? Reordering { get; init; }
+
     /// <summary>What the clocks of generators that shared the load may have been off.</summary>
     public long ClockErrorNanos { get; init; }
 

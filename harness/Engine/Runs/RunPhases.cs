@@ -60,7 +60,7 @@ internal sealed class RunPhases(
             Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found).ConfigureAwait(false)), options) with
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
-                DurabilityDoubt = cluster.Syncs?.Doubt,
+                DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
             };
             await CleanUpAsync().ConfigureAwait(false);
         }

@@ -39,6 +39,11 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         ]);
         causes = [.. causes.Select(cause => WithStoresWords(cause, metrics))];
         var reason = VerdictText.Reason(causes, promises, store, metrics.Operations);
+        if (found.Reordering is { } reordering && VerdictTable.VerdictOf(causes) == VerdictKind.Invalid)
+        {
+            reason += "; " + reordering;
+        }
+
         return new RunVerdict(
             [.. causes.Select(cause => cause with { Detail = options.System.Redact(cause.Detail) })],
             options.System.Redact(reason));

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Testbed.Harness.Systems;
 
 /// <summary>Where a node of an external store listens.</summary>
@@ -29,6 +31,9 @@ internal sealed record NodePlace
 
     /// <summary>Empty where it is not on this machine.</summary>
     public string DataDirectory { get; init; } = "";
+
+    /// <summary>Starts a command for this node, so that a power failure knows what it did to the files.</summary>
+    public Func<ProcessStartInfo, Process?>? StartCommand { get; init; }
 
     /// <summary>It was taken out of the cluster, and is nobody's peer.</summary>
     public bool IsRemoved { get; init; }

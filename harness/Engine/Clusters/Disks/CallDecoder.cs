@@ -14,22 +14,33 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
             return SyncsOfMappings();
         }
 
+        if (call.Call.Kind == CallKind.Rename)
+        {
+            return Rename();
+        }
+
         var found = call.Call.Kind switch
         {
-            CallKind.FileSync or CallKind.DataSync => OnDescriptor(DiskAction.Sync),
-            CallKind.SystemSync when call.Has(Parameter.Descriptor) => OnDescriptor(DiskAction.SyncAll),
+            CallKind.FileSync or CallKind.DataSync => Sync(DiskAction.Sync),
+            CallKind.SystemSync when call.Has(Parameter.Descriptor) => Sync(DiskAction.SyncAll),
             CallKind.SystemSync => new DiskEvent(node, call.Thread, DiskAction.SyncAll, null, "", null),
             CallKind.Write => Write(),
             CallKind.Open => Open(),
             CallKind.Truncate => Resize(call[Parameter.Count]),
             CallKind.Allocate => Allocate(),
             CallKind.Map => Map(),
-            CallKind.Rename => OnPath(DiskAction.Rename, followsLink: false),
             CallKind.Removal => OnPath(DiskAction.Removal, followsLink: false),
             _ => null,
         };
         return found is null ? [] : [found];
     }
+
+    private DiskEvent EventOn(DiskAction action, string fullPath, string link, FileStat file) =>
+        new(node, call.Thread, action, life.Relative(fullPath), link, file)
+        {
+            FullPath = fullPath,
+            IsDataOnly = call.Call.Kind is CallKind.DataSync or CallKind.MapSync,
+        };
 
     /// <summary>Most writes go to sockets, and end here after one system call.</summary>
     private DiskEvent? OnDescriptor(DiskAction action)
@@ -40,13 +51,46 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
             return null;
         }
 
-        return new DiskEvent(node, call.Thread, action, life.Relative(new FileInfo(link).LinkTarget ?? ""), link, file);
+        return EventOn(action, new FileInfo(link).LinkTarget ?? "", link, file);
     }
 
-    private DiskEvent? OnPath(DiskAction action, bool followsLink)
+    /// <summary>The kernel refuses a descriptor with <c>O_PATH</c>, and a store may overlook that.</summary>
+    private DiskEvent? Sync(DiskAction action)
     {
-        var directory = call.Has(Parameter.Directory) ? (int)call[Parameter.Directory] : Linux.CurrentDirectory;
-        if (_caller.PathAt(directory, call[Parameter.Path]) is not { } link)
+        var sync = OnDescriptor(action);
+        return sync is null || (_caller.StateOf(call.Descriptor).Flags & Linux.PathOnly) != 0 ? null : sync;
+    }
+
+    private List<DiskEvent> Rename()
+    {
+        if (OnPath(DiskAction.Rename, followsLink: false) is not { } rename)
+        {
+            return [];
+        }
+
+        const int ExchangeFlag = 0x2; // RENAME_EXCHANGE
+        rename = rename with { IsExchange = (call[Parameter.Flags] & ExchangeFlag) != 0 };
+        var target = PathArgument(Parameter.NewDirectory, Parameter.NewPath)?.TrimEnd('/');
+        if (rename is { Path: null, File: { Kind: FileKind.Directory } moved }
+            && OnPath(DiskAction.MoveIn, Path.GetDirectoryName(target), followsLink: true) is { Path: not null } parent
+            && parent.File?.Device == moved.Device)
+        {
+            rename = rename with { Action = DiskAction.MoveIn };
+        }
+
+        var replacement = OnPath(DiskAction.Replacement, target, followsLink: false);
+        return replacement is null ? [rename] : [rename, replacement];
+    }
+
+    private string? PathArgument(Parameter directory, Parameter path) =>
+        _caller.PathAt(call.Has(directory) ? (int)call[directory] : Linux.CurrentDirectory, call[path]);
+
+    private DiskEvent? OnPath(DiskAction action, bool followsLink) =>
+        OnPath(action, PathArgument(Parameter.Directory, Parameter.Path), followsLink);
+
+    private DiskEvent? OnPath(DiskAction action, string? link, bool followsLink)
+    {
+        if (link is null)
         {
             return null;
         }
@@ -59,7 +103,7 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
                 return null;
             }
 
-            return new DiskEvent(node, call.Thread, action, life.Relative(Linux.PathOf(file)), link, Linux.Stat(file));
+            return EventOn(action, Linux.PathOf(file), link, Linux.Stat(file));
         }
         catch (IOException)
         {
@@ -70,13 +114,20 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
 
     private DiskEvent? Write()
     {
-        const int AppendFlag = 0x10; // RWF_APPEND
+        const int SyncFlag = 0x4, AppendFlag = 0x10; // RWF_SYNC, RWF_APPEND
         if (OnDescriptor(DiskAction.Write) is not { File: { } file } write)
         {
             return null;
         }
 
         var (position, openFlags) = _caller.StateOf(call.Descriptor);
+        var count = GivenCount();
+        if ((openFlags & Linux.AnyWrite) == 0 || count == 0)
+        {
+            // Such a write changes nothing, and syncs nothing even with O_DSYNC.
+            return null;
+        }
+
         var appends = (openFlags & Linux.Append) != 0 || (call[Parameter.Flags] & AppendFlag) != 0;
         var given = GivenOffset();
         var offset = appends ? file.Length : given ?? position;
@@ -84,8 +135,9 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         return write with
         {
             Action = isDurable ? DiskAction.WriteThrough : DiskAction.Write,
-            Range = ByteRange.Of(offset, GivenCount() ?? long.MaxValue),
+            Range = ByteRange.Of(offset, count ?? long.MaxValue),
             MayShift = appends || given is null,
+            IsDataOnly = (openFlags & Linux.MetadataSync) == 0 && (call[Parameter.Flags] & SyncFlag) == 0,
         };
     }
 
@@ -157,6 +209,14 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
 
     private List<DiskEvent> SyncsOfMappings()
     {
+        // The kernel refuses an address within a page, and MS_SYNC together with anything but MS_INVALIDATE.
+        const int SyncAndInvalidate = 0x4 | 0x2;
+        var hasOtherFlags = ((int)call[Parameter.Flags] & ~SyncAndInvalidate) != 0;
+        if (hasOtherFlags || call[Parameter.Address] % Environment.SystemPageSize != 0)
+        {
+            return [];
+        }
+
         var pages = (call[Parameter.Count] + Environment.SystemPageSize - 1) / Environment.SystemPageSize;
         var addresses = ByteRange.Of(call[Parameter.Address], pages * Environment.SystemPageSize);
         List<DiskEvent> syncs = [];
@@ -164,17 +224,25 @@ internal readonly struct CallDecoder(int node, WatchedLife life, WaitingCall cal
         {
             var from = Math.Max(addresses.From, mapping.Start);
             var to = Math.Min(addresses.To, mapping.End);
-            if (from < to && life.Relative(mapping.Path) is { } path)
+            if (from < to && SyncOf(mapping) is { } sync)
             {
-                // Only the inode's number is sure, since the file may have lost that name.
-                var file = default(FileStat) with { Inode = mapping.Inode };
-                syncs.Add(new DiskEvent(node, call.Thread, DiskAction.Sync, path, Path.Join(life.Directory, path), file)
-                {
-                    Range = ByteRange.Of(mapping.Offset + (from - mapping.Start), to - from),
-                });
+                syncs.Add(sync with { Range = ByteRange.Of(mapping.Offset + (from - mapping.Start), to - from) });
             }
         }
 
         return syncs;
+    }
+
+    /// <summary>Null for shared memory, which has no file.</summary>
+    private DiskEvent? SyncOf(Mapping mapping)
+    {
+        if (life.Relative(mapping.Path) is not { } path)
+        {
+            return OnPath(DiskAction.Sync, _caller.LinkTo(mapping.Path), followsLink: false);
+        }
+
+        // Only the inode's number is sure, since the file may have lost that name.
+        var file = default(FileStat) with { Inode = mapping.Inode };
+        return EventOn(DiskAction.Sync, mapping.Path, Path.Join(life.Directory, path), file);
     }
 }

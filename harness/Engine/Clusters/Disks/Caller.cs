@@ -14,22 +14,18 @@ internal readonly struct Caller(int thread)
     private const int MaxPathBytes = 4096;
     private const int MaxVectors = 1024;
 
-    /// <summary>A write to a file runs or sleeps uninterruptibly, so in any other state it has ended.</summary>
-    public bool MayBeWriting
+    /// <summary>The time that it has computed outside the kernel, in ticks of 10 ms.</summary>
+    public long UserTicks => Activity().UserTicks;
+
+    /// <summary>A write to a file runs or sleeps uninterruptibly, and takes no time outside the kernel.</summary>
+    /// <param name="userTicks">As they were before the write. Rounding alone can add one.</param>
+    public bool MayBeWritingSince(long userTicks)
     {
-        get
-        {
-            try
-            {
-                var stat = Head("stat");
-                return stat[stat.LastIndexOf(')') + 2] is 'R' or 'D';
-            }
-            catch (IOException)
-            {
-                return false;
-            }
-        }
+        var now = Activity();
+        return now.State is 'R' or 'D' && now.UserTicks <= userTicks + 1;
     }
+
+    public string LinkTo(string fullPath) => Path.Join(Proc("root"), fullPath);
 
     public string LinkTo(int descriptor) =>
         descriptor == Linux.CurrentDirectory ? Proc("cwd") : Proc(Invariant($"fd/{descriptor}"));
@@ -43,6 +39,22 @@ internal readonly struct Caller(int thread)
         }
 
         return (long.Parse(at, CultureInfo.InvariantCulture), Convert.ToInt32(flags, 8));
+    }
+
+    /// <summary>The signals that its process has handlers for, with signal 1 as the lowest bit.</summary>
+    public ulong CaughtSignals()
+    {
+        const string Field = "SigCgt:\t";
+        try
+        {
+            var line = File.ReadLines(Proc("status")).First(each => each.StartsWith(Field, StringComparison.Ordinal));
+            return Convert.ToUInt64(line[Field.Length..], 16);
+        }
+        catch (IOException)
+        {
+            // The thread has ended.
+            return 0;
+        }
     }
 
     public IEnumerable<Mapping> SharedMappings()
@@ -90,11 +102,28 @@ internal readonly struct Caller(int thread)
         return vectors.Sum(vector => Math.Clamp(vector.Length, 0, int.MaxValue));
     }
 
+    private (char State, long UserTicks) Activity()
+    {
+        const int UserTimeField = 11;
+        try
+        {
+            // Outside "task", the times are those of the whole process.
+            var stat = Head(Invariant($"task/{thread}/stat"));
+            var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+            return (fields[0][0], long.Parse(fields[UserTimeField], CultureInfo.InvariantCulture));
+        }
+        catch (IOException)
+        {
+            // The thread has ended.
+            return default;
+        }
+    }
+
     private string Proc(string name) => Invariant($"/proc/{thread}/{name}");
 
     private string Head(string name)
     {
-        Span<byte> bytes = stackalloc byte[128];
+        Span<byte> bytes = stackalloc byte[256];
         using var file = Linux.Open(Proc(name)) ?? throw Linux.Failure(Proc(name));
         return Encoding.ASCII.GetString(bytes[..RandomAccess.Read(file, bytes, 0)]);
     }

@@ -24,7 +24,8 @@ internal sealed class DiskRestore(
     private readonly HashSet<ulong> _staged = [];
     private long _tornBytes;
 
-    public Rollback Run()
+    /// <param name="isOvertaken">Whether a sync may have come after the change of a file's name.</param>
+    public Rollback Run(Func<TrackedFile, bool> isOvertaken)
     {
         Linux.MakeDirectory(_staging);
         List<FileLoss> losses = [];
@@ -35,7 +36,8 @@ internal sealed class DiskRestore(
             var (path, fate) = FateOf(file);
             if (hasChanged || fate != NameFate.Kept)
             {
-                losses.Add(new FileLoss(path, unsynced, fate, file.History));
+                var isReordered = fate != NameFate.Kept && isOvertaken(file);
+                losses.Add(new FileLoss(path, unsynced, fate, file.History) { IsReordered = isReordered });
             }
 
             if (file.Kind == FileKind.Regular && _durablePaths.Contains(file.Inode))
@@ -96,6 +98,7 @@ internal sealed class DiskRestore(
             if (needsCopy)
             {
                 new OpenContents(file.Handle).CopyTo(target);
+                InodeAttributes.CopyExtended(file.Handle, staged);
             }
 
             _tornBytes += file.Contents!.Undo(target, arrives);
@@ -109,7 +112,7 @@ internal sealed class DiskRestore(
     {
         foreach (var (name, inode) in present.Reverse().Where(entry => !Stays(entry.Key)))
         {
-            if (IsDirectory(inode))
+            if (tree.IsDirectory(inode))
             {
                 Directory.Delete(PathOf(name), recursive: true);
             }
@@ -138,6 +141,7 @@ internal sealed class DiskRestore(
         {
             case FileKind.Directory:
                 Linux.MakeDirectory(path);
+                InodeAttributes.CopyExtended(file.Handle, path);
                 break;
             case FileKind.Link:
                 File.CreateSymbolicLink(path, Linux.TargetOf(file.Handle));
@@ -155,10 +159,8 @@ internal sealed class DiskRestore(
             return false;
         }
 
-        return (IsDirectory(now) && IsDirectory(then)) || (now == then && !_staged.Contains(now));
+        return (tree.IsDirectory(now) && tree.IsDirectory(then)) || (now == then && !_staged.Contains(now));
     }
-
-    private bool IsDirectory(ulong inode) => tree.Files[inode].Kind == FileKind.Directory;
 
     private string PathOf(string name) => Path.Join(tree.RootPath, name);
 

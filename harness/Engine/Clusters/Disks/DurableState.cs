@@ -13,13 +13,15 @@ internal sealed class DurableState
     private static readonly TimeSpan LongestWrite = TimeSpan.FromSeconds(10);
 
     private readonly TrackedTree _tree;
+    private readonly CopyBudget _copies = new(TimeProvider.System);
 
     // Each fault says for itself whether it is strict, so both are kept.
     private readonly DurableNames _common;
     private readonly DurableNames _strict;
+    private readonly SyncOrder _order;
 
     // By thread: a write with O_DSYNC that was let go. The kernel does not tell when it ends.
-    private readonly Dictionary<int, (TrackedFile File, ByteRange Range)> _writing = [];
+    private readonly Dictionary<int, (TrackedFile File, ByteRange Range, long UserTicks)> _writing = [];
 
     // Files outside the data directory with writes that are not synced. They might be moved in.
     private readonly HashSet<(ulong, FileTime)> _unsyncedOutside = [];
@@ -31,6 +33,7 @@ internal sealed class DurableState
         _tree = tree;
         _common = new DurableNames(tree, tree.Root.Inode, isStrict: false);
         _strict = new DurableNames(tree, tree.Root.Inode, isStrict: true);
+        _order = new SyncOrder(_common);
         SyncAllNames(tree.Root);
     }
 
@@ -63,6 +66,11 @@ internal sealed class DurableState
         {
             Apply(next, file);
         }
+        else if (next.Action == DiskAction.MoveIn && _tree.Track(next.Link) is { } directory)
+        {
+            // Syncs of directories outside are not followed, so the model errs on the store's side.
+            SyncAllNames(directory);
+        }
         else if (next is { Action: DiskAction.Write or DiskAction.Map, File: { } written })
         {
             _unsyncedOutside.Add(written.Identity);
@@ -73,9 +81,30 @@ internal sealed class DurableState
         }
     }
 
-    /// <summary>The path of a file that was moved in with unsynced writes; null: none was.</summary>
-    public string? MovedInUnsynced() => _tree.Paths()
-        .FirstOrDefault(entry => _unsyncedOutside.Contains(_tree.Files[entry.Value].Attributes.Identity)).Key;
+    /// <summary>Looks for what no single event shows. See <see cref="NodeDisk.Doubt"/>.</summary>
+    public string? FindDoubt()
+    {
+        if (!_tree.IsAt(_tree.RootPath))
+        {
+            return "has replaced its data directory; give it a directory within {data}";
+        }
+
+        foreach (var (path, inode) in _tree.Paths().Prepend(new("{data}", _tree.Root.Inode)))
+        {
+            var file = _tree.Files[inode];
+            if (_unsyncedOutside.Contains(file.Attributes.Identity))
+            {
+                return $"wrote {path} outside its data directory and moved it in without a sync; write it in {{data}}";
+            }
+
+            if (file.Kind != FileKind.Link && InodeAttributes.IsSynchronous(file.Handle))
+            {
+                return $"has chattr +S or +D on {path}, by which changes become durable unseen";
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Undoes all that is not durable. The node must be down.</summary>
     /// <param name="arrives">Asked once for the file system's journal, and then for each unsynced sector.</param>
@@ -94,7 +123,7 @@ internal sealed class DurableState
             }
         }
 
-        return new DiskRestore(_tree, present, durable, arrives).Run();
+        return new DiskRestore(_tree, present, durable, arrives).Run(file => isStrict || _order.MayBeOvertaken(file));
     }
 
     private TrackedFile? FileOf(DiskEvent next)
@@ -131,6 +160,7 @@ internal sealed class DurableState
             AwaitWritesTo(file);
         }
 
+        _order.Note(next.Action, file);
         switch (next.Action)
         {
             case DiskAction.Write:
@@ -151,10 +181,15 @@ internal sealed class DurableState
                 _strict.SyncDirectory(file.Inode, entries);
                 break;
             case DiskAction.Sync:
+                _common.SyncFile(file.Inode, next.IsDataOnly, file.Contents?.HasGrownIn(next.Range) == true);
                 SyncContents(file, next.Range);
-                _common.SyncFile(file.Inode);
                 break;
             case DiskAction.Rename:
+                if (!next.IsExchange && _tree.NameAt(next.Path) is { } from)
+                {
+                    _common.BeforeRename(file.Inode, from);
+                }
+
                 file.History = file.History with { RenamedFrom = next.Path, RenamedAt = Stopwatch.GetTimestamp() };
 
                 // No journal keeps a rename without the chmod before it.
@@ -171,17 +206,20 @@ internal sealed class DurableState
         // Other threads may append first. Then the write lands further back, and all up to the end counts as synced.
         var appends = write.MayShift && write.Range.To > write.File?.Length;
         file.Contents?.BeforeWrite(write.Range);
-        _writing[write.Thread] = (file, appends ? ByteRange.Onward(write.Range.From) : write.Range);
-        _common.SyncFile(file.Inode);
+        var range = appends ? ByteRange.Onward(write.Range.From) : write.Range;
+        _writing[write.Thread] = (file, range, new Caller(write.Thread).UserTicks);
+        var hasGrown = write.Range.To > write.File?.Length || file.Contents?.HasGrownIn(range) == true;
+        _common.SyncFile(file.Inode, write.IsDataOnly, hasGrown);
     }
 
     /// <summary>A page that is saved while a durable write is on its way to it would undo that write.</summary>
     private void AwaitWritesTo(TrackedFile file)
     {
         var begun = Stopwatch.GetTimestamp();
-        foreach (var (thread, _) in _writing.Where(write => write.Value.File == file).ToList())
+        foreach (var (thread, write) in _writing.Where(each => each.Value.File == file).ToList())
         {
-            while (new Caller(thread).MayBeWriting && Stopwatch.GetElapsedTime(begun) < LongestWrite)
+            var writer = new Caller(thread);
+            while (writer.MayBeWritingSince(write.UserTicks) && Stopwatch.GetElapsedTime(begun) < LongestWrite)
             {
                 Thread.Sleep(1);
             }
@@ -192,6 +230,13 @@ internal sealed class DurableState
 
     private void SyncContents(TrackedFile file, ByteRange range)
     {
+        var mapped = file.Contents?.MappedBytesIn(range) ?? 0;
+        if (!_copies.Allows(mapped))
+        {
+            throw new IOException(FormattableString.Invariant(
+                $"it syncs {mapped >> 20} MiB of the mapping of {file.LastName?.Text ?? "a file"} too often to be copied each time"));
+        }
+
         file.Contents?.Sync(range);
         file.Attributes = Linux.Stat(file.Handle);
         file.History = file.History with { SyncedAt = Stopwatch.GetTimestamp(), IsSyncHeld = false };
@@ -216,17 +261,12 @@ internal sealed class DurableState
     private void SyncAllNames(TrackedFile directory)
     {
         var entries = _tree.EntriesOf(directory);
-        SetEntries(directory, entries);
-        foreach (var inode in entries.Values.Where(inode => _tree.Files[inode].Kind == FileKind.Directory))
+        _ = _common.SetEntries(directory.Inode, entries);
+        _ = _strict.SetEntries(directory.Inode, entries);
+        foreach (var inode in entries.Values.Where(_tree.IsDirectory))
         {
             SyncAllNames(_tree.Files[inode]);
         }
-    }
-
-    private void SetEntries(TrackedFile directory, Dictionary<string, ulong> entries)
-    {
-        _ = _common.SetEntries(directory.Inode, entries);
-        _ = _strict.SetEntries(directory.Inode, entries);
     }
 
     /// <summary>Frees the descriptors and the disk space of files that no power failure can bring back.</summary>
@@ -242,7 +282,8 @@ internal sealed class DurableState
         foreach (var file in unnamed.Where(file => file != _tree.Root && Linux.Stat(file.Handle).Links == 0).ToList())
         {
             AwaitWritesTo(file);
-            SetEntries(file, []);
+            _common.Forget(file.Inode);
+            _strict.Forget(file.Inode);
             _tree.Release(file);
         }
     }

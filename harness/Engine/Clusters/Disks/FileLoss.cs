@@ -36,6 +36,9 @@ internal sealed record FileLoss(string Path, long UnsyncedBytes, NameFate Name, 
 {
     private const int MaxNamed = 4;
 
+    /// <summary>A change of its name is undone, although a sync of something else came after it.</summary>
+    public bool IsReordered { get; init; }
+
     /// <summary>The node wrote to the file, and did not even begin to sync it.</summary>
     public bool WasNeverSynced => UnsyncedBytes > 0 && History is { WasEmpty: true, SyncedAt: null, IsSyncHeld: false };
 

@@ -23,6 +23,9 @@ internal static class Linux
 
     /// <summary>O_DSYNC, which is a part of O_SYNC.</summary>
     public const int DataSync = 0x1000;
+
+    /// <summary>The other part of O_SYNC.</summary>
+    public const int MetadataSync = 0x100000;
     public const int CloseOnExec = 0x80000;
     public const int PathOnly = 0x200000;
 

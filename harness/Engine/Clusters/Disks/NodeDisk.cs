@@ -27,7 +27,7 @@ internal sealed class NodeDisk : IDisposable
         {
             try
             {
-                if (_tree is null || _tree.Root.Inode != Linux.Stat(directory)?.Inode)
+                if (_tree is null || !_tree.IsAt(directory))
                 {
                     Forget();
                     _tree = new TrackedTree(directory);
@@ -83,11 +83,11 @@ internal sealed class NodeDisk : IDisposable
     /// <summary>Looks for causes of doubt that no single event shows.</summary>
     public void Inspect() => Follow(state =>
     {
-        var path = state.MovedInUnsynced();
+        var doubt = state.FindDoubt();
         HasHeldData |= _tree!.Files.Values.Any(file => file.Contents is not null && Linux.Stat(file.Handle).Length > 0);
-        if (path is not null)
+        if (doubt is not null)
         {
-            GiveUp($"wrote {path} outside its data directory and moved it in without a sync; write it in {{data}}");
+            GiveUp(doubt);
         }
     });
 
@@ -96,6 +96,7 @@ internal sealed class NodeDisk : IDisposable
     {
         lock (_lock)
         {
+            Inspect();
             if (_state is null)
             {
                 return null;

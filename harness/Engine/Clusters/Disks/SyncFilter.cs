@@ -14,7 +14,7 @@ internal static class SyncFilter
     // SPEC_ALLOW, or older kernels slow the process down against Spectre; NEW_LISTENER.
     private const int ListenerFlags = 4 | 8;
 
-    // Since Linux 5.19. Without it a signal interrupts a call that is held, as it does no real sync.
+    // Since Linux 5.19. Without it a signal interrupts a call that is held. With it, only one not yet received.
     private const int WaitKillable = 32;
 
     private const int X32Bit = 0x40000000;

@@ -52,6 +52,12 @@ internal sealed class SyncListener : IDisposable
 
     private readonly SafeFileHandle _handle;
 
+    // The kernel numbers the calls of a filter consecutively, from a random start.
+    private long? _firstId;
+    private long _received;
+    private long _skipped;
+    private long _unanswered;
+
     public SyncListener(int descriptor)
     {
         _handle = new SafeFileHandle(descriptor, ownsHandle: true);
@@ -59,6 +65,11 @@ internal sealed class SyncListener : IDisposable
         // Since Linux 6.6 the caller can hand its CPU straight to the listener, and get it back.
         _ = Ioctl(_handle, SetFlags, 1);
     }
+
+    /// <summary>
+    /// How many calls a signal has ended before their answer. One that was not even received shows with the next.
+    /// </summary>
+    public long Withdrawn => _skipped + Interlocked.Read(ref _unanswered);
 
     /// <summary>Waits for a call, which is null after the timeout. False: all processes have ended.</summary>
     public bool TryTake(int timeoutMillis, out WaitingCall? call)
@@ -72,6 +83,9 @@ internal sealed class SyncListener : IDisposable
         if ((poll.ReturnedEvents & Readable) != 0 && Ioctl(_handle, Receive, ref notification) == 0)
         {
             call = new WaitingCall(notification);
+            _firstId ??= call.Id;
+            _received++;
+            _skipped = unchecked(call.Id - _firstId.Value + 1 - _received);
         }
 
         // POLLERR is not the end: it says that a signal interrupted the kernel's wait for a lock.
@@ -96,9 +110,13 @@ internal sealed class SyncListener : IDisposable
 
     private void Respond(NotificationResponse response)
     {
-        while (Ioctl(_handle, Send, ref response) != 0 && Linux.LastError == Linux.Interrupted)
+        while (Ioctl(_handle, Send, ref response) != 0)
         {
-            // Any other failure says that the caller is gone.
+            if (Linux.LastError != Linux.Interrupted)
+            {
+                Interlocked.Increment(ref _unanswered);
+                return;
+            }
         }
     }
 

@@ -15,6 +15,8 @@ internal sealed partial class SyncTally
     private readonly Dictionary<(EventKind Kind, string Path), long> _events = [];
     private readonly LongHistogram _times = new((long)TimeSpan.FromHours(1).TotalNanoseconds, 3);
     private readonly Lock _lock = new();
+    private readonly SortedSet<string> _notes = new(StringComparer.Ordinal);
+    private string? _neverSynced;
     private long _count;
 
     /// <summary>How a node can make data durable without a sync that is counted; null: none can.</summary>
@@ -26,8 +28,20 @@ internal sealed partial class SyncTally
     /// <summary>Why a power failure could not tell what was durable; null: each one could.</summary>
     public string? Doubt { get; private set; }
 
-    /// <summary>A sentence on the first power failure that met files which were never synced; null: none did.</summary>
-    public string? NeverSynced { get; private set; }
+    /// <summary>Sentences for the summary, on files that were never synced and on errors of the filter.</summary>
+    public IReadOnlyList<string> Notes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _neverSynced is null ? [.. _notes] : [_neverSynced, .. _notes];
+            }
+        }
+    }
+
+    /// <summary>A sentence on the last power failure that undid names out of order; null: none did.</summary>
+    public string? Reordering { get; private set; }
 
     public void BeginMeasuring()
     {
@@ -37,12 +51,28 @@ internal sealed partial class SyncTally
 
     public void NoteDoubt(string why) => Doubt ??= why;
 
+    public void Note(string sentence)
+    {
+        lock (_lock)
+        {
+            _notes.Add(sentence);
+        }
+    }
+
     public void NoteLosses(string node, Rollback undone)
     {
         var files = undone.Files.Where(file => file.WasNeverSynced).ToList();
         if (files.Count > 0)
         {
-            NeverSynced ??= $"{node} lost files that it had never synced ({FileLoss.Describe(files, MeasuredFrom)})";
+            _neverSynced ??= $"{node} lost files that it had never synced ({FileLoss.Describe(files, MeasuredFrom)})";
+        }
+
+        var reordered = undone.Files.Where(file => file.IsReordered).ToList();
+        if (reordered.Count > 0)
+        {
+            Reordering = "the loss may rest on an order that POSIX allows, but that ext4, XFS and btrfs often do not show: "
+                + $"{node} lost changes of names although it synced something later ({FileLoss.Describe(reordered, MeasuredFrom)}); "
+                + "a sync of the directory rules that out";
         }
     }
 

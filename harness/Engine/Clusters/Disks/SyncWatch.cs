@@ -71,6 +71,8 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
 
     public NodeDisk? Disk => disk;
 
+    public FilterErrors Errors { get; } = new(serves, TimeProvider.System);
+
     /// <summary>What the node's filter has to hand over.</summary>
     public IReadOnlyList<WatchedCall> Calls => this switch
     {
@@ -96,10 +98,27 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         return SyncFilter.Around(Calls, listener => Listen(listener, life), () => Process.Start(info));
     }
 
+    /// <summary>
+    /// Starts a process that is no part of the node but may change its files, such as a sidecar or the command of an
+    /// action. The disk is told what it does, and no fault applies to it. Throws <see cref="IOException"/>.
+    /// </summary>
+    public Process? StartBeside(ProcessStartInfo info)
+    {
+        if (disk is null || Life.Directory.Length == 0)
+        {
+            return Process.Start(info);
+        }
+
+        var beside = new SyncWatch(node, new SyncTally(), serves: () => false, disk);
+        var life = Life.OfAnotherProcess();
+        return SyncFilter.Around(Calls, listener => beside.Listen(listener, life), () => Process.Start(info));
+    }
+
     /// <summary>Answers until all processes with the listener's filter have ended, and closes it.</summary>
     public void Listen(SyncListener listener, WatchedLife life)
     {
         Life = life;
+        Errors.BeginLife();
         new Thread(() => Serve(listener, life)) { IsBackground = true, Name = "testbed syncs" }.Start();
     }
 
@@ -120,6 +139,11 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
                 if (!listener.TryTake(held.Count > 0 ? HoldMillis : waitMillis, out call))
                 {
                     break;
+                }
+
+                if (call is not null && Errors.Observe(call, listener.Withdrawn))
+                {
+                    tally.Note(FilterErrors.Interrupted);
                 }
 
                 if (call is not null && HoldFor(listener, call, life) is { IsCompleted: false } hold)
@@ -187,6 +211,8 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     {
         if (call.Call.Kind == CallKind.Ring && disk is not null)
         {
+            Errors.NoteRefusedRing();
+            tally.Note(FilterErrors.RefusedRing);
             listener.Answer(call, Linux.NoSuchCall);
             return null;
         }
@@ -217,10 +243,11 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
         }
 
         // Stores also sync their output, the directories above their own, and pid files while they start.
-        if (events is [{ Path: null, File.Kind: FileKind.Regular, Action: not DiskAction.SyncAll }]
-            && call.Descriptor > StandardError && serves())
+        var isOutput = call.Has(Parameter.Descriptor) && call.Descriptor <= StandardError;
+        if (events is [{ Path: null, File.Kind: FileKind.Regular, Action: not DiskAction.SyncAll } outside, ..]
+            && !isOutput && serves())
         {
-            life.Outside ??= new FileInfo(call.Link).LinkTarget;
+            life.Outside ??= outside.FullPath;
         }
 
         return new WaitingSync(call, events);

@@ -16,6 +16,13 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
     {
         NodeFiles.RequireNoLink(directory);
         RootPath = Linux.RealPath(directory);
+
+        // There, a directory cannot be renamed while a file in it is open, and the tree keeps all files open.
+        if (new DriveInfo(RootPath).DriveFormat is "9p" or "v9fs")
+        {
+            throw new IOException($"{directory} is shared by 9P, as a Windows drive is in WSL2; use a disk of Linux");
+        }
+
         Root = Track(RootPath) ?? throw new IOException($"{directory} is gone");
     }
 
@@ -24,6 +31,8 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
     public TrackedFile Root { get; }
 
     public IReadOnlyDictionary<ulong, TrackedFile> Files => _files;
+
+    public bool IsAt(string directory) => Linux.Stat(directory)?.Inode == Root.Inode;
 
     /// <summary>Null where there is no such file. A file that is seen for the first time is durable as it is.</summary>
     public TrackedFile? Track(string path, bool followsLink = false)
@@ -55,6 +64,14 @@ internal sealed class TrackedTree : IPresentNames, IDisposable
     public ulong? Find(EntryName name) => _files.TryGetValue(name.Directory, out var directory)
         ? Track(Path.Join(Linux.LinkTo(directory.Handle), name.Text))?.Inode
         : null;
+
+    /// <summary>Takes a path within the data directory.</summary>
+    public EntryName? NameAt(string? path) =>
+        path is not null && Track(Path.Join(RootPath, Path.GetDirectoryName(path))) is { } directory
+            ? new EntryName(directory.Inode, Path.GetFileName(path))
+            : null;
+
+    public bool IsDirectory(ulong inode) => _files[inode].Kind == FileKind.Directory;
 
     public IReadOnlyList<EntryName> NamesOf(ulong inode)
     {

@@ -17,6 +17,9 @@ internal enum CallKind
     Rename,
     Removal,
 
+    /// <summary>Installs the handler of a signal, which decides whether an interrupted call fails.</summary>
+    SignalAction,
+
     /// <summary><c>io_uring_setup</c>: a bypass that libraries do without where the kernel lacks it.</summary>
     Ring,
 
@@ -31,6 +34,8 @@ internal enum Parameter
     Descriptor,
     Directory,
     Path,
+    NewDirectory,
+    NewPath,
     Address,
     Vectors,
     Count,
@@ -40,6 +45,7 @@ internal enum Parameter
     Flags,
     FlagsPointer,
     Request,
+    Signal,
 }
 
 /// <summary>A system call that the filter hands to the harness, with its numbers on the two CPUs.</summary>
@@ -65,15 +71,16 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         new("syncfs", 306, 267, CallKind.SystemSync, Descriptor),
         new("sync", 162, 81, CallKind.SystemSync),
         new("openat2", 437, 437, CallKind.Open, At, PathName, FlagsPointer),
+        new("sigaction", 13, 134, CallKind.SignalAction, Signal, Address),
         new("io_uring", 425, 425, CallKind.Ring),
         new("kernel AIO", 206, 0, CallKind.Bypass),
     ];
 
     private static readonly WatchedCall[] OnNames =
     [
-        new("rename", 82, null, CallKind.Rename, PathName),
-        new("renameat", 264, 38, CallKind.Rename, At, PathName),
-        new("renameat2", 316, 276, CallKind.Rename, At, PathName),
+        new("rename", 82, null, CallKind.Rename, PathName, NewPath),
+        new("renameat", 264, 38, CallKind.Rename, At, PathName, NewDirectory, NewPath),
+        new("renameat2", 316, 276, CallKind.Rename, At, PathName, NewDirectory, NewPath, Flags),
         new("unlink", 87, null, CallKind.Removal, PathName),
         new("rmdir", 84, null, CallKind.Removal, PathName),
         new("unlinkat", 263, 35, CallKind.Removal, At, PathName),

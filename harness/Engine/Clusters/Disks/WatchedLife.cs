@@ -15,6 +15,8 @@ internal sealed class WatchedLife(string directory, string seenAs)
     /// <summary>A file outside its data directory that it synced while it served.</summary>
     public string? Outside { get; set; }
 
+    public WatchedLife OfAnotherProcess() => new(directory, seenAs);
+
     /// <summary>The path within the data directory; null for a file outside.</summary>
     public string? Relative(string path) =>
         (path + '/').StartsWith(seenAs + '/', StringComparison.Ordinal) ? path[seenAs.Length..].TrimStart('/') : null;

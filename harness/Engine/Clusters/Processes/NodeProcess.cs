@@ -18,6 +18,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     private readonly string _logFile;
     private readonly bool _isAdopted;
     private readonly long? _oomKillsBefore = OomKiller.Kills();
+    private readonly Func<string?>? _interference;
     private volatile bool _isEnding;
     private volatile int _daemon;
 
@@ -27,10 +28,12 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     /// <summary>Starts it; throws <see cref="ClusterStartException"/>.</summary>
     /// <param name="logFile">Where that sends its output.</param>
     /// <param name="start">In place of <see cref="Process.Start(ProcessStartInfo)"/>.</param>
+    /// <param name="interference">Asked at its exit; see <see cref="NodeEnd.Interference"/>.</param>
     public NodeProcess(
         string name, ProcessStartInfo info, string logFile, string? mark = null,
-        Func<ProcessStartInfo, Process?>? start = null)
+        Func<ProcessStartInfo, Process?>? start = null, Func<string?>? interference = null)
     {
+        _interference = interference;
         (Name, _logFile) = (name, logFile);
         try
         {
@@ -245,7 +248,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
         // The kernel tells only how many it has killed, not which.
         var isOutOfMemory = code == NodeEnd.Killed && !_isEnding && OomKiller.Kills() > _oomKillsBefore;
-        Ended = new NodeEnd(code) { OutOfMemory = isOutOfMemory };
+        Ended = new NodeEnd(code) { OutOfMemory = isOutOfMemory }.After(_interference?.Invoke());
         Looked();
         return Ended;
     }

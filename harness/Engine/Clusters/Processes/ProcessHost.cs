@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using Testbed.Clients.Embedded;
 using Testbed.Harness.Clusters.Disks;
@@ -222,6 +223,8 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private string DataOf(int node) => Path.Combine(DataDirectory, LinkPlan.NodeName(node));
 
+    private SyncWatch? WatchOf(int node) => _cluster!.Launch.Watches.ElementAtOrDefault(node);
+
     private NodePlace PlaceOf(int node, string address, string[] further)
     {
         var ports = MorePorts.Zip(further.Select(Ports.Of)).ToDictionary();
@@ -229,6 +232,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             Address = address,
             DataDirectory = DataOf(node),
+            StartCommand = WatchOf(node) is { } watch ? watch.StartBeside : null,
             IsRemoved = kept?.Members[node].Removed == true,
             Ports = ports,
             Reach = ports.TryGetValue(NodePlace.PeerPort, out var peer) ? Ports.Loopback(peer) : address,
@@ -360,9 +364,15 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             ProgramRun.Apply(node.Recipe.Environment, info.Environment);
         }
 
-        var watch = node is null || sidecar > 0 ? null : _cluster!.Launch.Watches.ElementAtOrDefault(node.Node);
-        var process = _processes[log] = new NodeProcess(
-            name, info, logFile, mark, watch is null ? null : start => watch.Start(start, node!.Start.DataDirectory))
+        Func<ProcessStartInfo, Process?>? start = null;
+        FilterErrors? errors = null;
+        if (node is not null && sidecar != Preparation && WatchOf(node.Node) is { } watch)
+        {
+            start = sidecar > 0 ? watch.StartBeside : command => watch.Start(command, node.Start.DataDirectory);
+            errors = sidecar > 0 ? null : watch.Errors;
+        }
+
+        var process = _processes[log] = new NodeProcess(name, info, logFile, mark, start, () => errors?.ExplainExit())
         {
             Looked = TellReaper,
         };

@@ -73,7 +73,7 @@ internal sealed class PowerFailure(Cluster cluster)
             return $"syncs {outside}, which a power-off would spare; keep its data in {{data}}";
         }
 
-        // A file that a sidecar writes only for a moment, as Sentinel does its configuration, is no store's data.
+        // A sidecar may write a file for a moment, as Sentinel does its configuration: the disk follows that.
         var still = OpenFile.WrittenByOthers(others.Select(file => file.Pid), tree, watch.Life);
         if (still.Find(file => others.Exists(then => then.Stat.Identity == file.Stat.Identity)).Path is { } shared)
         {

@@ -20,11 +20,12 @@ internal sealed class NodeValues
             UnsetVariables = [.. file.Start.Environment.Where(each => each.Value is null).Select(each => each.Key)];
         }
 
+        Place = places.ElementAtOrDefault(node);
         var all = places.Select((place, index) => Own(place, index, places.Count)).ToList();
         _lists = new() { ["nodes"] = [.. places.Select(place => place.Address)] };
         _values = new(all.ElementAtOrDefault(node) ?? Common())
         {
-            ["data"] = data ?? places.ElementAtOrDefault(node)?.DataDirectory ?? "",
+            ["data"] = data ?? Place?.DataDirectory ?? "",
             ["program"] = program,
             ["seed"] = Text(seed),
             ["count"] = Text(places.Count),
@@ -56,6 +57,8 @@ internal sealed class NodeValues
     /// mislead the store's tools, too. For an attached node the user may have set it on purpose.
     /// </summary>
     public IReadOnlyList<string> UnsetVariables { get; } = [];
+
+    public NodePlace? Place { get; }
 
     public string this[string name] { get => _values[name]; set => _values[name] = value; }
 

@@ -145,7 +145,8 @@ internal record Probe : JsonSection
 
     private async Task<(string Text, string? Failure)> CommandAsync(NodeValues node, CancellationToken cancel)
     {
-        var result = await ProgramRun.RunAsync(node.Command(Command), null, null, cancel, node.UnsetVariables)
+        var result = await ProgramRun
+            .RunAsync(node.Command(Command), null, null, cancel, node.UnsetVariables, node.Place?.StartCommand)
             .ConfigureAwait(false);
         UsageException.ThrowIf(result.IsEndless, ProgramRun.Endless);
         return (result.Output + result.Errors,

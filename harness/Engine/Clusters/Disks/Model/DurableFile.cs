@@ -44,6 +44,23 @@ internal sealed class DurableFile
 
     public bool HasDurableLength => _file.Length == _length;
 
+    /// <summary>The range has unsynced data beyond the durable length, or in a page that was empty.</summary>
+    public bool HasGrownIn(ByteRange range)
+    {
+        if (_isMapped)
+        {
+            return DataPagesIn(range).Any(page => _saved.GetValueOrDefault(page, []).Length == 0 && !IsAsSaved(page));
+        }
+
+        var length = _file.Length;
+        return SavedPagesIn(range with { To = Math.Min(range.To, length) }).Any(IsNew);
+
+        bool IsNew(long page) => _saved[page].Length == 0 || Math.Min(page + PageBytes, length) > _shortest;
+    }
+
+    /// <summary>How much a sync of this range has to read.</summary>
+    public long MappedBytesIn(ByteRange range) => _isMapped ? _file.DataIn(range).Sum(data => data.To - data.From) : 0;
+
     public void BeforeWrite(ByteRange range)
     {
         var length = ObserveLength();
@@ -82,13 +99,18 @@ internal sealed class DurableFile
     {
         var length = ObserveLength();
         CommitTruncation();
-        var reached = Math.Min(length, Math.Max(range.To, _resizedTo));
+        var endOfPage = (Math.Min(range.To, length) + PageBytes - 1) / PageBytes * PageBytes;
+        var reached = Math.Min(length, Math.Max(endOfPage, _resizedTo));
         SetDurableLength(Math.Max(_length, reached));
         _resizedTo = 0;
-        foreach (var page in _saved.Keys.Where(page => page + PageBytes > range.From && page < range.To).ToList())
+        foreach (var page in SavedPagesIn(range).ToList())
         {
-            _savedBytes -= _saved[page].Length;
-            _saved.Remove(page);
+            // Most pages of a mapping have not changed, and to save them anew would keep the garbage collector busy.
+            if (!_isMapped || !IsAsSaved(page))
+            {
+                _savedBytes -= _saved[page].Length;
+                _saved.Remove(page);
+            }
         }
 
         if (_isMapped)
@@ -185,6 +207,17 @@ internal sealed class DurableFile
     {
         var fromPageStart = range with { From = range.From - (range.From % PageBytes) };
         return _file.DataIn(fromPageStart).SelectMany(PagesOf);
+    }
+
+    private IEnumerable<long> SavedPagesIn(ByteRange range) =>
+        _saved.Keys.Where(page => page + PageBytes > range.From && page < range.To);
+
+    private bool IsAsSaved(long page)
+    {
+        Span<byte> present = stackalloc byte[PageBytes];
+        _file.Read(page, present);
+        var saved = _saved.GetValueOrDefault(page, []);
+        return present.StartsWith(saved) && !present[saved.Length..].ContainsAnyExcept((byte)0);
     }
 
     private int DurableBytesOf(long page) => (int)Math.Clamp(_length - page, 0, PageBytes);

@@ -9,6 +9,8 @@ internal interface IPresentNames
     /// <summary>Null where nothing has the name.</summary>
     ulong? Find(EntryName name);
 
+    bool IsDirectory(ulong inode);
+
     /// <summary>The root and removed files have no name, and a file with hard links has several.</summary>
     IReadOnlyList<EntryName> NamesOf(ulong inode);
 }

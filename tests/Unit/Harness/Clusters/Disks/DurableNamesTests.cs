@@ -40,7 +40,7 @@ public sealed class DurableNamesTests
         iter: 1000, threads: 1);
 
     [Fact]
-    public void By_default_a_sync_keeps_the_whole_path_to_what_is_synced() => Steps.Sample(
+    public void By_default_a_sync_keeps_the_names_of_what_is_synced_and_a_path_to_them() => Steps.Sample(
         steps =>
         {
             var tree = new MemoryTree();
@@ -49,8 +49,8 @@ public sealed class DurableNamesTests
             {
                 if (tree.Apply(step, names) is { } synced)
                 {
-                    var durable = names.Tree().Where(entry => entry.Value == synced).Select(entry => entry.Key);
-                    Assert.Equal(tree.NamesOf(synced).Select(tree.PathOf).Order(StringComparer.Ordinal), durable);
+                    var paths = names.Tree().Where(entry => entry.Value == synced).Select(entry => entry.Key);
+                    Assert.Empty(tree.NamesOf(synced).Select(name => name.Text).Except(paths.Select(Path.GetFileName)));
                 }
             }
         },
@@ -83,6 +83,8 @@ public sealed class DurableNamesTests
 
         public IReadOnlyList<EntryName> NamesOf(ulong inode) => [.. _entries.Keys.Where(name => Find(name) == inode)];
 
+        public bool IsDirectory(ulong inode) => inode % 2 == 0;
+
         public Dictionary<string, ulong> EntriesOf(ulong directory) => _entries
             .Where(entry => entry.Key.Directory == directory)
             .ToDictionary(entry => entry.Key.Text, entry => entry.Value);
@@ -108,6 +110,7 @@ public sealed class DurableNamesTests
                     break;
                 case Kind.Rename when inode != Root && (isFree || EntriesOf(_entries[target]).Count == 0)
                     && !PathOf(target).StartsWith(PathOf(source), StringComparison.Ordinal):
+                    names.BeforeRename(inode, source);
                     _entries.Remove(source);
                     _entries[target] = inode;
                     break;
@@ -115,7 +118,7 @@ public sealed class DurableNamesTests
                     _entries.Remove(source);
                     break;
                 case Kind.SyncFile when !IsDirectory(inode):
-                    names.SyncFile(inode);
+                    names.SyncFile(inode, isDataOnly: false, hasGrown: step.Text == "a");
                     return inode;
                 case Kind.SyncDirectory:
                     names.SyncDirectory(target.Directory, EntriesOf(target.Directory));
@@ -124,7 +127,5 @@ public sealed class DurableNamesTests
 
             return null;
         }
-
-        private static bool IsDirectory(ulong inode) => inode % 2 == 0;
     }
 }

@@ -14,6 +14,7 @@ public sealed class NodeDiskTests : IDisposable
         def file(name, flags=0): return open(name, O_RDWR | O_CREAT | flags, 0o644)
         def put(name, text): write(file(name, O_TRUNC), text.encode())
         def keep(name): fsync(open(name, O_RDONLY))
+        def msync(m, at, flags): libc.msync(ctypes.byref(ctypes.c_char.from_buffer(m), at), ctypes.c_size_t(1), flags)
 
         """;
 
@@ -54,6 +55,12 @@ public sealed class NodeDiskTests : IDisposable
     [InlineData("m = mmap.mmap(file('old'), 0); m.write(b'1'); m.close()", "000")]
     [InlineData("m = mmap.mmap(file('old'), 0); m.write(b'1'); m.flush(); m.write(b'2')", "100")]
     [InlineData("m = mmap.mmap(file('old'), 0); m.write(b'1'); keep('old'); m.write(b'2')", "100")]
+    [InlineData("m = mmap.mmap(file('old'), 0); m.write(b'11'); msync(m, 0, 4)", "110")]
+    [InlineData("m = mmap.mmap(file('old'), 0); m.write(b'11'); msync(m, 1, 4)", "000")]
+    [InlineData("m = mmap.mmap(file('old'), 0); m.write(b'11'); msync(m, 0, 5)", "000")]
+    [InlineData("put('old', '1'); libc.fsync(open('old', O_PATH)); libc.syncfs(open('.', O_PATH))", "000")]
+    [InlineData("put('old', '1'); libc.write(open('old', O_DSYNC), b'2', 1); write(file('old', O_DSYNC), b'')", "000")]
+    [InlineData("pwrite(file('old'), b'11', 3); write(file('old', O_DSYNC), b'2')", "20011")]
     [InlineData("assert libc.syscall(425, 0, 0) < 0 and ctypes.get_errno() == 38; put('old', '1')", "000")]
     [Slow]
     public void A_file_goes_back_to_its_own_last_sync(string script, string left)
@@ -80,6 +87,18 @@ public sealed class NodeDiskTests : IDisposable
     [InlineData("mkdir('d'); rename('old', 'd/a'); keep('.')", true, "")]
     [InlineData("put('old', '1'); write(file('a', O_DSYNC), b'2'); rename('a', 'b')", false, "a=2 old=000")]
     [InlineData("put('../a', '1'); keep('../a'); rename('../a', 'a'); keep('.')", false, "a=1 old=000")]
+    [InlineData("makedirs('../d/e'); put('../d/e/a', '1'); keep('../d/e/a'); keep('../d/e'); keep('../d'); "
+        + "rename('../d', 'd/'); keep('.')", true, "d/e/a=1 old=000")]
+    [InlineData("mkdir('../d'); put('../d/a', '1'); keep('../d/a'); rename('../d', 'd')", false, "old=000")]
+    [InlineData("put('a', '1'); keep('a'); rename('a', 'old'); put('log', '2'); keep('log')", false, "log=2 old=1")]
+    [InlineData("put('a', '1'); keep('a'); rename('a', 'old'); put('log', '2'); keep('log')", true, "old=000")]
+    [InlineData("put('a', '1'); keep('a'); unlink('a'); put('old', '2222'); keep('old')", false, "a=1 old=2222")]
+    [InlineData("mkdir('d'); f = file('d/a'); fsync(f); rename('d', 'e'); write(f, b'1'); fsync(f)", false, "e/a=1 old=000")]
+    [InlineData("f = file('a'); ftruncate(f, 1); fsync(f); rename('a', 'old'); write(f, b'1'); fdatasync(f)", false, "old=1")]
+    [InlineData("f = file('a'); ftruncate(f, 1); fsync(f); rename('a', 'old'); m = mmap.mmap(f, 0); m[0] = 49; m.flush()", false, "old=1")]
+    [InlineData("rename('old', 'a'); keep('a')", false, "a=000")]
+    [InlineData("rename('old', 'a'); fdatasync(file('a'))", false, "old=000")]
+    [InlineData("put('a', '1'); keep('a'); libc.renameat2(-100, b'old', -100, b'a', 2); keep('a')", false, "a=000 old=1")]
     [InlineData("f = open('.', O_TMPFILE | O_RDWR); write(f, b'1'); fsync(f); write(f, b'2'); "
         + "link(f'/proc/self/fd/{f}', 'a', src_dir_fd=f); keep('.')", false, "a=1 old=000")]
     [Slow]
@@ -158,6 +177,9 @@ public sealed class NodeDiskTests : IDisposable
     [Theory]
     [InlineData("put('../a', '1'); rename('../a', 'a'); keep('.')", "wrote a outside its data directory")]
     [InlineData(@"put(b'\xff', '1'); keep('.'); unlink(b'\xff')", "not UTF-8")]
+    [InlineData("d = getcwd(); unlink('old'); rmdir(d); mkdir(d)", "has replaced its data directory")]
+    [InlineData("d = getcwd(); rename(d, d + '.old'); mkdir(d)", "has replaced its data directory")]
+    [InlineData("put('a', 'x' * (128 << 20)); m = mmap.mmap(file('a'), 0)\nfor _ in range(20): m.flush()", "mapping of a")]
     [Slow]
     public void Nothing_is_undone_where_it_is_not_known_what_is_durable(string script, string why)
     {
@@ -166,6 +188,63 @@ public sealed class NodeDiskTests : IDisposable
 
         Assert.Contains(why, _disk.Doubt, StringComparison.Ordinal);
         Assert.Null(_disk.PowerOff(isStrict: false, () => false));
+    }
+
+    [Theory]
+    [InlineData("+S", "old")]
+    [InlineData("+D", "")]
+    [Slow]
+    public void Nothing_is_undone_where_an_attribute_makes_changes_synchronous(string attribute, string name)
+    {
+        Run("pass");
+        using var chattr = Process.Start(Installed.Program("chattr"), [attribute, In(name)]);
+        chattr.WaitForExit();
+        Assert.SkipUnless(chattr.ExitCode == 0, "the file system lacks the attribute");
+
+        Assert.Null(_disk.PowerOff(isStrict: false, () => false));
+        Assert.Contains("chattr", _disk.Doubt, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Slow]
+    public void What_comes_back_has_its_extended_attributes()
+    {
+        Run("""
+            mkdir('d'); setxattr('d', 'user.a', b'1'); setxattr('old', 'user.a', b''); setxattr('old', 'user.b', b'2')
+            keep('d'); keep('old'); rmdir('d'); unlink('old')
+            """);
+        _ = PowerOff();
+        Run("assert [getxattr('d', 'user.a'), getxattr('old', 'user.a'), getxattr('old', 'user.b')] == [b'1', b'', b'2']");
+    }
+
+    [Theory]
+    [InlineData("unlink('old'); put('a', '1'); keep('a')", true)]
+    [InlineData("put('a', '1'); keep('a'); unlink('old')", false)]
+    [InlineData("put('a', '1'); keep('a'); rename('a', 'old')", false)]
+    [Slow]
+    public void A_name_is_lost_out_of_order_only_if_a_sync_came_after_its_change(string script, bool isReordered)
+    {
+        Run(script);
+        Assert.Equal(isReordered, PowerOff().Files.Any(file => file.IsReordered));
+    }
+
+    [Fact]
+    [Slow]
+    public void A_write_does_not_wait_for_a_process_that_computes_after_its_durable_write()
+    {
+        // The child computes until the parent has written, or for two seconds of CPU time.
+        Run("""
+            stage = mmap.mmap(-1, 1)
+            if fork() == 0:
+                write(file('old', O_DSYNC), b'1'); stage[0] = 1
+                while stage[0] == 1 and times().user < 2: sum(range(10000))
+                _exit(stage[0])
+            while stage[0] == 0: sched_yield()
+            write(file('old'), b'22'); stage[0] = 0
+            assert wait()[1] == 0
+            """);
+        _ = PowerOff();
+        Assert.Equal("old=100", Contents());
     }
 
     [Fact]
