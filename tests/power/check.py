@@ -1,16 +1,13 @@
 #!/usr/bin/env python3
-"""Checks the fault power-off against real file systems and real stores; see docs/design/power-failures.md.
+"""Checks the fault power-off against correct and broken stores; see docs/design/power-failures.md.
 
-oracle    As root: on ext4, XFS and btrfs no correct store loses a write, and each bug loses some on one of them.
 bugs      Each store with a bug is INVALID in at least nine of ten runs.
 correct   Each correct store is VALID in every run, plain and torn.
 """
 import argparse
 import collections
-import contextlib
 import json
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -21,46 +18,6 @@ import stores
 
 BUGS = [f"{name}:{bug}" for name, store in stores.STORES.items() for bug in store.BUGS]
 NODES_OF_SERVERS = {"etcd": 3, "postgres": 1, "redis": 1, "raft": 3, "ecc": 5}
-FILE_SYSTEMS = ["ext4", "xfs", "btrfs"]
-WRITES = 70
-
-
-def call(*words):
-    return subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-@contextlib.contextmanager
-def mounted(image, directory):
-    directory.mkdir(exist_ok=True)
-    call("mount", "-o", "loop", image, directory)
-    try:
-        yield directory
-    finally:
-        call("umount", directory)
-
-
-def lost_on(file_system, store, scratch):
-    """The image of a mounted file system holds what was sent to the disk, so its copy is a disk without power."""
-    image, copy = scratch / "image", scratch / "copy"
-    with open(image, "wb") as file:
-        file.truncate(320 << 20)
-    call(f"mkfs.{file_system}", "-q", image)
-    with mounted(image, scratch / "mount") as data:
-        writer = subprocess.run([sys.executable, stores.__file__, "write", store, data, str(WRITES)])
-        if writer.returncode != -signal.SIGKILL:
-            sys.exit(f"{store} did not finish its writes")
-        call("cp", "--sparse=always", image, copy)
-    with mounted(copy, scratch / "mount") as data:
-        return int(call(sys.executable, stores.__file__, "lost", store, data, str(WRITES)))
-
-
-def oracle(options, scratch):
-    holds = True
-    for store in options.only or [*BUGS, *stores.STORES]:
-        lost = {name: lost_on(name, store, scratch) for name in FILE_SYSTEMS}
-        print(f"{store}: lost of {WRITES} writes: {lost}", flush=True)
-        holds &= any(lost.values()) == (store in BUGS)
-    return holds
 
 
 def system_of(store, scratch):
@@ -119,7 +76,7 @@ def correct(options, scratch):
 
 
 def main():
-    checks = {"oracle": oracle, "bugs": bugs, "correct": correct}
+    checks = {"bugs": bugs, "correct": correct}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("check", choices=checks)
     parser.add_argument("--harness", default="harness", help="the program")

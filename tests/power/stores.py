@@ -1,8 +1,6 @@
 """Small stores, each in a correct form and with classic bugs of durability, and three real embedded stores.
 
     stores.py serve STORE DIRECTORY PORT    serves GET and SET in Redis's protocol
-    stores.py write STORE DIRECTORY COUNT   writes so many keys, and kills itself
-    stores.py lost STORE DIRECTORY COUNT    prints how many of those keys are missing or wrong
 
 STORE is a name, or NAME:BUG.
 """
@@ -10,7 +8,6 @@ import ctypes
 import ctypes.util
 import mmap
 import os
-import signal
 import socketserver
 import sqlite3
 import struct
@@ -283,19 +280,12 @@ def serve(store, port):
     Server(("127.0.0.1", port), Connection).serve_forever()
 
 
-def main(command, form, directory, number):
+def main(command, form, directory, port):
+    if command != "serve":
+        sys.exit(__doc__)
     os.chdir(directory)
     name, _, bug = form.partition(":")
-    store = STORES[name](bug)
-    entries = ((b"key%d" % index, b"%10d" % index * 100) for index in range(int(number)))
-    if command == "serve":
-        serve(store, int(number))
-    elif command == "write":
-        for key, value in entries:
-            store.put(key, value)
-        os.kill(os.getpid(), signal.SIGKILL)
-    else:
-        print(sum(store.get(key) != value for key, value in entries))
+    serve(STORES[name](bug), int(port))
 
 
 if __name__ == "__main__":

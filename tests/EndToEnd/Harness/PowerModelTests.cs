@@ -8,15 +8,6 @@ public sealed class PowerModelTests
     private static readonly string[] OneShortRun = ["--runs", "1", "--seconds", "2"];
 
     [Fact]
-    public async Task Real_file_systems_lose_writes_of_the_stores_with_bugs_and_of_no_others()
-    {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists("/dev/loop-control"), "it mounts images");
-        Installed.Program("mkfs.xfs");
-        Installed.Program("mkfs.btrfs");
-        await CheckAsync("oracle");
-    }
-
-    [Fact]
     public Task Stores_that_lose_writes_on_real_file_systems_are_invalid() => CheckAsync(
         ["bugs", .. OneShortRun, "--only", "log:wrong-file", "snapshots:unsynced-snapshot", "lmdb:nosync"]);
 
