@@ -62,7 +62,8 @@ internal sealed class FilterErrors(Func<bool> serves, TimeProvider time)
             }
 
             // Handlers end with an exec, as those of the shell that starts a node do.
-            var mayHaveFailed = withdrawn > _withdrawn && (new Caller(call.Thread).CaughtSignals() & _interrupting) != 0;
+            var mayHaveFailed = withdrawn > _withdrawn
+                && (new Caller(call.Thread).CaughtSignals() & _interrupting) != 0;
             _withdrawn = withdrawn;
             if (mayHaveFailed)
             {

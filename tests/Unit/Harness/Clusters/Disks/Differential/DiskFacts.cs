@@ -14,7 +14,7 @@ internal sealed record BlockFact(int File, int Block) : DiskFact(File);
 /// <summary>Its value is the number of blocks.</summary>
 internal sealed record LengthFact(int File) : DiskFact(File);
 
-/// <summary>A directory tree, in a form that can be compared between file systems. What is absent has value 0.</summary>
+/// <summary>A directory tree, in a form that is the same on any file system. What is absent has value 0.</summary>
 internal sealed class DiskFacts
 {
     public const int Root = 0;
