@@ -48,7 +48,7 @@ internal static partial class FindingDirectory
             Logs =
             [
                 .. from log in Directory.GetFiles(run.LogDirectory, "n*.log").Order(StringComparer.Ordinal)
-                   from line in File.ReadAllText(log).Split('\n').Index()
+                   from line in LogFile.Lines(log).Index()
                    where !string.IsNullOrWhiteSpace(line.Item)
                    select new LogLine(
                        Path.GetFileNameWithoutExtension(log),
@@ -87,6 +87,10 @@ internal static partial class FindingDirectory
             if (file == run.HistoryPath)
             {
                 File.Copy(file, copy);
+            }
+            else if (Path.GetDirectoryName(file) == run.LogDirectory)
+            {
+                File.WriteAllLines(copy, LogFile.Lines(file).Select(line => WithoutPaths(line, known)));
             }
             else
             {

@@ -49,7 +49,7 @@ internal sealed class HuntView(IRunView? screen) : IRunView
     /// <summary>What the nodes logged from the beginning of the measured time on, in a finished run's logs.</summary>
     public IEnumerable<string> LinesUnderLoad(string directory, double untilSeconds) =>
         from file in _logs.Keys
-        from line in File.ReadLines(Path.Combine(directory, file)).Index()
+        from line in LogFile.Lines(Path.Combine(directory, file)).Index()
         where SecondsOf(file, line.Index) is >= 0 and var seconds && seconds <= untilSeconds
         select line.Item;
 

@@ -20,7 +20,7 @@ internal static partial class LogAlarms
             from log in Directory.GetFiles(directory, "n*.log").Order(StringComparer.Ordinal)
             let node = Path.GetFileNameWithoutExtension(log)
             where !stopped.Contains(node)
-            from line in File.ReadLines(log)
+            from line in LogFile.Lines(log)
             where IsAlarm(line)
             select new LogLine(node, null, LogFolding.Shorten(line));
     }

@@ -219,6 +219,15 @@ public sealed class HuntTests : IDisposable
         Assert.Matches("(?s)not given.*5 nodes at fsync", _out.ToString());
     }
 
+    [Fact]
+    public void An_endless_line_of_a_log_is_cut_and_the_next_one_is_read()
+    {
+        var log = Path.Combine(_results.FullPath, "n0.log");
+        File.WriteAllText(log, new string('x', 3 * LogFile.MaxLineLength) + "\r\npanic");
+
+        Assert.Equal([LogFile.MaxLineLength, 5], LogFile.Lines(log).Select(line => line.Length));
+    }
+
     private static bool HasFaults(RunOptions run) => run.CompilePlan().Faults.Count > 0;
 
     private static FinishedRun TinyRun(string results, IRunView view)
