@@ -34,8 +34,15 @@ internal sealed record PreparedRun(
         await BuildFormats.RequireAsync(options, cancel).ConfigureAwait(false);
         var (workload, warnings) = WorkloadChoice.Resolve(
             WithOperationCount(options), Environment.CurrentDirectory);
+        List<string> notes = [.. warnings, .. options.Notes];
+        if (options is { CleansUp: true, MayHoldOthersKeys: true, System.CanDelete: false })
+        {
+            notes.Add($"--clean-up will leave the records, since the client of {options.Strategy} cannot delete; "
+                + "add client.delete to its description");
+        }
+
         return new PreparedRun(
-            options, workload, options.CompilePlan(), [.. warnings, .. options.Notes],
+            options, workload, options.CompilePlan(), notes,
             options.System.Facts.Redundancy == Redundancy.ErasureCoding ? Clusters.CodecKernel.OfClients() : null);
     }
 

@@ -187,9 +187,6 @@ internal static class RunRules
         ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && !run.System.CanCompareAndSet,
             $"{run.Strategy} has no compare-and-set; run {workload.Name} without: -p compareandsetproportion=0",
             Flags.Workload);
-        ThrowIf(run.CleansUp && run.MayHoldOthersKeys && !run.System.CanDelete,
-            $"--clean-up: the client of {run.Strategy} cannot delete; add client.delete to its description",
-            Flags.CleanUp);
         ThrowIf(run.PinsClients && run.Nodes == 0,
             $"--pin-clients needs nodes, and {run.Strategy} is reached by its client alone", Flags.PinClients);
         ThrowIf(run.PinsClients && run.Connections > 1,

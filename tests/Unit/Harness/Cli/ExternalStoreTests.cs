@@ -147,17 +147,6 @@ public sealed class ExternalStoreTests : IDisposable
         Assert.StartsWith(option, Assert.Single(_cli.ErrorLines), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_clean_up_by_a_client_that_cannot_delete_is_refused_before_the_run()
-    {
-        await File.WriteAllTextAsync(Path.Combine(_cli.DirectoryPath, "http.json"),
-            """{"promises": "nothing", "client": {"kind": "http", "read": "GET /{key}", "write": "PUT /{key}"}}""",
-            TestContext.Current.CancellationToken);
-
-        Assert.Equal(64, await _cli.Run("run --system http.json --cluster attach --nodes a:1 --clean-up".Split(' ')));
-        Assert.Contains("client.delete", Assert.Single(_cli.ErrorLines), StringComparison.Ordinal);
-    }
-
     private static (string Value, string Beside) SampleOf(Option option) =>
         Samples.TryGetValue(option.Name, out var sample) ? sample
         : option.ValueType == typeof(bool) ? ("", "")

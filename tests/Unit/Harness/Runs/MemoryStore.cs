@@ -37,6 +37,10 @@ internal sealed class MemoryStore(FakeHost host, TimeProvider time) : SystemDesc
     /// <summary>Makes it count as a store that is reached by its client alone.</summary>
     public bool OutlivesRuns { get; set; }
 
+    public bool LacksDelete { get; set; }
+
+    public override bool CanDelete => !LacksDelete;
+
     public override int MaxNodes => OutlivesRuns ? 0 : base.MaxNodes;
 
     public override string Name => "memory-store";

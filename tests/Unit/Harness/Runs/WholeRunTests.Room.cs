@@ -1,6 +1,7 @@
 using Testbed.Client;
 using Testbed.Harness;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Operations;
 using Testbed.Results;
@@ -89,6 +90,16 @@ public sealed partial class WholeRunTests
 
         Assert.Contains("n1.log", warning, StringComparison.Ordinal);
         Assert.Empty(RoomWatch.WarningsOfLogs(logs.FullPath, new MachineRoom(Gibibyte, Gibibyte)));
+    }
+
+    [Fact]
+    public async Task A_clean_up_by_a_client_that_cannot_delete_is_warned_of_before_the_run()
+    {
+        _store.LacksDelete = true;
+
+        var prepared = await PreparedRun.OfAsync(AsGuest(cleansUp: true), TestContext.Current.CancellationToken);
+
+        Assert.Contains(prepared.Notes, note => note.Contains("client.delete", StringComparison.Ordinal));
     }
 
     private TestRun AsGuest(bool cleansUp)
