@@ -377,7 +377,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
         var exit = await life.Exit.ConfigureAwait(false);
         exit = exit with { IsPortTaken = exit.Code == NodeEnd.PortInUse && cluster.Options.System.UsesBundledNode };
         var activity = MarkDown(exit);
-        var isAsAsked = activity is NodeActivity.Stopping or NodeActivity.Deprived && (exit.Code == 0 || !exit.IsOwn);
+        var isError = exit is { IsOwn: true, Code: not 0 } or { CrashSignal: not null };
+        var isAsAsked = activity is NodeActivity.Stopping or NodeActivity.Deprived && !isError;
         if (isAsAsked || cluster.Closing.IsCancellationRequested)
         {
             return;

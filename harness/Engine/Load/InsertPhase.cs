@@ -29,7 +29,7 @@ internal sealed class InsertPhase(
             _loadedNanos = slot.EndNanos;
             Loaded?.Add(new LoadedRecord(slot.Key.ToArray(), slot.Value.ToArray()));
         }
-        else if (!HasAttemptsLeft(slot) || slot.EndNanos - _loadedNanos >= PatienceNanos)
+        else if (!HasAttemptsLeft(slot) || (slot.Attempts > 1 && slot.EndNanos - _loadedNanos >= PatienceNanos))
         {
             Stop();
         }

@@ -59,7 +59,8 @@ internal sealed class FutilityWatch(
         }
 
         var failing = recording.Recorder.AlwaysFailing(MinFailures).Select(OperationNames.Of).ToList();
-        if (failing.Count == 0 || options.AllowOutage)
+        var mayBeWarmingUp = elapsedNanos < options.WarmupNanos + IntervalNanos;
+        if (failing.Count == 0 || options.AllowOutage || mayBeWarmingUp)
         {
             return null;
         }

@@ -93,6 +93,7 @@ internal static class NodeStops
     {
         var startNanos = healing.HealRequestedNanos ?? failure.AtNanos;
         return faults.Exists(other => other.Node != failure.Node && CameBefore(other, failure)
+            && other.Fault.Kind is { TakesAway: true } or { NeedsLinkProxy: true }
             && (other.HealedNanos ?? long.MaxValue) >= startNanos);
     }
 

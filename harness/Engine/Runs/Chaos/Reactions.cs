@@ -28,8 +28,12 @@ internal static class Reactions
             }
             else if (NodeStops.FaultBehind(failure, faults, options) is { } fault)
             {
-                stoppedAfter = Math.Min(stoppedAfter, fault.RequestedNanos);
-                stops.Add(NodeStops.ReactionOf(failure, fault, faults, options));
+                var stop = NodeStops.ReactionOf(failure, fault, faults, options);
+                stops.Add(stop);
+                if (!stop.NeededOthers && failure.During is NodeActivity.Serving or NodeActivity.Starting)
+                {
+                    stoppedAfter = Math.Min(stoppedAfter, fault.RequestedNanos);
+                }
             }
             else
             {
@@ -37,6 +41,7 @@ internal static class Reactions
             }
         }
 
+        var wasNodeMissing = stoppedAfter < long.MaxValue;
         return found with
         {
             Reactions = [.. stops.Concat(OfData(options, found, faults, stops)).OrderByDescending(each => each.Kind)],
@@ -44,7 +49,7 @@ internal static class Reactions
             // Later faults may have found their node gone, or the cluster too small to lose another.
             Faults = [.. found.Faults.Select(record => record.RequestedNanos > stoppedAfter
                 ? record with { Fault = record.Fault with { IfPossible = true } } : record)],
-            Schedule = [.. found.Schedule.Select(fault => stops.Count > 0 ? fault with { IfPossible = true } : fault)],
+            Schedule = [.. found.Schedule.Select(fault => wasNodeMissing ? fault with { IfPossible = true } : fault)],
         };
     }
 

@@ -63,6 +63,17 @@ public sealed class ReactionTests
         Assert.Empty(found.Reactions);
     }
 
+    [Fact]
+    public void A_crash_at_a_disk_error_is_allowed_but_excuses_no_later_fault()
+    {
+        var crash = Refusal with { During = NodeActivity.Deprived, IsCrash = true, AtNanos = 0 };
+
+        var found = Reactions.Add(new TestRun(), After("disk-error kill", FaultState.Healed), [crash]);
+
+        Assert.False(Assert.Single(found.Reactions).IsUnfair);
+        Assert.DoesNotContain(found.Faults, record => record.Fault.IfPossible);
+    }
+
     private static RunFindings After(string kinds, FaultState state) => new()
     {
         Faults = [.. kinds.Split(' ').Select((kind, i) => new FaultRecord
