@@ -27,4 +27,23 @@ internal class RunClock
     /// <summary>Waits until a time of this clock, rounded up to the milliseconds that timers know.</summary>
     public virtual Task DelayUntilAsync(long nanos, CancellationToken cancel) => Task.Delay(
         TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(0, nanos - NowNanos) / 1e6)), Time, cancel);
+
+    /// <summary>Does some work at once, and then in every interval, until cancelled.</summary>
+    public async Task RepeatAsync(TimeSpan interval, Func<Task> work, CancellationToken cancel)
+    {
+        var dueNanos = NowNanos;
+        try
+        {
+            while (true)
+            {
+                await work().ConfigureAwait(false);
+                dueNanos = Math.Max(dueNanos + (long)interval.TotalNanoseconds, NowNanos);
+                await DelayUntilAsync(dueNanos, cancel).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The run is over.
+        }
+    }
 }

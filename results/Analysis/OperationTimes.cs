@@ -12,6 +12,9 @@ public sealed class OperationTimes : IDisposable
     /// <summary>A million operations a second: a file that claims more was edited.</summary>
     private const int MaxPerRow = 100_000;
 
+    /// <summary>An operation that is due later than this after a fault says nothing about its stall.</summary>
+    private const long NextNanos = 300_000_000;
+
     private readonly Dictionary<(OperationType Type, long Window), List<Sample>> _inMemory = [];
     private readonly List<Block> _onDisk = [];
     private ScratchFile? _file;
@@ -34,15 +37,15 @@ public sealed class OperationTimes : IDisposable
             {
                 var micros = rank <= LatencyPoint.Rank(row.Count, 500) ? row.LatencyP50Us
                     : rank <= LatencyPoint.Rank(row.Count, 990) ? row.LatencyP99Us : row.LatencyMaxUs;
-                times.Add(type.Value, row.TNs, isGood ? (long)((micros ?? 0) * 1000) : null);
+                times.Add(type.Value, row.TNs, (long)((micros ?? 0) * 1000), isGood);
             }
         }
 
         return times;
     }
 
-    /// <summary>Takes an operation, in any order; one that did not succeed has no latency.</summary>
-    public void Add(OperationType type, long dueNanos, long? latencyNanos)
+    /// <summary>Takes an operation, in any order.</summary>
+    public void Add(OperationType type, long dueNanos, long tookNanos, bool isAnswered = true)
     {
         var (window, offset) = Math.DivRem(Math.Max(0, dueNanos), WindowRow.LengthNanos);
         if (!_inMemory.TryGetValue((type, window), out var samples))
@@ -51,7 +54,7 @@ public sealed class OperationTimes : IDisposable
             _inMemory.Add((type, window), samples);
         }
 
-        samples.Add(new Sample((int)offset, latencyNanos ?? float.PositiveInfinity));
+        samples.Add(new Sample((int)offset, isAnswered ? tookNanos : -(float)tookNanos));
         CountInMemory++;
     }
 
@@ -77,7 +80,7 @@ public sealed class OperationTimes : IDisposable
             var operations = blocks.SelectMany(block => Due(block, fromNanos, untilNanos));
             var count = 0L;
             var answered = 0L;
-            foreach (var (due, latency) in operations)
+            foreach (var (due, latency, _) in operations)
             {
                 count++;
                 answered += latency <= untilNanos - due ? 1 : 0;
@@ -100,27 +103,36 @@ public sealed class OperationTimes : IDisposable
     /// </summary>
     public long? FirstSuccess(long fromNanos, long untilNanos)
     {
-        double?[] ends = [First(isRead: true), First(isRead: false)];
+        double?[] ends =
+            [FirstEnd(isRead: true, fromNanos, untilNanos), FirstEnd(isRead: false, fromNanos, untilNanos)];
         return ends.Max() is { } both && double.IsFinite(both) ? (long)both : null;
+    }
 
-        double? First(bool isRead)
+    /// <summary>
+    /// The longest wait of the reads, or the writes, that were in flight or due in a short stretch of time. After a
+    /// failure the wait goes on until a later operation succeeds, or until <paramref name="endNanos"/>. If none was due
+    /// in the stretch, the next one counts; null: there is none.
+    /// </summary>
+    public long? Stall(bool isRead, long fromNanos, long untilNanos, long endNanos)
+    {
+        var near = Due(isRead, fromNanos - WindowRow.LengthNanos, Math.Min(endNanos, untilNanos + NextNanos)).ToList();
+        var next = near.Where(each => each.Due >= fromNanos).Min(each => (long?)each.Due);
+        var lastDue = Math.Max(untilNanos, next ?? untilNanos);
+        var met = near.FindAll(each => each.Due <= lastDue && each.Due + (long)each.Took >= fromNanos);
+        if (met.Count == 0)
         {
-            double? first = null;
-            foreach (var block in Blocks(fromNanos, untilNanos))
-            {
-                if (block.StartNanos > first || OperationNames.IsRead(block.Type) != isRead)
-                {
-                    continue;
-                }
-
-                foreach (var (due, latency) in Due(block, fromNanos, untilNanos))
-                {
-                    first = Math.Min(first ?? double.PositiveInfinity, (double)due + latency);
-                }
-            }
-
-            return first;
+            return null;
         }
+
+        double stall = met.Max(each => each.Took);
+        var failed = met.FindAll(each => float.IsInfinity(each.Latency)).ConvertAll(each => each.Due);
+        if (failed.Count > 0)
+        {
+            var back = Math.Min(FirstEnd(isRead, failed.Max(), endNanos) ?? endNanos, endNanos);
+            stall = Math.Max(stall, back - failed.Min());
+        }
+
+        return (long)stall;
     }
 
     public void Dispose() => _file?.Dispose();
@@ -155,18 +167,43 @@ public sealed class OperationTimes : IDisposable
         }
     }
 
+    /// <summary>When the first success came; infinite if none did, and null if no such operation was due.</summary>
+    private double? FirstEnd(bool isRead, long fromNanos, long untilNanos)
+    {
+        double? first = null;
+        foreach (var block in Blocks(fromNanos, untilNanos))
+        {
+            if (block.StartNanos > first || OperationNames.IsRead(block.Type) != isRead)
+            {
+                continue;
+            }
+
+            foreach (var (due, latency, _) in Due(block, fromNanos, untilNanos))
+            {
+                first = Math.Min(first ?? double.PositiveInfinity, (double)due + latency);
+            }
+        }
+
+        return first;
+    }
+
+    private IEnumerable<Timing> Due(bool isRead, long fromNanos, long untilNanos) => Blocks(fromNanos, untilNanos)
+        .Where(block => OperationNames.IsRead(block.Type) == isRead)
+        .SelectMany(block => Due(block, fromNanos, untilNanos));
+
     private IEnumerable<Block> Blocks(long fromNanos, long untilNanos) => _onDisk
         .Concat(_inMemory.Select(block => new Block(block.Key.Type, block.Key.Window, block.Value.Count, null)))
         .Where(block => block.StartNanos + WindowRow.LengthNanos > fromNanos && block.StartNanos < untilNanos);
 
-    private IEnumerable<(long Due, float Latency)> Due(Block block, long fromNanos, long untilNanos)
+    private IEnumerable<Timing> Due(Block block, long fromNanos, long untilNanos)
     {
         foreach (var sample in Read(block))
         {
             var due = block.StartNanos + sample.OffsetNanos;
             if (due >= fromNanos && due < untilNanos)
             {
-                yield return (due, sample.LatencyNanos);
+                var latency = float.IsNegative(sample.TookNanos) ? float.PositiveInfinity : sample.TookNanos;
+                yield return new Timing(due, latency, Math.Abs(sample.TookNanos));
             }
         }
     }
@@ -183,7 +220,11 @@ public sealed class OperationTimes : IDisposable
         return samples;
     }
 
-    private readonly record struct Sample(int OffsetNanos, float LatencyNanos);
+    /// <param name="TookNanos">Its sign bit marks an operation that did not succeed.</param>
+    private readonly record struct Sample(int OffsetNanos, float TookNanos);
+
+    /// <param name="Latency">Infinite for an operation that did not succeed, however long it took.</param>
+    private readonly record struct Timing(long Due, float Latency, float Took);
 
     /// <summary>Operations of one type and window; without an offset they are in memory.</summary>
     private readonly record struct Block(OperationType Type, long Window, int Count, long? FileOffset)

@@ -16,21 +16,20 @@ public sealed class HistoryWriter : IDisposable
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly Lock _gate = new();
+    private readonly DoubleBuffer<HistoryEvent> _queue = new(QueueLength);
+
+    /// <summary>Keeps an event from being added behind the last batch. The writer never takes it.</summary>
+    private readonly Lock _adding = new();
     private readonly AutoResetEvent _work = new(false);
-    private readonly ManualResetEventSlim _room = new(true);
     private readonly IHistoryWatch? _watch;
     private readonly PartialFile _file;
     private readonly bool _hasTransactions;
     private readonly Thread _thread;
     private byte[] _lines = new byte[ushort.MaxValue];
-    private HistoryEvent[] _filling = new HistoryEvent[QueueLength];
-    private HistoryEvent[] _writing = new HistoryEvent[QueueLength];
-    private int _count;
-    private bool _closing;
+    private volatile bool _closing;
     private bool _disposed;
     private long _written;
-    private Exception? _failure;
+    private volatile Exception? _failure;
 
     /// <summary>
     /// Begins the file; throws <see cref="ResultsException"/> when it cannot be created. A watch sees every
@@ -57,30 +56,23 @@ public sealed class HistoryWriter : IDisposable
     public void Add(ReadOnlySpan<HistoryEvent> events)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(events.Length, QueueLength);
-        while (true)
+        lock (_adding)
         {
-            lock (_gate)
+            ObjectDisposedException.ThrowIf(_closing, this);
+            ThrowIfFailed();
+            var before = _queue.Count;
+            while (!_queue.TryAdd(events))
             {
-                ObjectDisposedException.ThrowIf(_closing, this);
+                _work.Set();
+                Thread.Sleep(1);
                 ThrowIfFailed();
-                if (_count + events.Length <= QueueLength)
-                {
-                    events.CopyTo(_filling.AsSpan(_count));
-                    _count += events.Length;
-                    if (_count >= QueueLength / 2 && _count - events.Length < QueueLength / 2)
-                    {
-                        // Below this the writer comes by itself: waking it for every event would cost more
-                        // than the event.
-                        _work.Set();
-                    }
-
-                    return;
-                }
-
-                _room.Reset();
             }
 
-            _room.Wait();
+            // Below this the writer comes by itself: waking it for every event would cost more than the event.
+            if (before < QueueLength / 2 && before + events.Length >= QueueLength / 2)
+            {
+                _work.Set();
+            }
         }
     }
 
@@ -101,13 +93,12 @@ public sealed class HistoryWriter : IDisposable
             _disposed = true;
             _file.Dispose();
             _work.Dispose();
-            _room.Dispose();
         }
     }
 
     private void Stop()
     {
-        lock (_gate)
+        lock (_adding)
         {
             if (_closing)
             {
@@ -131,6 +122,7 @@ public sealed class HistoryWriter : IDisposable
 
     private void Run()
     {
+        ThreadScheduling.GiveWay();
         try
         {
             using var zip = new GzipPieces(_file.Stream);
@@ -148,26 +140,20 @@ public sealed class HistoryWriter : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
-            lock (_gate)
-            {
-                _failure = e;
-                _count = 0;
-                _room.Set();
-            }
+            _failure = e;
         }
     }
 
     private bool TakeBatch(out ReadOnlySpan<HistoryEvent> batch)
     {
-        _work.WaitOne(PollInterval);
-        lock (_gate)
+        var isClosing = _closing;
+        if (!isClosing)
         {
-            batch = _filling.AsSpan(0, _count);
-            (_filling, _writing) = (_writing, _filling);
-            _count = 0;
-            _room.Set();
-            return batch.Length > 0 || !_closing;
+            _work.WaitOne(PollInterval);
         }
+
+        batch = _queue.Take();
+        return batch.Length > 0 || !isClosing;
     }
 
     private void Write(ReadOnlySpan<HistoryEvent> batch, GzipPieces zip)
@@ -197,7 +183,7 @@ public sealed class HistoryWriter : IDisposable
         }
 
         // A batch begins at half the queue, so compression gets a quarter of the time at most.
-        if (Volatile.Read(ref _count) >= QueueLength / 8)
+        if (_queue.Count >= QueueLength / 8)
         {
             zip.Store(lines);
         }

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Testbed.Operations;
 
 namespace Testbed.Results;
@@ -36,9 +35,9 @@ public sealed class RunRecorder : IDisposable
     private readonly Dictionary<string, long> _reasons = [];
 
     // By type of operation.
-    private readonly long[] _successes = new long[Enum.GetValues<OperationType>().Length];
-    private readonly long[] _failures = new long[Enum.GetValues<OperationType>().Length];
-    private readonly ManualResetEventSlim _stop = new(false);
+    private readonly long[] _successes = new long[OperationNames.Count];
+    private readonly long[] _failures = new long[OperationNames.Count];
+    private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
     private readonly DiskGuard _disk = new();
     private Thread? _thread;
     private LiveMetrics _live;
@@ -183,6 +182,7 @@ public sealed class RunRecorder : IDisposable
 
     private void Run()
     {
+        ThreadScheduling.GiveWay();
         while (!_stop.Wait(Interval))
         {
             Collect(_nowNanos());
@@ -203,7 +203,7 @@ public sealed class RunRecorder : IDisposable
     {
         foreach (var worker in _workers)
         {
-            Take(CollectionsMarshal.AsSpan(worker.Drain()));
+            Take(worker.Drain());
         }
 
         _meter.Tick(nowNanos, _phases.Current);
@@ -224,8 +224,7 @@ public sealed class RunRecorder : IDisposable
             _downtime.Add(operation.Type, operation.Outcome, operation.IntendedNanos, latency);
             if (KeepsOperations)
             {
-                _times.Add(operation.Type, operation.IntendedNanos,
-                    operation.Outcome.IsAnswer() ? latency : null);
+                _times.Add(operation.Type, operation.IntendedNanos, latency, operation.Outcome.IsAnswer());
             }
 
             if (operation.Reason is { } reason)

@@ -9,32 +9,17 @@ public sealed class WorkerRecorder
     /// <summary>Operations that may wait for the collector; then the worker waits.</summary>
     private const int MaxWaiting = 2 << 20;
 
-    private readonly Lock _gate = new();
-    private List<CompletedOperation> _waiting = [];
-    private List<CompletedOperation> _taken = [];
+    private readonly DoubleBuffer<CompletedOperation> _waiting = new(MaxWaiting);
 
     public void Record(params ReadOnlySpan<CompletedOperation> operations)
     {
-        while (Volatile.Read(ref _waiting).Count >= MaxWaiting)
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(operations.Length, MaxWaiting);
+        while (!_waiting.TryAdd(operations))
         {
             Thread.Sleep(1);
-        }
-
-        lock (_gate)
-        {
-            _waiting.AddRange(operations);
         }
     }
 
     /// <summary>Collector only: everything recorded since the last call, good until the next.</summary>
-    internal List<CompletedOperation> Drain()
-    {
-        _taken.Clear();
-        lock (_gate)
-        {
-            (_waiting, _taken) = (_taken, _waiting);
-        }
-
-        return _taken;
-    }
+    internal ReadOnlySpan<CompletedOperation> Drain() => _waiting.Take();
 }

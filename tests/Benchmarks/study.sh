@@ -53,8 +53,7 @@ cell() {
   rm -rf "$attempt"
   mkdir -p "$attempt" "$runs"
 
-  # With tiered compilation the harness still compiles itself in the first rounds, which counts as the client's CPU time.
-  DOTNET_TieredCompilation=0 ./harness.sh compare --workload "$(cut -d- -f2 <<<"$name")" --seed 1 --no-report \
+  ./harness.sh compare --workload "$(cut -d- -f2 <<<"$name")" --seed 1 --no-report \
     --results "$attempt" "$@" >"$attempt/log" 2>&1
   code=$?
   echo "$(date +%T)  $name: $((SECONDS - begun)) s, exit code $code"

@@ -16,6 +16,11 @@ namespace Testbed.Harness.Runs;
 /// </summary>
 internal sealed class ClusterWatch : IDisposable
 {
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A sample costs a node and the harness milliseconds, which show in the tail of a healthy run.</summary>
+    private static readonly TimeSpan CalmSampleInterval = TimeSpan.FromSeconds(1);
+
     private readonly RunOptions _options;
     private readonly RunRecording _recording;
     private readonly IRunView _view;
@@ -79,8 +84,19 @@ internal sealed class ClusterWatch : IDisposable
     /// <summary>When the measured time begins; null as long as that is open.</summary>
     public long? MeasuredFromNanos { get; set; }
 
-    public void Start(LoadSource load) =>
-        _sampling = Sampler.RunAsync(() => Tick(load.InFlight), _samplingEnd.Token);
+    public void Start(LoadSource load)
+    {
+        var isCalm = _options.Faults.IsEmpty && Upgrade is null;
+        _sampling = Task.WhenAll(
+            Sampler.RunAsync(isCalm ? CalmSampleInterval : Interval, _samplingEnd.Token),
+            _recording.Clock.RepeatAsync(Interval, TickAsync, _samplingEnd.Token));
+
+        Task TickAsync()
+        {
+            Tick(load.InFlight);
+            return Task.CompletedTask;
+        }
+    }
 
     /// <summary>Waits until nodes that were away have caught up; then nobody is watched any more.</summary>
     public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)

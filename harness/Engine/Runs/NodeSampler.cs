@@ -4,14 +4,12 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Samples every node each 250 ms into <c>nodes.csv</c> and sums what each used during the measured time. A
+/// Samples every node into <c>nodes.csv</c> and sums what each used during the measured time. A
 /// process's counters begin at zero, so a value below the one before belongs to a new process and counts
 /// whole.
 /// </summary>
 internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IReadOnlyList<NodeRow>> write)
 {
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
-
     private readonly Usage[] _usage = [.. Enumerable.Range(0, cluster.Count).Select(_ => new Usage())];
     private readonly SemaphoreSlim[] _one =
         [.. Enumerable.Range(0, cluster.Count).Select(_ => new SemaphoreSlim(1))];
@@ -58,25 +56,14 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// Samples until cancelled, one node after the other: asked all at once, they would take the CPUs
     /// from the operations of that moment, and that would show in the run's p99.
     /// </summary>
-    public async Task RunAsync(Action afterEach, CancellationToken cancel)
-    {
-        var dueNanos = clock.NowNanos;
-        try
+    public Task RunAsync(TimeSpan interval, CancellationToken cancel) => clock.RepeatAsync(
+        interval,
+        async () =>
         {
-            while (true)
-            {
-                await SampleAsync(Interval, cancel).ConfigureAwait(false);
-                Keep();
-                afterEach();
-                dueNanos = Math.Max(dueNanos + (long)Interval.TotalNanoseconds, clock.NowNanos);
-                await clock.DelayUntilAsync(dueNanos, cancel).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The run is over.
-        }
-    }
+            await SampleAsync(interval, cancel).ConfigureAwait(false);
+            Keep();
+        },
+        cancel);
 
     /// <summary>Samples every node, spread over some time; there may be none.</summary>
     private Task SampleAsync(TimeSpan over, CancellationToken cancel) =>

@@ -79,6 +79,10 @@ internal sealed class HarnessProcess : IAsyncDisposable
             RedirectStandardError = true,
             WorkingDirectory = directory ?? Path.GetTempPath(),
         };
+
+        // No test judges a tail, and optimising all code at once would cost each of hundreds of commands two seconds.
+        info.Environment["DOTNET_TieredCompilation"] = "1";
+        info.Environment["DOTNET_TieredPGO"] = "0";
         foreach (var (name, value) in environment)
         {
             info.Environment[name] = value;

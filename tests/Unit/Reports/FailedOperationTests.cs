@@ -54,7 +54,7 @@ public sealed class FailedOperationTests
         for (int at = 0; at < 6000; at += 10)
         {
             times.Add(OperationType.Read, at * Ms, (at is >= 1000 and < 2200 ? 300 : 1) * Ms);
-            times.Add(OperationType.Update, at * Ms, at is >= 3900 and < 4000 ? null : Ms);
+            times.Add(OperationType.Update, at * Ms, Ms, isAnswered: at is < 3900 or >= 4000);
         }
 
         Assert.Equal(

@@ -16,12 +16,13 @@ internal sealed record CpuReading(double Generator, double? Proxy, double? Run, 
 internal sealed class CpuMeter(Func<ProcessStat, ProcessRole?>? roleOf = null)
 {
     private readonly CpuLedger _ledger = new(Environment.ProcessId, roleOf ?? (_ => null));
+    private readonly ProcessListing _listing = new();
     private readonly Func<MachineCpu?> _machine = MachineCpu.Reader(ProcessStat.TextOf);
 
     public CpuReading Read()
     {
         // In a container the harness may be the first process, which no tree looks at.
-        _ledger.Look(ProcessTree.AllPids().Union([Environment.ProcessId]), ProcessStat.Read);
+        _ledger.Look(_listing.Recent().Union([Environment.ProcessId]), ProcessStat.Read);
         var generator = Environment.CpuUsage.TotalTime.TotalSeconds + (Seconds(ProcessRole.Generator) ?? 0);
         var proxy = Seconds(ProcessRole.LinkProxy);
         return new CpuReading(

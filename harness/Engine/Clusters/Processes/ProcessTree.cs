@@ -39,6 +39,7 @@ internal sealed class ProcessTree
     // Parents before their children.
     private readonly OrderedDictionary<int, Member> _members = [];
     private readonly HashSet<int> _strangers = [];
+    private readonly ProcessListing _listing = new();
 
     // What those used that ended without a parent in the tree that took over their counters.
     private Counters _retired;
@@ -99,12 +100,14 @@ internal sealed class ProcessTree
     }
 
     /// <summary>Those that live now, parents first.</summary>
-    public IReadOnlyList<ProcessStat> Look()
+    public IReadOnlyList<ProcessStat> Look() => Look(() => [.. AllPids()]);
+
+    private IReadOnlyList<ProcessStat> Look(Func<IReadOnlyList<int>> list)
     {
         lock (_lock)
         {
             UpdateMembers();
-            FindNewMembers();
+            FindNewMembers(list());
             return _living = [.. _members.Values.Select(member => member.Stat).Where(stat => stat.IsAlive)];
         }
     }
@@ -139,7 +142,7 @@ internal sealed class ProcessTree
     {
         lock (_lock)
         {
-            var living = Look();
+            var living = Look(_listing.Recent);
             MayMissChildren |= living.Any(stat => stat.IgnoresChildren);
             var (own, shared) = (0L, 0L);
             foreach (var pages in living.Select(stat => ProcessStat.Text(stat.Pid, "statm").Split(' ')))
@@ -191,9 +194,8 @@ internal sealed class ProcessTree
         }
     }
 
-    private void FindNewMembers()
+    private void FindNewMembers(IReadOnlyList<int> all)
     {
-        var all = AllPids().ToList();
         _strangers.IntersectWith(all);
         var unknown = all.Where(pid => !_strangers.Contains(pid) && !_members.ContainsKey(pid))
             .Select(ProcessStat.Read).OfType<ProcessStat>().OrderBy(stat => stat.Start).ToList();

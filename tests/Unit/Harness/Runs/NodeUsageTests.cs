@@ -14,8 +14,12 @@ public sealed class NodeUsageTests
     {
         using var end = new CancellationTokenSource();
         await using var cluster = new AttachedCluster([]);
-        var sampler = new NodeSampler(cluster, new RunClock(), rows => Assert.Empty(rows));
-        await sampler.RunAsync(end.Cancel, end.Token);
+        var sampler = new NodeSampler(cluster, new RunClock(), rows =>
+        {
+            Assert.Empty(rows);
+            end.Cancel();
+        });
+        await sampler.RunAsync(TimeSpan.FromSeconds(1), end.Token);
         Assert.True(end.IsCancellationRequested);
     }
 

@@ -63,7 +63,7 @@ public sealed partial class WholeRunTests : IDisposable
         // All that the store was asked is in the history, but for the reads that try its description.
         Assert.Equal(_store.Data.Submitted.Count - 1 - FirstRecords.Count, summary.Check.Operations);
         Assert.All(summary.Nodes, node => Assert.Equal(0.8, node.CpuSeconds!.Value, 0.01));
-        Assert.InRange(directory.ReadNodes().Count / 3, 4 * 10, 4 * 13);
+        Assert.InRange(directory.ReadNodes().Count / 3, 10, 20);
         Assert.True(_host.IsDisposed);
     }
 
