@@ -27,6 +27,9 @@ public static class Availability
 
     private const double RelapseGoodput = 0.75;
 
+    /// <summary>Operations that are due within this time after a fault give its stall.</summary>
+    private const long StallNanos = 50_000_000;
+
     private sealed class Slot
     {
         public long GoodReads;
@@ -94,8 +97,11 @@ public static class Availability
                 ?? faults.Where(next => next.Node == fault.Node && next.AppliedNs > fault.HealedNs)
                     .Min(next => next.AppliedNs - (RelapseWindows * Window));
             var lasting = AfterLastRelapse(slots, baseline, applied / Window, over / Window ?? end, end);
+            var struck = (fault.ObservedNs ?? applied) + StallNanos;
             return metrics with
             {
+                ReadStallNs = times.Stall(isRead: true, applied, struck, end * Window),
+                WriteStallNs = times.Stall(isRead: false, applied, struck, end * Window),
                 FirstSuccessNs = (success * Window) - applied,
                 FullRecoveryNs =
                     (calm.Where(window => window >= success && window >= lasting).Min(window => (long?)window) * Window)

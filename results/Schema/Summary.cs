@@ -272,7 +272,15 @@ public sealed record TrafficMetrics(
 public sealed record FaultMetrics(
     int Id, string Kind, string Node, long? AppliedNs, long? HealedNs, long? DetectNs,
     long? UnavailableReadNs, long? UnavailableWriteNs, long? FirstSuccessNs, long? FullRecoveryNs,
-    long? CaughtUpNs, long OkWhileDown, bool BySnapshot = false);
+    long? CaughtUpNs, long OkWhileDown, bool BySnapshot = false)
+{
+    /// <summary>The longest wait of the reads that met the fault's start; null before 0.4.0, or if none did.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ReadStallNs { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? WriteStallNs { get; init; }
+}
 
 /// <summary>
 /// A node that came back empty after a fault, when it was last asked. Standing is starting, recovering, ready

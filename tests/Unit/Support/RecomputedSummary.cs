@@ -229,6 +229,11 @@ internal sealed partial class RecomputedSummary
             Values[$"while_down.operations.{i}.offered_p99_us"] = Micros(down.Select(o => o.Latency), 0.99);
             Values[$"faults.0.unavailable_{name}_ns"] = near.Count(w => IsDeaf(w, isRead)) * Window;
 
+            var met = Due(isRead, applied - Window, gone + (Window / 2) + 1).FindAll(o => o.End >= applied);
+            var untilSuccess = met.Where(o => !o.IsOk)
+                .Select(o => Due(isRead, o.Start, _until).Where(next => next.IsOk).Min(next => next.End) - o.Start);
+            Values[$"faults.0.{name}_stall_ns"] = met.Select(o => o.End - o.Start).Concat(untilSuccess).Max();
+
             var since = Due(isRead, applied, _until);
             var failed = since.FindAll(o => !o.IsOk);
             var ofOneKey = failed.Select(end => end.End - failed.Where(first => first.Key == end.Key
