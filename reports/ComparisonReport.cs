@@ -33,7 +33,13 @@ public sealed record ComparisonResult
     /// <summary>What became of the rules that make a comparison fail, in their order.</summary>
     public IReadOnlyList<FailState> Fails { get; init; } = [];
 
+    /// <summary>Null: there is no shorter form.</summary>
+    internal Document? Short { get; init; }
+
     public string TextFor(int width) => document is null ? Line + "\n" : PlainWriter.Write(document, width);
+
+    /// <summary>What fits a screen.</summary>
+    public string ShortTextFor(int width) => Short is null ? TextFor(width) : PlainWriter.Write(Short, width);
 }
 
 /// <summary>Compares runs from their directories alone.</summary>
@@ -123,6 +129,7 @@ public static class ComparisonReport
             Files = [.. result.Files, csv,
             Document.WriteFile(outDirectory, "compare.md", MarkdownWriter.Write(document))],
             Fails = [.. model.Fails.Select(f => f.State)],
+            Short = model.Outcomes.Count > 0 ? ShortComparison.Of(model, document) : null,
         };
     }
 

@@ -100,10 +100,13 @@ internal static class CompareText
 
     /// <summary>What a reader of some comparisons must know, each thing once.</summary>
     public static IEnumerable<string> Cautions(IReadOnlyList<ComparisonModel> models) =>
-        models.SelectMany(model => model.Rules.Method).Concat(models.SelectMany(Expectations.Of))
-            .Concat(models.SelectMany(m => m.Comparability.Refusals).Select(why => $"FORCED although {why}."))
-            .Concat(models.SelectMany(m => m.Comparability.Cautions).Select(why => $"caution: {why}"))
-                .Distinct();
+        models.SelectMany(model => model.Rules.Method.Concat(model.Rules.Cautions))
+            .Concat(models.SelectMany(Expectations.Of)).Concat(Unequal(models)).Distinct();
+
+    /// <summary>How the sides differ in what should be equal.</summary>
+    public static IEnumerable<string> Unequal(IReadOnlyList<ComparisonModel> models) =>
+        models.SelectMany(m => m.Comparability.Refusals).Select(why => $"FORCED although {why}.")
+            .Concat(models.SelectMany(m => m.Comparability.Cautions).Select(why => $"caution: {why}"));
 
     public static string Word(MetricVerdict verdict) => verdict.ToString().ToLowerInvariant();
 }

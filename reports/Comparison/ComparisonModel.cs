@@ -138,8 +138,9 @@ internal sealed class ComparisonModel
             + $"is timed takes {PairedComparison.MinPairs} pairs, better 4 ({HowToGet(4)}); stored "
             + "bytes are counted, and pairs that agree decide.",
         _ => $"{Pairs} pairs: mean ratio with its 95 % interval. Changes below "
-            + $"{Units.Percent(Rules.MinimumEffect)} do not matter. You may add pairs and look again as "
-            + "often as you like; verdicts allow for it."
+            + $"{Units.Percent(Rules.MinimumEffect)} do not matter. "
+            + (Rules.IsJudgedOnce ? "Tails are pooled over the rounds."
+                : "You may add pairs and look again as often as you like; verdicts allow for it.")
             + (Pairs < Outliers.MinPairs ? "" : " Outliers of CPU time are winsorised."),
     };
 
@@ -167,7 +168,33 @@ internal sealed class ComparisonModel
             IsCounted = metric.IsCounted, HasOutliers = metric.HasOutliers, IsPrimary = metric.IsPrimary,
             IsSliced = isSliced, IsSteady = metric.Precision == Reports.Metrics.SteadyPrecision, Stake = metric.Stake,
             Seeds = [.. own.Select(pair => pair.Baseline.Run.Manifest.Seed)],
+            Pooled = Rules.IsJudgedOnce ? Pool(metric, own) : null,
+            IsJudgedOnce = Rules.IsJudgedOnce && (metric.IsTail || metric.Round == RoundKind.Kill),
         };
+    }
+
+    /// <summary>Null: it is no tail, or a run lacks its histogram or failed too often to have the percentile.</summary>
+    private static PooledTail? Pool(Metric metric, RunPair[] own)
+    {
+        if (metric is not { IsTail: true, Latency: { } latency })
+        {
+            return null;
+        }
+
+        RunPair[] measured = Array.FindAll(own, pair => metric.Value(pair.Baseline) + metric.Value(pair.Candidate) > 0);
+        LatencyDistribution[] baseline = Distributions(pair => pair.Baseline);
+        LatencyDistribution[] candidate = Distributions(pair => pair.Candidate);
+        bool areAllThere = baseline.Length == measured.Length && candidate.Length == measured.Length;
+        return areAllThere && measured.Length >= PairedComparison.MinPairs
+            ? PooledTail.Of(baseline, candidate, latency.Point.PerMille)
+            : null;
+
+        LatencyDistribution[] Distributions(Func<RunPair, Findings> side) =>
+        [
+            .. measured.Select(side).Where(run => metric.Value(run) is > 0 and < double.PositiveInfinity)
+                .Select(run => LatencyDistribution.Of(run.Run.Latencies, run.Of(latency.Phase, latency.Operation)!))
+                .OfType<LatencyDistribution>(),
+        ];
     }
 
     private MetricOutcome? OutcomeOf(FailRule rule)

@@ -28,6 +28,12 @@ internal sealed record Metric(
     /// <summary>Null: it is no percentile of latency.</summary>
     public OperationLatency? Latency { get; init; }
 
+    /// <summary>It is a percentile above the median, of a phase that has a histogram.</summary>
+    public bool IsTail => Latency?.Point.PerMille > LatencyPoint.P50.PerMille && !IsOfFaults;
+
+    /// <summary>The same stall at a single fault; null: it is no stall.</summary>
+    public Func<FaultMetrics, long?>? StallNanos { get; init; }
+
     /// <summary>The half-width of its interval, as a share, at which a comparison has measured it enough.</summary>
     public double? Precision { get; init; }
 
@@ -41,7 +47,10 @@ internal sealed record Metric(
     public bool IsMixture { get; init; }
 }
 
-internal sealed record OperationLatency(string Operation, LatencyPoint Point);
+internal sealed record OperationLatency(string Operation, LatencyPoint Point)
+{
+    public string Phase { get; init; } = PhaseNames.Measured;
+}
 
 /// <summary>
 /// The metrics compared. First the few that decide, the steadiest first; then what is counted; then cost,
@@ -54,13 +63,15 @@ internal static class Metrics
 
     public const string NodeCpu = "cpu_us_per_op";
     public const string Goodput = "goodput_per_s";
+    public const string Memory = "nodes_rss_bytes";
     public const string NotOk = "not_ok_share";
     public const string StoredPayload = "stored_payload_per_logical";
+    public const string StoredTotal = "stored_total_per_logical";
 
     /// <summary>The precision of CPU time, goodput and medians.</summary>
     public const double SteadyPrecision = 0.05;
 
-    public const double TailPrecision = 0.25;
+    public const double TailPrecision = 0.2;
 
     /// <summary>It decides nothing, but always stands beside the nodes' CPU time.</summary>
     public const string GeneratorCpu = "generator_cpu_us_per_op";
@@ -82,8 +93,9 @@ internal static class Metrics
             f.Run.Summary.Bytes.SentPerOperation, Units.Bytes),
         Lower(StoredPayload, "stored / logical, payload", f =>
             f.Run.Summary.Bytes.PayloadPerLogical, Units.Times) with { IsCounted = true },
-        Lower("stored_total_per_logical", "stored / logical, total", f =>
+        Lower(StoredTotal, "stored / logical, total", f =>
             f.Run.Summary.Bytes.TotalPerLogical, Units.Times) with { IsCounted = true },
+        Lower(Memory, "memory of all nodes", NodesRssBytes, Units.Bytes),
         Lower("stored_and_log_bytes", "stores and log in memory", f =>
             f.Run.Summary.Memory is { } m ? m.StoreTotalBytes + (m.LogAllocatedBytes ?? 0) : null,
             Units.Bytes),
@@ -97,9 +109,9 @@ internal static class Metrics
         .. OperationWords.Sorted(Enum.GetValues<OperationType>().Select(OperationNames.Of))
             .SelectMany(Latencies),
         Lower("read_stall_us", "longest read stall", f => f.ReadStallNs / 1e3, Units.Micros)
-            with { IsOfFaults = true },
+            with { IsOfFaults = true, StallNanos = fault => fault.ReadStallNs },
         Lower("write_stall_us", "longest write stall", f => f.WriteStallNs / 1e3, Units.Micros)
-            with { IsOfFaults = true },
+            with { IsOfFaults = true, StallNanos = fault => fault.WriteStallNs },
         Lower(NotOk, "operations not ok", NotOkShare, Units.Percent),
         Lower("abort_rate", "transactions aborted", f => f.Run.Summary.AbortRate, Units.Percent),
     ];
@@ -138,6 +150,13 @@ internal static class Metrics
     private static double? TotalCpuMicros(Findings run) =>
         run.Run.Summary.Bytes.CpuMicrosPerOperation + run.Run.Summary.Instrument?.CpuMicrosPerOperation;
 
+    /// <summary>The sum of each node's largest resident set. Null where that of a node is not known.</summary>
+    private static double? NodesRssBytes(Findings run)
+    {
+        IReadOnlyList<NodeTotals> nodes = run.Run.Summary.Nodes;
+        return nodes.Count > 0 && nodes.All(node => node.MaxRssBytes > 0) ? nodes.Sum(node => node.MaxRssBytes) : null;
+    }
+
     /// <summary>The reads, or writes, that a workload has most of; null without any.</summary>
     private static string? Main(IReadOnlyList<Findings> runs, Func<string, bool> wanted) =>
         runs.SelectMany(r => r.Total).Where(o => wanted(o.Operation))
@@ -152,6 +171,7 @@ internal static class Metrics
             f => f.Of(PhaseNames.Measured, operation) is OperationSummary o ? point.Of(o) : null,
             Units.Micros) with { Latency = new OperationLatency(operation, point) };
         yield return Of("p50", LatencyPoint.P50);
+        yield return Of("p90", LatencyPoint.P90);
         yield return Of("p99", LatencyPoint.P99);
         yield return Of("p999", LatencyPoint.P999);
         yield return Lower(

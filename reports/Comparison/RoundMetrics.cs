@@ -87,6 +87,7 @@ internal static class RoundMetrics
         return Variant(metric, PhaseNames.Degraded, PhaseNames.Degraded) with
         {
             Value = run => run.Of(PhaseNames.Degraded, operation) is { } metrics ? point.Of(metrics) : null,
+            Latency = metric.Latency with { Phase = PhaseNames.Degraded },
             IsPrimary = point == LatencyPoint.P50,
         };
     }
@@ -101,12 +102,57 @@ internal static class RoundMetrics
             return [metric];
         }
 
+        Metric split = AtKills(metric, pairs);
         return
         [
             metric with { IsMixture = true },
-            Variant(metric, "leader", "leader killed") with { KillsLeader = true },
-            Variant(metric, "follower", "leader spared") with { KillsLeader = false },
+            Variant(split, "leader", "leader killed") with { KillsLeader = true },
+            Variant(split, "follower", "leader spared") with { KillsLeader = false },
         ];
+    }
+
+    /// <summary>The longest stall of a run may be that of a restart, or of the machine, and not of a kill.</summary>
+    private static Metric AtKills(Metric metric, IEnumerable<RunPair> pairs)
+    {
+        if (metric is not { Round: RoundKind.Kill, StallNanos: { } stall }
+            || !RunsOf(pairs).Any(run => MeanStallMicros(run.Run, stall) > 0))
+        {
+            return metric;
+        }
+
+        return metric with
+        {
+            Label = metric.Label.Replace("longest ", "", StringComparison.Ordinal),
+            Value = run => MeanStallMicros(run.Run, stall),
+        };
+    }
+
+    /// <summary>
+    /// The geometric mean over a run's waves of kills. The kills of a wave come before any of its nodes is back, and
+    /// the longest of their stalls counts. A wave that met a rebuild measures something else, and is left out.
+    /// </summary>
+    private static double? MeanStallMicros(RunData run, Func<FaultMetrics, long?> stall)
+    {
+        IReadOnlyList<PlannedFault> plan = run.PlannedFaults;
+        IEnumerable<FaultMetrics[]> waves =
+            from planned in plan
+            join made in run.Summary.Faults on planned.Id equals made.Id
+            group made by plan.Count(each => each.HealAtNanos <= planned.AtNanos) into wave
+            select wave.ToArray();
+        List<double> logarithms = [];
+        FaultMetrics[] before = [];
+        foreach (FaultMetrics[] wave in waves)
+        {
+            bool hadRecovered = before.All(kill => kill.CaughtUpNs <= wave.Min(each => each.AppliedNs));
+            if (hadRecovered && wave.All(kill => stall(kill) > 0))
+            {
+                logarithms.Add(Math.Log(wave.Max(stall)!.Value / 1e3));
+            }
+
+            before = wave;
+        }
+
+        return logarithms.Count > 0 ? Math.Exp(logarithms.Average()) : null;
     }
 
     private static Metric Variant(Metric metric, string prefix, string label) => metric with

@@ -13,8 +13,23 @@ public readonly record struct PairedValue(double Baseline, double Candidate, ulo
 /// <param name="Freedom">Degrees of freedom of the noise; 0: one pair says nothing of it.</param>
 public readonly record struct PairedChange(double Mean, double Error, double Weight, int Freedom)
 {
-    public double Evidence =>
-        Testbed.Reports.Evidence.Of(Mean == 0 ? 0 : Mean / Error, Weight, Freedom);
+    /// <summary>
+    /// The number of pairs did not depend on this change. Then Student's t holds, whose interval is about half as wide
+    /// as one that allows for stopping at a welcome result.
+    /// </summary>
+    public bool IsJudgedOnce { get; init; }
+
+    /// <summary>Without a change, it reaches x with a chance of 1/x at most.</summary>
+    public double Evidence
+    {
+        get
+        {
+            double t = Mean == 0 ? 0 : Mean / Error;
+            return UsesStudent ? 1 / StudentT.PValue(t, Freedom) : Testbed.Reports.Evidence.Of(t, Weight, Freedom);
+        }
+    }
+
+    private bool UsesStudent => IsJudgedOnce && Freedom > 0;
 
     /// <summary>The change of at least one pair.</summary>
     public static PairedChange Of(IReadOnlyList<PairedValue> pairs)
@@ -38,9 +53,13 @@ public readonly record struct PairedChange(double Mean, double Error, double Wei
     /// How far the true change may lie from the mean: changes farther off are refuted with this evidence.
     /// Infinite where there are too few runs.
     /// </summary>
-    public double Reach(double evidence) =>
-        Testbed.Reports.Evidence.Needed(evidence, Weight, Freedom) is var needed && double.IsFinite(needed)
-            ? needed * Error : double.PositiveInfinity;
+    public double Reach(double evidence)
+    {
+        double needed = UsesStudent
+            ? StudentT.Critical(1 / evidence, Freedom)
+            : Testbed.Reports.Evidence.Needed(evidence, Weight, Freedom);
+        return double.IsFinite(needed) ? needed * Error : double.PositiveInfinity;
+    }
 
     /// <summary>The same change over another number of pairs, which vary and share seeds alike.</summary>
     public PairedChange Over(int pairs)
@@ -48,8 +67,10 @@ public readonly record struct PairedChange(double Mean, double Error, double Wei
         // With a seed for each pair there is one degree of freedom less than there are pairs.
         int seeds = Freedom < 2 * Weight ? pairs : (pairs + 1) / 2;
         double weight = pairs / 2.0;
-        return new PairedChange(
-            Mean, Error * Math.Sqrt(Weight / weight), weight, (2 * pairs) - seeds - 1);
+        return this with
+        {
+            Error = Error * Math.Sqrt(Weight / weight), Weight = weight, Freedom = (2 * pairs) - seeds - 1,
+        };
     }
 
     private static double Square(double value) => value * value;

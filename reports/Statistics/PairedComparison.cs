@@ -36,6 +36,12 @@ public sealed record ComparisonRules(double Level = 0.05, double MinimumEffect =
     /// <summary>How the rounds were made, in sentences; empty where the user chose the number of runs.</summary>
     public IReadOnlyList<string> Method { get; init; } = [];
 
+    /// <summary>What went wrong with the rounds, in sentences.</summary>
+    public IReadOnlyList<string> Cautions { get; init; } = [];
+
+    /// <summary>The rounds ended by their time or their precision, and never by what they showed.</summary>
+    public bool IsJudgedOnce { get; init; }
+
     internal bool HasBudget => Method.Count > 0;
 }
 
@@ -75,6 +81,12 @@ public sealed record PairedMetric(
     /// Its part of the allowed false alarms, beside those of the others that decide, or of those that do not.
     /// </summary>
     public double Stake { get; init; } = 1;
+
+    /// <summary>Takes the place of the runs' own percentiles; null: they count.</summary>
+    public PooledTail? Pooled { get; init; }
+
+    /// <summary>See <see cref="PairedChange.IsJudgedOnce"/>.</summary>
+    public bool IsJudgedOnce { get; init; }
 
     /// <summary>Seed of each pair; empty: each has another one.</summary>
     public IReadOnlyList<ulong> Seeds { get; init; } = [];
@@ -235,9 +247,11 @@ public static class PairedComparison
 
         PairedChange change = !areFinite ? default
             : PairedChange.Of(metric.HasOutliers ? Outliers.Winsorised(values) : values);
+        change = (metric.Pooled?.Change ?? change) with { IsJudgedOnce = metric.IsJudgedOnce };
+        double baseline = metric.Pooled?.Baseline ?? Quantiles.Median([.. pairs.Select(p => p.Baseline)]);
+        double candidate = metric.Pooled?.Candidate ?? Quantiles.Median([.. pairs.Select(p => p.Candidate)]);
         return new MetricOutcome(
-            metric, pairs.Length, Quantiles.Median([.. pairs.Select(p => p.Baseline)]),
-            Quantiles.Median([.. pairs.Select(p => p.Candidate)]), ratios ? Math.Exp(change.Mean) : null,
+            metric, pairs.Length, baseline, candidate, ratios ? Math.Exp(change.Mean) : null,
             ratios ? IntervalOf(pairs, change) : null, pairs.Count(p => p.Candidate < p.Baseline),
             pairs.Count(p => p.Candidate > p.Baseline), MetricVerdict.Inconclusive)
         {

@@ -24,7 +24,7 @@ internal static class CompareExecutor
         {
             view.Phase("report");
             var directory = series.DirectoryPath;
-            return Say(view, directory, ExitCodes.Ok, ComparisonReport.Write(
+            return Say(options, view, directory, ExitCodes.Ok, ComparisonReport.Write(
                 options.Baseline, options.Candidate, directory, options.Force,
                 summary => Held(summary, options.Run.Thresholds), rules, view.Painter));
         }
@@ -44,7 +44,7 @@ internal static class CompareExecutor
             view.Note("interrupted; the same command goes on from here");
         }
 
-        worst = Report(plan, runs, rules, series, worst);
+        worst = Report(options, runs, rules, series, worst);
         if (!goesOn)
         {
             progress.Finish();
@@ -57,17 +57,19 @@ internal static class CompareExecutor
     private static async Task<int> CompareInRoundsAsync(
         CompareOptions options, RoundPlan plan, ComparisonRules rules, RunSeries series)
     {
+        // An open rule prolongs the rounds, so their number then depends on what they show.
+        rules = rules with { IsJudgedOnce = rules.FailOn.Count == 0 };
         series.StartBudget(options.BudgetNanos);
         var rounds = new RoundSeries(
             plan, (side, round) => options.RunOf(0, side, plan.Sides[side].Seed + (ulong)round), series);
         var last = await rounds.MakeTrialAsync().ConfigureAwait(false);
         var worst = last.Select(run => run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         List<SweepRun> runs = [];
-        for (var round = 0; Counts(worst) && rounds.Next is { } kind; round++)
+        for (var round = 0; last.All(run => Counts(run.Summary)) && rounds.Next is { } kind; round++)
         {
             last = await rounds.MakeAsync(kind).ConfigureAwait(false);
             worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
-            if (last.Count == 0 || !last.All(run => Counts(run.Summary.ExitCode)))
+            if (last.Count == 0 || !last.All(run => Counts(run.Summary)))
             {
                 break;
             }
@@ -86,31 +88,33 @@ internal static class CompareExecutor
             return worst;
         }
 
-        var cutShort = last.Select(run => run.Summary).Where(run => !Counts(run.ExitCode)).Take(1)
+        var cutShort = last.Select(run => run.Summary).Where(run => !Counts(run)).Take(1)
             .Select(run => $"caution: the rounds ended early, since {run.RunId} is {RunSeries.Describe(run)}");
         worst = series.Cancel.IsCancellationRequested ? ExitCodes.Worse(worst, ExitCodes.Interrupted) : worst;
-        return Report(options.Plan!, runs, rules with { Method = [.. rounds.Method, .. cutShort] }, series, worst);
+        return Report(options, runs, rules with { Method = rounds.Method, Cautions = [.. cutShort] }, series, worst);
     }
 
-    private static bool Counts(int exitCode) => exitCode is ExitCodes.Ok or ExitCodes.Missed;
+    private static bool Counts(Summary run) => run.ExitCode is ExitCodes.Ok or ExitCodes.Missed && run.Verdict.Counts();
 
     /// <summary>Writes and shows the report; returns the exit code, given the worst one of the runs.</summary>
-    private static int Report(SweepPlan plan, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
+    private static int Report(
+        CompareOptions options, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
     {
         var view = series.View;
         view.Phase("report");
-        if (SweepReport.Write(plan, runs, series.DirectoryPath, rules, view.Painter) is { } result)
+        if (SweepReport.Write(options.Plan!, runs, series.DirectoryPath, rules, view.Painter) is { } result)
         {
-            return Say(view, series.DirectoryPath, worst, result);
+            return Say(options, view, series.DirectoryPath, worst, result);
         }
 
         view.Done("nothing to compare: the runs did not come to their end\n", null);
         return worst;
     }
 
-    private static int Say(IRunView view, string directory, int worst, ComparisonResult result)
+    private static int Say(CompareOptions options, IRunView view, string directory, int worst, ComparisonResult result)
     {
-        view.Done(result.TextFor(view.Width), result.Refused ? null : directory, result.Line);
+        var text = options.Run.Verbose ? result.TextFor(view.Width) : result.ShortTextFor(view.Width);
+        view.Done(text, result.Refused ? null : directory, result.Line);
         return result.Refused ? ExitCodes.Usage
             : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails)).Aggregate(worst, ExitCodes.Worse);
     }
@@ -181,7 +185,7 @@ internal static class CompareExecutor
                 }
             }
 
-            var counts = Counts(data.Summary.ExitCode);
+            var counts = Counts(data.Summary);
             runs.Add(new SweepRun(cell, side, round, data, counts));
             if (!counts)
             {

@@ -97,6 +97,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// <summary>Null: the run counts.</summary>
     private static GateVerdict? VerdictOf(Summary summary) => summary.ExitCode switch
     {
+        ExitCodes.Missed when summary.Verdict == VerdictKind.Unknown => GateVerdict.Undecided,
         ExitCodes.Ok or ExitCodes.Missed => null,
         ExitCodes.Invalid => GateVerdict.Invalid,
         ExitCodes.Undecided => GateVerdict.Undecided,

@@ -1,4 +1,3 @@
-using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Reports;
@@ -22,8 +21,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     private const long WholeNanos = 6_000 * Milli;
     private const long SaturatedNanos = 700 * Milli;
     private const long QuietNanos = 200 * Milli;
-    private const long FirstKillNanos = 100 * Milli;
-    private const long BetweenKillsNanos = 50 * Milli;
+
+    /// <summary>A third of them spare the leader.</summary>
+    private const int QuickKillRounds = 9;
 
     /// <summary>A gate also measures at saturation, and spares the leader.</summary>
     public bool IsGate { get; init; }
@@ -37,6 +37,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>Why the sides run one after the other; null: they take turns in slices.</summary>
     public string? WhyWhole { get; init; } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
+    /// <summary>How long the slower side took to recover in the last round with kills; null: not known.</summary>
+    public long? RecoveryNanos { get; init; }
+
     /// <summary>A plain <c>--kill N</c> gets rounds of its own, and the main rounds are healthy.</summary>
     public bool HasKillRounds => IsLengthFree && !HasFailRules && Sides.All(side =>
         side is { Faults.Kill: > 0, AllowOutage: false } && !Flags.Schedule.Except([Flags.Kill]).Any(side.Spec.IsSaid));
@@ -49,7 +52,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             if (HasKillRounds)
             {
                 var rounds = IsGate ? PairedComparison.MinPairs : SeriesRule.MinPairs;
-                yield return new RoundShare(RoundKind.Kill, Weight: 2, Rounds: HitsLeader ? 2 * rounds : rounds);
+                yield return RepeatsKills
+                    ? new RoundShare(RoundKind.Kill, Weight: 4, QuickKillRounds)
+                    : new RoundShare(RoundKind.Kill, Weight: 2, HitsLeader ? 2 * rounds : rounds);
             }
 
             if (IsGate && Sides[0] is { RatePerSecond: not null, OperationCount: null })
@@ -63,8 +68,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     private bool IsLengthFree => Sides.All(side => side is { OperationCount: null, Thresholds.IsEmpty: true }
         && side.Spec.OriginOf(Flags.Duration) is null or { Kind: OriginKind.Default });
 
-    /// <summary>Every second round with kills then kills the leader.</summary>
+    /// <summary>Some rounds with kills then kill the leader.</summary>
     private bool HitsLeader => !IsGate && Sides.Any(side => side.System.Facts.HasLeader);
+
+    /// <summary>The built-in stores elect and restart within a fraction of a second; others may take several.</summary>
+    private bool RepeatsKills => HitsLeader && Sides.All(side => side.System.UsesBundledNode);
 
     /// <summary>The run of one side in a round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
@@ -87,7 +95,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         var spec = kind switch
         {
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
-            RoundKind.Kill => WithKills(healthy, run, killsLeader: HitsLeader && index % 2 == 0),
+            RoundKind.Kill => WithKills(healthy, run, index),
             RoundKind.Saturation => healthy
                 .Without(Flags.Arrival)
                 .With(Flags.Rate, double.PositiveInfinity)
@@ -97,25 +105,17 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
     }
 
-    /// <summary>The leader goes last, since followers can be found only while there is one.</summary>
-    private RunSpec WithKills(RunSpec healthy, RunOptions run, bool killsLeader)
+    private RunSpec WithKills(RunSpec healthy, RunOptions run, int index)
     {
         var kills = run.Faults.Kill;
-
-        // The built-in stores elect and restart within a fraction of a second; others may take several.
-        var isQuick = !HitsLeader || Sides.All(side => side.System.UsesBundledNode);
-        var downNanos = PhaseTracker.TransientNanos + (kills * BetweenKillsNanos) + ((isQuick ? 700 : 6_000) * Milli);
-        List<string> faults = [];
-        for (var i = 0; i < kills; i++)
+        if (!RepeatsKills)
         {
-            var role = killsLeader && i == kills - 1 ? "leader" : "follower";
-            var target = run.System.Facts.HasLeader ? role : "any";
-            var at = DurationText.Format(FirstKillNanos + (i * BetweenKillsNanos));
-            faults.Add($"kill:{target}@{at} for {DurationText.Format(downNanos)}");
+            return KillWaves.Single(kills, isQuick: !HitsLeader).AddTo(healthy, run, HitsLeader && index % 2 == 0);
         }
 
-        var lastRestartNanos = FirstKillNanos + ((kills - 1) * BetweenKillsNanos) + downNanos;
-        var durationNanos = lastRestartNanos + ((isQuick ? 500 : 2_000) * Milli);
-        return healthy.WithFaults(faults).With(Flags.Duration, durationNanos);
+        // The rounds that spare the leader give the degraded state, and show how soon a kill can be repeated.
+        var killsLeader = index is not (0 or 2 or 4);
+        var repeated = killsLeader && RecoveryNanos is { } recovery ? KillWaves.Repeated(kills, recovery) : null;
+        return (repeated ?? KillWaves.Single(kills, isQuick: true)).AddTo(healthy, run, killsLeader);
     }
 }

@@ -72,6 +72,11 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         }
 
         _schedule.Add(kind, series.Elapsed - begun);
+        if (kind == RoundKind.Kill)
+        {
+            _plan = _plan with { RecoveryNanos = KillWaves.RecoveryNanos(runs) };
+        }
+
         if (runs.All(run => run.Summary.Verdict.Counts()))
         {
             _runs.Add((kind, first.DurationNanos, runs[0].Summary));
@@ -117,10 +122,13 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private string Counts()
     {
         var counts = _runs.GroupBy(run => run.Kind).Select(same =>
-            Invariant($"{same.Count()}{Words(same.Key)} of {DurationText.Format(same.First().DurationNanos)} a side"));
+            Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} a side"));
         return $"rounds: {string.Join(", ", counts)}. Each is one pair on fresh clusters."
             + (_plan.HasKillRounds ? " Rows that name no kill or state are of the rounds without faults." : "");
     }
+
+    private static string Lengths(IEnumerable<long> nanos) =>
+        string.Join(" to ", new[] { nanos.Min(), nanos.Max() }.Distinct().Select(DurationText.Format));
 
     private static string WholeRuns(string why) => $"whole runs, not slices, because {why}.";
 

@@ -16,6 +16,7 @@ public sealed class RoundTests : IDisposable
     private Func<RunOptions, CauseKind[]> _causes = _ => [];
     private Func<RunOptions, double> _cpu = _ => 100;
     private double _idleCpus;
+    private bool _isVerbose = true;
 
     private List<RunOptions> Main => _runs.Made.FindAll(run => run.Round == RoundKind.Main);
 
@@ -62,14 +63,44 @@ public sealed class RoundTests : IDisposable
     }
 
     [Fact]
-    public async Task Kills_get_rounds_of_their_own_and_every_second_one_hits_the_leader()
+    public async Task Kills_get_rounds_of_their_own_and_two_of_three_hit_the_leader()
     {
         Assert.Equal(0, await CompareAsync("--kill", "2", "--budget", "1h"));
 
         var victims = _runs.Made.Where(run => run is { Round: RoundKind.Kill, Strategy: "raft" })
             .Select(run => string.Join(' ', run.CompilePlan().Faults.Select(fault => fault.Target)));
-        Assert.Equal([new("follower leader", 4), new("follower follower", 4)], victims.CountBy(text => text));
+        Assert.Equal([new("follower follower", 3), new("follower leader", 6)], victims.CountBy(text => text));
         Assert.All(Main, run => Assert.True(run.Faults.IsEmpty));
+    }
+
+    [Theory]
+    [InlineData(100, 9)]
+    [InlineData(1000, 3)]
+    [InlineData(10_000, 1)]
+    public void The_leader_is_killed_as_often_as_the_cluster_can_recover_in_a_round(long recoveryMillis, int waves)
+    {
+        RunOptions run = new TestRun { Strategy = "raft", Faults = new() { Kill = 2 } };
+        var plan = new RoundPlan([run, run], ["a", "b"]) { RecoveryNanos = recoveryMillis * 1_000_000 };
+
+        var kills = plan.Shape(run, RoundKind.Kill, index: 1).CompilePlan().Faults.Chunk(2).ToList();
+
+        Assert.Equal(Enumerable.Repeat("leader", waves), kills.Select(wave => wave[1].Target.ToString()));
+        Assert.All(kills.Zip(kills.Skip(1)), two =>
+            Assert.True(two.Second[0].AtNanos - two.First[1].HealAtNanos > plan.RecoveryNanos));
+    }
+
+    [Fact]
+    public async Task The_answer_fits_a_screen_and_names_what_is_undecided_in_one_line()
+    {
+        _isVerbose = false;
+        _cpu = run => 100 + (_runs.Made.Count % 5 * 60);
+
+        await CompareAsync("--budget", "170s");
+
+        Assert.InRange(_runs.Output.Count(c => c == '\n'), 12, 24);
+        Assert.Matches("(?m)^undecided: .*node CPU per operation", _runs.Output);
+        Assert.Matches("(?m)^memory of all nodes ", _runs.Output);
+        Assert.Matches("reads p50 .*\nreads p90 .*\nreads p99 ", _runs.Output);
     }
 
     [Fact]
@@ -150,6 +181,7 @@ public sealed class RoundTests : IDisposable
             Bytes = summary.Bytes with { CpuMicrosPerOperation = _cpu(_runs.Made[^1]) },
             Slices = _runs.Made[^1].Slices is null ? null : new SliceMetrics(40, 50_000_000, _idleCpus),
         };
+        more = _isVerbose ? [.. more, "--verbose"] : more;
         Assert.Equal(0, await _cli.Run(["compare", "--strategies", "raft,ecc", "--results", _runs.Root, .. more]));
         return await CompareExecutor.ExecuteAsync(_cli.Comparison!, _runs.Host(_causes));
     }

@@ -182,7 +182,7 @@ public sealed class CompareRunsTests : IDisposable
         ComparisonModel three = Model(before[..3], after[..3]);
         Wording.Hold(CompareText.Headline(three));
         Assert.Contains(CompareText.Notes(three), note => note.EndsWith(enough, StringComparison.Ordinal)
-            && note.StartsWith("reads p50, reads p99, updates p50 and 3 more: inconclusive although the "
+            && note.StartsWith("reads p50, reads p99, updates p50 and 5 more: inconclusive although the "
                 + "interval excludes 1. 3 pairs are too few to rule out chance", StringComparison.Ordinal));
         Assert.Contains(enough, MarkdownWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
         Assert.Contains(enough, HtmlWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);

@@ -1,0 +1,71 @@
+using Testbed.Faults;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Specs;
+
+namespace Testbed.Harness.Series.Rounds;
+
+/// <summary>The kills of one round, in waves. A wave kills as many nodes as <c>--kill</c> says. Pure.</summary>
+/// <param name="DownNanos">From a kill to its restart.</param>
+/// <param name="PauseNanos">From the last restart of a wave to the next wave, or to the end of the round.</param>
+internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
+{
+    private const long Milli = 1_000_000;
+    private const long FirstKillNanos = 100 * Milli;
+    private const long BetweenKillsNanos = 50 * Milli;
+    private const long RepeatedNanos = 5_000 * Milli;
+
+    /// <summary>The built-in Raft sees its leader's connections close, and needs no election timeout.</summary>
+    private const long QuickElectionNanos = 200 * Milli;
+
+    /// <summary>One wave that lasts long enough to show the degraded state.</summary>
+    /// <param name="isQuick">An election and a restart take a fraction of a second, not several.</param>
+    public static KillWaves Single(int kills, bool isQuick)
+    {
+        var degradedNanos = (isQuick ? 700 : 6_000) * Milli;
+        var downNanos = PhaseTracker.TransientNanos + (kills * BetweenKillsNanos) + degradedNanos;
+        return new KillWaves(1, downNanos, (isQuick ? 500 : 2_000) * Milli);
+    }
+
+    /// <summary>As many short waves as fit a round, each on a cluster that has recovered; null: no two do.</summary>
+    public static KillWaves? Repeated(int kills, long recoveryNanos)
+    {
+        var pauseNanos = ((recoveryNanos * 5 / 4 / Milli) + 100) * Milli;
+        var waves = new KillWaves(1, QuickElectionNanos + ((kills - 1) * BetweenKillsNanos), pauseNanos);
+        var count = (int)(RepeatedNanos / waves.PeriodNanos(kills));
+        return count > 1 ? waves with { Count = count } : null;
+    }
+
+    /// <summary>The longest time from a restart until its node had caught up; null: one was not seen to.</summary>
+    public static long? RecoveryNanos(IEnumerable<FinishedRun> round)
+    {
+        List<long?> times =
+        [
+            .. from run in round
+               from row in run.Run.Faults
+               let fault = run.Summary.Faults.FirstOrDefault(each => each.Id == row.Id)
+               select fault?.CaughtUpNs - row.HealRequestedNs,
+        ];
+        return times.Contains(null) ? null : times.Max();
+    }
+
+    /// <summary>The leader goes last, since followers can be found only while there is one.</summary>
+    public RunSpec AddTo(RunSpec healthy, RunOptions run, bool killsLeader)
+    {
+        var kills = run.Faults.Kill;
+        List<string> faults = [];
+        for (var wave = 0; wave < Count; wave++)
+        {
+            for (var i = 0; i < kills; i++)
+            {
+                var role = killsLeader && i == kills - 1 ? "leader" : "follower";
+                var target = run.System.Facts.HasLeader ? role : "any";
+                var at = DurationText.Format(FirstKillNanos + (wave * PeriodNanos(kills)) + (i * BetweenKillsNanos));
+                faults.Add($"kill:{target}@{at} for {DurationText.Format(DownNanos)}");
+            }
+        }
+
+        return healthy.WithFaults(faults).With(Flags.Duration, FirstKillNanos + (Count * PeriodNanos(kills)));
+    }
+
+    private long PeriodNanos(int kills) => ((kills - 1) * BetweenKillsNanos) + DownNanos + PauseNanos;
+}

@@ -1,0 +1,76 @@
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>What a terminal shows of a comparison: the answer, and about a dozen rows that are decided.</summary>
+internal static class ShortComparison
+{
+    public static Document Of(ComparisonModel model, Document whole)
+    {
+        MetricOutcome[] chosen = [.. model.Outcomes.Where(o => IsChosen(model, o)).OrderBy(o => PlaceOf(model, o))];
+        ILookup<bool, MetricOutcome> isOpen = chosen.ToLookup(IsUndecided);
+        List<string> notes = [];
+        if (isOpen[true].Any())
+        {
+            notes.Add("undecided: " + string.Join("; ", isOpen[true].Select(outcome => outcome.Metric.Label)));
+        }
+
+        if (model.Pairs < PairedComparison.MinPairs)
+        {
+            notes.Add(model.IntervalNote);
+        }
+
+        notes.AddRange(model.Rules.Cautions);
+        notes.AddRange(CompareText.Unequal([model]));
+        notes.Add($"ratio = {model.CandidateLabel} / {model.BaselineLabel}, of {Units.Count(model.Sides.Count / 2, "pair")} "
+            + $"of runs. The page and --verbose have all {model.Outcomes.Count} metrics, and the method.");
+        return whole with
+        {
+            Blocks =
+            [
+                new Paragraphs([ComparisonDocument.Setting(model)]),
+                ComparisonDocument.Ratios(model, isOpen[false]).Text("verdict", o => CompareText.Word(o.Verdict)),
+                new Paragraphs(notes),
+            ],
+        };
+    }
+
+    private static bool IsChosen(ComparisonModel model, MetricOutcome outcome)
+    {
+        Metric metric = model.MetricOf(outcome);
+        if (metric.Key.EndsWith(Metrics.NotOk, StringComparison.Ordinal))
+        {
+            return outcome.Lower + outcome.Higher > 0;
+        }
+
+        if (metric.StallNanos is not null || metric.Key is Metrics.Memory or Metrics.StoredTotal)
+        {
+            return true;
+        }
+
+        if (metric.Latency is { } latency && latency.Point == LatencyPoint.P90)
+        {
+            return model.Metrics.Any(other => other.IsPrimary && other.Latency?.Operation == latency.Operation);
+        }
+
+        return metric.IsPrimary && (metric.Round == RoundKind.Main || outcome.Verdict == MetricVerdict.Worse);
+    }
+
+    /// <summary>Costs, then each operation's percentiles in their order, then what faults did.</summary>
+    private static (int Group, bool IsWrite, int PerMille) PlaceOf(ComparisonModel model, MetricOutcome outcome) =>
+        model.MetricOf(outcome) switch
+        {
+            { Latency: { } latency, Round: RoundKind.Main } =>
+                (1, OperationNames.IsWrite(latency.Operation), latency.Point.PerMille),
+            { IsOfFaults: true } or { Round: not RoundKind.Main } => (2, false, 0),
+            _ => (0, false, 0),
+        };
+
+    /// <summary>
+    /// A narrow interval is an answer even without a verdict. Rows that can have no interval keep their values.
+    /// </summary>
+    private static bool IsUndecided(MetricOutcome outcome) =>
+        outcome is { Verdict: MetricVerdict.Inconclusive, Ratio: not null, Pairs: >= PairedComparison.MinPairs }
+        && outcome.HalfWidth > Math.Log(1 + Metrics.TailPrecision);
+}
