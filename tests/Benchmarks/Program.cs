@@ -69,13 +69,14 @@ internal static class Program
 
         if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
             or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak" or "study"
-            or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine")
+            or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine"
+            or "coverage")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
             || (command == "promises" && (args.Length < 2 || !TryNumber(args[1..], 1, MaxStoreKeys, out _)))
             || (command == "soak" && (args.Length < 3 || !TryNumber(args[1..3], 1, MaxSoakOperations, out _)))
             || (command == "clients" && !File.Exists(args.ElementAtOrDefault(1)))
-            || (command == "study" && !Directory.Exists(args.ElementAtOrDefault(1)))
+            || (command is "study" or "coverage" && !Directory.Exists(args.ElementAtOrDefault(1)))
             || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
             || (command == "stream" && !TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out _)))
         {
@@ -120,7 +121,7 @@ internal static class Program
         {
             "soak" => 4,
             "store" or "isal" or "promises" => 3,
-            "containers" or "recovery" or "unary" or "stream" or "clients" or "study" => 2,
+            "containers" or "recovery" or "unary" or "stream" or "clients" or "study" or "coverage" => 2,
             _ => 1,
         };
 
@@ -195,6 +196,9 @@ internal static class Program
             case "unary":
                 await UnaryCommand.RunAsync(Console.Out, new UnaryOptions(), cancel).ConfigureAwait(false);
                 break;
+            case "coverage":
+                CoverageCommand.Run(Console.Out, args[1]);
+                break;
             case "tail":
                 await TailCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
@@ -259,6 +263,7 @@ internal static class Program
                               time and memory of all checkers against HARNESS, the program of release 0.1.0, on
                               histories of N operations (10000000) with and without stale reads
               tail            the latency that whole runs measure of one Redis, beside what a bare client measures
+              coverage DIR    how often the intervals of tails and stalls cover 1, on the rounds of equal builds in DIR
               soak WORKLOAD N [HARNESS]
                               time and memory of harness check on N operations of a workload, beside another HARNESS
               idle            CPU time of nodes that nobody asks

@@ -16,39 +16,50 @@ namespace Testbed.Benchmarks.Commands;
 /// </summary>
 internal static class TailCommand
 {
-    private const int Turns = 4;
+    private const int Turns = 20;
+    private const int KnownTailTurns = 3;
     private const int Rate = 2_000;
-    private const int Seconds = 15;
+    private const int Seconds = 6;
     private const int ValueBytes = 1024;
 
     private static readonly (LatencyPoint Point, double Share)[] Points =
-        [(LatencyPoint.P50, 0.5), (LatencyPoint.P99, 0.99), (LatencyPoint.P999, 0.999)];
+        [(LatencyPoint.P50, 0.5), (LatencyPoint.P90, 0.9), (LatencyPoint.P99, 0.99), (LatencyPoint.P999, 0.999)];
 
-    public static async Task RunAsync(TextWriter output, CancellationToken cancel)
+    public static Task RunAsync(TextWriter output, CancellationToken cancel) =>
+        RedisServer.WithRecordsAsync(1, ValueBytes, async address =>
+        {
+            var plain = await CompareAsync(address, Turns, cancel).ConfigureAwait(false);
+            output.WriteLine($"One Redis, {Rate} gets/s of 1 KiB; medians of {Turns} turns of {Seconds} s.");
+            plain.Print(output);
+
+            using var relay = new DelayingRelay(IPEndPoint.Parse(address));
+            var delayed = await CompareAsync(relay.Address, KnownTailTurns, cancel).ConfigureAwait(false);
+            output.WriteLine($"2 % of its answers are delayed by 2 ms, and 0.2 % by 20 ms; {KnownTailTurns} turns.");
+            delayed.Print(output);
+            return 0;
+        }, cancel);
+
+    private static async Task<MetricTable> CompareAsync(string address, int count, CancellationToken cancel)
     {
-        var turns = await RedisServer.WithRecordsAsync(1, ValueBytes, async address =>
+        List<(double[] Harness, double[] Bare)> turns = [];
+        while (turns.Count < count)
         {
-            List<(double[] Harness, double[] Bare)> taken = [];
-            while (taken.Count < Turns)
-            {
-                var harness = await HarnessAsync(address, cancel).ConfigureAwait(false);
-                taken.Add((harness, Bare(address, seed: taken.Count)));
-            }
-
-            return taken;
-        }, cancel).ConfigureAwait(false);
-
-        var table = new MetricTable(1, "latency", "harness, us", "bare client, us", "ratio");
-        foreach (var (index, (point, _)) in Points.Index())
-        {
-            table.Add(
-                point.Name, string.Join(" ", turns.Select(turn => MetricTable.Number(turn.Harness[index]))),
-                string.Join(" ", turns.Select(turn => MetricTable.Number(turn.Bare[index]))),
-                MetricTable.Number(Quantiles.Median([.. turns.Select(it => it.Harness[index] / it.Bare[index])]), 2));
+            var harness = await HarnessAsync(address, cancel).ConfigureAwait(false);
+            turns.Add((harness, Bare(address, seed: turns.Count)));
         }
 
-        output.WriteLine($"One Redis, {Rate} gets/s of 1 KiB; {Turns} turns of {Seconds} s, and their median ratio.");
-        table.Print(output);
+        var table = new MetricTable(1, "latency", "harness, us", "bare client, us", "ratio", "lowest", "highest");
+        foreach (var (index, (point, _)) in Points.Index())
+        {
+            var ratios = turns.ConvertAll(turn => turn.Harness[index] / turn.Bare[index]);
+            table.Add(
+                point.Name, MetricTable.Number(Quantiles.Median(turns.ConvertAll(turn => turn.Harness[index]))),
+                MetricTable.Number(Quantiles.Median(turns.ConvertAll(turn => turn.Bare[index]))),
+                MetricTable.Number(Quantiles.Median(ratios), 2), MetricTable.Number(ratios.Min(), 2),
+                MetricTable.Number(ratios.Max(), 2));
+        }
+
+        return table;
     }
 
     private static async Task<double[]> HarnessAsync(string address, CancellationToken cancel)
@@ -57,7 +68,7 @@ internal static class TailCommand
         try
         {
             var options = $"run --system redis --cluster attach --nodes {address} --workload c --rate {Rate} "
-                + $"--duration {Seconds}s --value-size {ValueBytes} --no-report --quiet --results";
+                + $"--warmup 2s --duration {Seconds}s --value-size {ValueBytes} --no-report --quiet --results";
             var ended = await ProgramRun.RunAsync(
                 [.. NodeProgram.In(AppContext.BaseDirectory, "harness"), .. options.Split(' '), results.FullName], ".",
                 new Dictionary<string, string>(), cancel).ConfigureAwait(false);
