@@ -6,15 +6,20 @@ namespace Testbed.Tests.EndToEnd.Harness;
 /// <summary>The main job on real clusters: five processes, real sockets, real signals.</summary>
 public sealed class RunTests
 {
+    [Theory, Quick]
+    [InlineData("raft", "d", "fsync", 1)]
+    [InlineData("ecc", "a", "memory", 2)]
+    public Task Both_stores_survive_their_kills(string strategy, string workload, string durability, int kills) =>
+        A_run_survives_a_killed_leader_or_two_nodes_and_ends_with_every_file_there(
+            strategy, workload, durability, kills);
+
     /// <summary>
     /// Each strategy at each level, with updates, inserts and scans; ECC at level os where puts have a fixed
     /// width. The other workloads and runs without a fault are those of <see cref="AttachTests"/>.
     /// </summary>
-    [Theory, Quick]
+    [Theory]
     [InlineData("raft", "a", "memory", 1)]
-    [InlineData("raft", "d", "fsync", 1)]
     [InlineData("raft", "e", "os", 1)]
-    [InlineData("ecc", "a", "memory", 2)]
     [InlineData("ecc", "d", "fsync", 2)]
     public async Task A_run_survives_a_killed_leader_or_two_nodes_and_ends_with_every_file_there(
         string strategy, string workload, string durability, int kills)

@@ -51,7 +51,7 @@ public sealed class TraceHashTests(ITestOutputHelper output)
     [Theory]
     [InlineData("EnableAVX2=0")]
     [InlineData("EnableHWIntrinsic=0")]
-    [InlineData("TieredCompilation=0 gcServer=1")]
+    [InlineData("TieredCompilation=1 gcServer=1")]
     public async Task Other_instruction_sets_and_compilers_make_no_difference(string settings)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!)

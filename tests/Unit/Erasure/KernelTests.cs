@@ -26,6 +26,7 @@ public sealed class KernelTests
         }
     }
 
+    [Slow]
     [Theory]
     [MemberData(nameof(Names))]
     public void A_tile_of_every_shape_and_kind_equals_its_scalar_twin(string name) =>

@@ -29,6 +29,7 @@ public sealed class CrashMatrixTests
         }
     }
 
+    [Slow]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

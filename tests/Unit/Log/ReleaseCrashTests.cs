@@ -16,6 +16,7 @@ public sealed class ReleaseCrashTests
     // Of what was not synced: nothing, everything, then as seeds draw it.
     private const int Images = 8;
 
+    [Slow]
     [Theory]
     [InlineData(0, 0, false)]
     [InlineData(2, 0, false)]

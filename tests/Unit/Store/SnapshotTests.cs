@@ -21,6 +21,7 @@ public sealed class SnapshotTests
         Clear,
     }
 
+    [Slow]
     [Fact]
     public void A_snapshot_is_the_store_at_its_beginning_whatever_changes_meanwhile()
     {

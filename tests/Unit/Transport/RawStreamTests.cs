@@ -235,7 +235,7 @@ public sealed class RawStreamTests
         using var stream = From(pipe);
         var writer = Environment.CurrentManagedThreadId;
         var (isWriting, isReadByOthers) = (true, false);
-        var reading = ReadAsync();
+        var reading = stream.ReadWhileAsync(NoteThread, Cancel);
         var writing = pipe.Writer.WriteAsync(wire, Cancel).AsTask();
         isWriting = false;
         await writing;
@@ -243,12 +243,10 @@ public sealed class RawStreamTests
         await reading;
         return isReadByOthers;
 
-        async Task ReadAsync()
+        ValueTask<bool> NoteThread(ReadOnlyMemory<byte> frame)
         {
-            while (!(await stream.ReadAsync(Cancel)).IsEmpty)
-            {
-                isReadByOthers |= !isWriting || Environment.CurrentManagedThreadId != writer;
-            }
+            isReadByOthers |= !isWriting || Environment.CurrentManagedThreadId != writer;
+            return ValueTask.FromResult(true);
         }
     }
 

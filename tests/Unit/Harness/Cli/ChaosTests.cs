@@ -110,6 +110,7 @@ public sealed class ChaosTests
         Assert.Contains(" 1 faults, ", cli.Out, StringComparison.Ordinal);
     }
 
+    [Slow]
     [Theory]
     [InlineData("kill:1@595s", 0)]
     [InlineData("kill:1@10m", 64)]

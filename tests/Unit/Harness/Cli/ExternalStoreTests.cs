@@ -71,6 +71,7 @@ public sealed class ExternalStoreTests : IDisposable
 
     public void Dispose() => _cli.Dispose();
 
+    [Slow]
     [Fact]
     public async Task Every_option_changes_the_run_or_is_refused_and_the_help_says_whose_it_is()
     {

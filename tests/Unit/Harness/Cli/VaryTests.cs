@@ -145,6 +145,7 @@ public sealed class VaryTests : IDisposable
         Assert.Empty(Directory.GetFiles(Results, CompareProgress.FileName, SearchOption.AllDirectories));
     }
 
+    [Slow]
     [Theory]
     [InlineData("option")]
     [InlineData("node")]

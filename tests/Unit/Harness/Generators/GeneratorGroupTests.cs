@@ -21,6 +21,7 @@ public sealed class GeneratorGroupTests
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
+    [Slow]
     [Theory]
     [InlineData("a", false)]
     [InlineData("d", false)]

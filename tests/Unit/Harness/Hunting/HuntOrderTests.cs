@@ -14,6 +14,7 @@ public sealed class HuntOrderTests
 {
     private const ulong Seed = 7;
 
+    [Slow]
     [Fact]
     public void The_same_seed_gives_the_same_runs_and_another_gives_others()
     {
@@ -25,6 +26,7 @@ public sealed class HuntOrderTests
         Assert.NotEqual(Runs(Seed), Runs(Seed + 1));
     }
 
+    [Slow]
     [Theory]
     [InlineData("raft", 0)]
     [InlineData("ecc", 0)]

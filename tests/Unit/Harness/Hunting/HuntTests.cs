@@ -61,6 +61,7 @@ public sealed class HuntTests : IDisposable
         Assert.Matches("tried +2 runs", File.ReadAllText(Path.Combine(Hunt, "summary.txt")));
     }
 
+    [Slow]
     [Fact]
     public async Task A_finding_is_shrunk_and_counted_anew_without_void_runs()
     {
@@ -210,6 +211,7 @@ public sealed class HuntTests : IDisposable
         static bool HasSetting(RunOptions run) => run.NamedSettings.GetValueOrDefault("log-bytes") == "4096";
     }
 
+    [Slow]
     [Fact]
     public async Task A_size_at_which_the_cluster_does_not_start_is_named_and_given_no_more()
     {

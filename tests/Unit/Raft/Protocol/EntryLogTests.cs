@@ -6,6 +6,7 @@ namespace Testbed.Tests.Unit.Raft;
 
 public sealed class EntryLogTests
 {
+    [Slow]
     [Fact]
     public void A_log_behaves_like_a_list_under_adds_truncations_and_drops()
     {

@@ -78,6 +78,7 @@ public sealed class EditedFilesTests : IDisposable
     }
 
     /// <summary>Each member in turn is taken out or gets a value of another kind or an absurd one.</summary>
+    [Slow]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

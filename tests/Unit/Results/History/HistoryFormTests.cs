@@ -165,6 +165,7 @@ public sealed class HistoryFormTests
         Assert.Contains(
             expected, Assert.Throws<ResultsException>(() => Read(file)).Message, StringComparison.Ordinal);
 
+    [Slow]
     [Fact]
     public void A_history_that_is_cut_off_anywhere_is_never_valid()
     {

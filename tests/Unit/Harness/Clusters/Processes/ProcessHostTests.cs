@@ -57,6 +57,7 @@ public sealed class ProcessHostTests
         Assert.Matches("state [RSD]", (await cluster[0].ResumeAsync(Cancel)).ToString());
     }
 
+    [Slow]
     [Fact]
     public async Task A_starved_node_runs_a_share_of_the_time_and_freely_afterwards()
     {
