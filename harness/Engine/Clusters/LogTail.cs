@@ -65,6 +65,13 @@ internal static partial class LogTail
     {
         var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var last = Math.Max(0, lines.Length - LinesOfFailure);
+
+        // A stack trace of Node.js or Java follows its message.
+        while (last > 0 && lines[last].StartsWith("at ", StringComparison.Ordinal))
+        {
+            last--;
+        }
+
         var report = Array.FindLastIndex(lines, CrashReport().IsMatch);
         return [.. lines.Skip(report >= 0 ? Math.Min(report, last) : last).Take(LinesOfFailure).Select(Shortened)];
     }

@@ -240,7 +240,10 @@ internal sealed class RunPhases(
         healing.ThrowIfCancellationRequested();
         await executor.HealAllAsync(healing).ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
-        return !_violation.IsCancellationRequested && !Found.WasGivenUp;
+
+        // A cluster that has ended without any fault is void, and would only let the final read time out.
+        var hasEnded = cluster.HasTooFewLeft && !watch.Tracker.Records.Any(fault => fault.TookEffect);
+        return !_violation.IsCancellationRequested && !Found.WasGivenUp && !hasEnded;
     }
 
     private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)

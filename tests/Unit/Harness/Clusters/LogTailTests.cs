@@ -26,4 +26,11 @@ public sealed class LogTailTests
         var lines = LogTail.LastLinesOf($"serving\n\n{line}\n{string.Join('\n', Enumerable.Range(1, following))}\n");
         Assert.Equal((first, Math.Min(8, following + 2)), (lines[0], lines.Count));
     }
+
+    [Fact]
+    public void A_long_stack_trace_is_shown_with_its_message()
+    {
+        var frames = string.Concat(Enumerable.Repeat("    at load (store.js:1)\n", 20));
+        Assert.Equal("Error: bad index", LogTail.LastLinesOf($"serving\nError: bad index\n{frames}Node.js v20\n")[0]);
+    }
 }

@@ -76,6 +76,17 @@ public sealed partial class WholeRunTests
         Assert.Equal(CauseKind.NodeEnded, RunInVain(Options with { Nodes = 1 }).Kind);
     }
 
+    [Fact]
+    public void A_cluster_that_has_ended_before_any_fault_is_not_asked_for_its_keys()
+    {
+        After(PhaseNames.WarmUp, 1500, () => _host.Crash(0));
+
+        var summary = Run(Options with { Nodes = 1, DurationNanos = Second }).Summary;
+
+        Assert.Equal(CauseKind.NodeEnded, summary.Causes[0].Kind);
+        Assert.Null(summary.ReadBack);
+    }
+
     private void GarbleBeforeReads(int records) => _store.Data.Script = operation =>
     {
         foreach (var key in _store.Data.Records.Keys.Take(operation.Kind == RequestKind.Get ? records : 0).ToList())
