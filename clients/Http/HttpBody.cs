@@ -103,10 +103,10 @@ internal sealed record HttpBody(byte[] Bytes)
             // Some servers leave out the header of zlib (RFC 9110, 8.4.1.2).
             "deflate" when (Bytes[0] & 15) == ZlibMethod => new ZLibStream(coded, CompressionMode.Decompress),
             "deflate" => new DeflateStream(coded, CompressionMode.Decompress),
+            "zstd" or "compress" or "x-compress" or "lz4" or "snappy" => null,
 
-            // Some name a charset here.
-            "identity" or "none" or "binary" or "utf-8" or "utf8" => coded,
-            _ => null,
+            // Some name a charset here, or repeat a label of the upload.
+            _ => coded,
         };
     }
 }

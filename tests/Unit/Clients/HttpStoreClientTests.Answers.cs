@@ -17,6 +17,7 @@ public sealed partial class HttpStoreClientTests
     [Theory]
     [InlineData("gzip", "gzip")]
     [InlineData("br", "br")]
+    [InlineData("ISO-8859-1")]
     [InlineData("deflate", "zlib")]
     [InlineData("deflate", "bare")]
     [InlineData("GZIP, br", "gzip", "br")]

@@ -60,6 +60,9 @@ internal sealed class NodeValues
 
     public NodePlace? Place { get; }
 
+    /// <summary>The client addresses of all nodes.</summary>
+    public IReadOnlyList<string> Addresses => _lists["nodes"];
+
     public string this[string name] { get => _values[name]; set => _values[name] = value; }
 
     public string Redact(string text) => _file.Secrets.Redact(text);

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Globalization;
-using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -26,26 +25,6 @@ internal sealed record ProbeResult(string? Text, Match? Match, ProbeFailure? Fai
     public bool IsPortClosed { get; init; }
 }
 
-/// <summary>How probes reach nodes: with the TLS of the store's client, if it has any.</summary>
-internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
-{
-    public ClientSecurity? Security => security is { UsesTls: true } ? security : null;
-
-    public HttpClient Http { get; } = new(new SocketsHttpHandler
-    {
-        UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1), SslOptions = security?.Tls(),
-        AutomaticDecompression = DecompressionMethods.All,
-
-        // A probe asks one node. If it followed a redirect, the leader would answer for its followers.
-        AllowAutoRedirect = false, UseCookies = false,
-    })
-    {
-        MaxResponseContentBufferSize = ProgramRun.MaxOutput,
-    };
-
-    public void Dispose() => Http.Dispose();
-}
-
 /// <summary>
 /// A probe of a description: an HTTP request, a text over TCP, or a command. Without any of them it asks
 /// whether the node takes connections.
@@ -68,6 +47,11 @@ internal record Probe : JsonSection
 
     [Key("A regular expression that the answer must match.")]
     public Regex Matches { get; init; } = new("");
+
+    /// <summary>
+    /// It follows a redirect to another node. A question must not, or the leader would answer for its followers.
+    /// </summary>
+    protected virtual bool MayAskAnyNode => false;
 
     public IEnumerable<string> Texts => [Http ?? "", Post ?? "", Send ?? "", Matches.ToString(), .. Command];
 
@@ -158,18 +142,17 @@ internal record Probe : JsonSection
     {
         var address = node.Expand(Http!);
         var scheme = transport.Security is null ? "http" : "https";
-        using var request = new HttpRequestMessage(
-            Post is null ? HttpMethod.Get : HttpMethod.Post,
-            address.StartsWith('/') ? $"{scheme}://{node["host"]}:{node["port"]}{address}" : address);
-        request.Content = Post is null ? null : new StringContent(node.Expand(Post), Encoding.UTF8, "application/json");
-        using var response = await transport.Http.SendAsync(request, cancel).ConfigureAwait(false);
+        var url = new Uri(address.StartsWith('/') ? $"{scheme}://{node["host"]}:{node["port"]}{address}" : address);
+        var json = Post is null ? null : node.Expand(Post);
+        using var response = await transport.SendAsync(url, json, MayAskAnyNode ? node.Addresses : [], cancel)
+            .ConfigureAwait(false);
         var text = await TextOfAsync(response.Content, cancel).ConfigureAwait(false);
         if (response.IsSuccessStatusCode)
         {
             return (text, null);
         }
 
-        var redirect = response.Headers.Location is { } target ? $" (probes follow no redirect, here to {target})" : "";
+        var redirect = response.Headers.Location is { } target ? $" (its redirect to {target} is not followed)" : "";
         return (text, $"{address} has status {(int)response.StatusCode}{redirect}");
     }
 

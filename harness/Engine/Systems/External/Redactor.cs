@@ -15,8 +15,8 @@ internal sealed class Redactor
     private const int MinLengthWithinWords = 8;
     private const string Placeholder = @"\{(?:env:)?\w+\}";
 
-    // A word also begins after a percent-encoded byte or a colour code, which end with a letter or digit.
-    private const string WordStart = @"(?:(?<![^\W_])|(?<=%[0-9A-Fa-f]{2}|\e\[[\d;]{0,20}m))";
+    // A word also begins after an escape of URLs or JSON, or a colour code, which end with a letter or digit.
+    private const string WordStart = @"(?:(?<![^\W_])|(?<=%[0-9A-Fa-f]{2}|\\[nrt]|\\u[0-9A-Fa-f]{4}|\e\[[\d;]{0,20}m))";
     private const string WordEnd = @"(?![^\W_])";
 
     // Three bytes of UTF-8, percent-encoded.

@@ -40,6 +40,32 @@ public sealed class ProbeTests
     }
 
     [Fact]
+    public async Task A_probe_follows_a_redirect_within_its_node()
+    {
+        using var node = new HttpStandIn(request =>
+            request.Contains("/leader/", StringComparison.Ordinal) ? Answer(200) : Answer(301, "", "Location: /leader/"));
+
+        Assert.Equal("leader", await RoleAsync(AsksPage, node.Address));
+    }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public async Task Only_a_step_follows_a_redirect_to_another_server_and_only_within_the_cluster(
+        bool isStep, bool isMember, bool isFollowed)
+    {
+        using var other = new HttpStandIn(_ => Answer(200));
+        using var node = new HttpStandIn(_ => Answer(307, "", $"Location: http://{other.Address}/join"));
+        using var transport = new ProbeTransport(null);
+        var values = Describe(AsksPage).Values(NodePlace.Of(isMember ? [node.Address, other.Address] : [node.Address]));
+        var probe = (isStep ? new ClusterStep() : new Probe()) with { Http = "/join", Post = "{}" };
+
+        Assert.Equal(isFollowed, (await probe.AskAsync(transport, values, Cancel)).IsYes);
+        Assert.Equal(isFollowed, other.Requests.Any(request => request.StartsWith("POST", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task A_probe_keeps_no_cookies()
     {
         using var node = new HttpStandIn(_ => Answer(200, "", "Set-Cookie: node=1"));

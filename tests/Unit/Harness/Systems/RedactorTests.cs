@@ -29,6 +29,7 @@ public sealed class RedactorTests
     [Theory]
     [InlineData("Bearer%20data", "Bearer%20" + Hidden)]
     [InlineData("\e[0mdata", "\e[0m" + Hidden)]
+    [InlineData(@"AUTH\r\ndata", @"AUTH\r\n" + Hidden)]
     [InlineData("metadata {data}", "metadata {data}")]
     public void A_short_secret_counts_only_as_a_word(string text, string redacted) =>
         Assert.Equal(redacted, Of("data").Redact(text));

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>One request of an action.</summary>
-internal sealed record ActionStep : Probe
+internal sealed record ActionStep : ClusterStep
 {
     [Key("A regular expression for a refusal which says that the work is done or under way. The action ends as a success.")]
     public Regex? AlreadyDone { get; init; }

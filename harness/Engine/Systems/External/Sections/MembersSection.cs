@@ -4,22 +4,22 @@ namespace Testbed.Harness.Systems.External;
 internal sealed record MembersSection : JsonSection
 {
     [Key("Asks another node for the member. A group (?<found>...) of matches becomes {found}; no match: it is none.")]
-    public Probe? Find { get; init; }
+    public ClusterStep? Find { get; init; }
 
     [Key("Tells another node to remove the member.")]
-    public Probe? Remove { get; init; }
+    public ClusterStep? Remove { get; init; }
 
     [Key("Tells another node to add the member, before it starts empty.")]
-    public Probe? Add { get; init; }
+    public ClusterStep? Add { get; init; }
 
     [Key("Further arguments of a node that joins.")]
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
     [Key("Goes to the new member itself once it is ready.")]
-    public Probe? Join { get; init; }
+    public ClusterStep? Join { get; init; }
 
     [Key("Tells the leader to hand over to the member.")]
-    public Probe? Transfer { get; init; }
+    public ClusterStep? Transfer { get; init; }
 
     public override void Check(JsonPart part)
     {

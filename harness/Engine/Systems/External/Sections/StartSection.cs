@@ -83,7 +83,7 @@ internal sealed record PeersSection : JsonSection
     public string Separator { get; init; } = ",";
 }
 
-internal sealed record SetupStep : Probe
+internal sealed record SetupStep : ClusterStep
 {
     [Key("The nodes that get it: first (default), others, all, or a role.")]
     public string Nodes { get; init; } = "first";

@@ -1,0 +1,55 @@
+using System.Net;
+using System.Text;
+using Testbed.Clients;
+
+namespace Testbed.Harness.Systems.External;
+
+/// <summary>How probes reach nodes: with the TLS of the store's client, if it has any.</summary>
+internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
+{
+    private const int MaxRedirects = 5;
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler
+    {
+        UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1), SslOptions = security?.Tls(),
+        AutomaticDecompression = DecompressionMethods.All, AllowAutoRedirect = false, UseCookies = false,
+    })
+    {
+        MaxResponseContentBufferSize = ProgramRun.MaxOutput,
+    };
+
+    public ClientSecurity? Security => security is { UsesTls: true } ? security : null;
+
+    /// <summary>A GET, or a POST of JSON. It follows redirects only within its server and to the given ones.</summary>
+    /// <param name="others">Each as host:port.</param>
+    public async Task<HttpResponseMessage> SendAsync(
+        Uri url, string? json, IReadOnlyList<string> others, CancellationToken cancel)
+    {
+        string[] allowed = [ServerOf(url), .. others];
+        for (var redirects = 0; ; redirects++)
+        {
+            using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, url);
+            request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
+            var response = await _http.SendAsync(request, cancel).ConfigureAwait(false);
+            var status = (int)response.StatusCode;
+            if (status / 100 != 3 || response.Headers.Location is not { } location || redirects == MaxRedirects)
+            {
+                return response;
+            }
+
+            var next = new Uri(url, location);
+            if (next.Scheme != url.Scheme || !allowed.Contains(ServerOf(next), StringComparer.OrdinalIgnoreCase))
+            {
+                return response;
+            }
+
+            response.Dispose();
+            url = next;
+            json = status is 307 or 308 ? json : null;
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static string ServerOf(Uri url) => url.GetComponents(UriComponents.HostAndPort, UriFormat.UriEscaped);
+}
