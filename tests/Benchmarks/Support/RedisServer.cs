@@ -46,8 +46,10 @@ internal static class RedisServer
             await client.GetAsync(BenchmarkData.Key(0), TimeSpan.FromSeconds(20)).WaitAsync(cancel)
                 .ConfigureAwait(false);
 
-            // Keys are drawn at random: after twenty times as many puts hardly one is missing.
-            await BenchmarkAsync(address, $"-t set -n {20 * records} -r {records} -d {valueBytes} -P 64", cancel)
+            // Keys are drawn at random: after twenty times as many puts hardly one is missing. Of puts that take
+            // less than a millisecond together, the benchmark gives no rate.
+            var puts = Math.Max(20 * records, 10_000);
+            await BenchmarkAsync(address, $"-t set -n {puts} -r {records} -d {valueBytes} -P 64", cancel)
                 .ConfigureAwait(false);
             return await use(address).ConfigureAwait(false);
         }
