@@ -13,5 +13,9 @@ public static class ComparisonProgress
         runs.Count(run => run is { Side: 0, Run.Manifest.Round: RoundKind.Main }) >= MinRounds
         && new SweepModel(plan, runs, rules).Pairs.All(model =>
             model.Outcomes.All(outcome => model.OperationsLacking(outcome) is null)
-            && model.Fails.All(rule => rule.State != FailState.Open || rule.Outcome is null));
+            && !model.Fails.Any(rule => rule.WantsPairs));
+
+    /// <summary>True when a rule waits for a soak round to be repeated.</summary>
+    public static bool WantsSoak(SweepPlan plan, IReadOnlyList<SweepRun> runs, ComparisonRules rules) =>
+        new SweepModel(plan, runs, rules).Pairs.Any(model => model.Fails.Any(rule => rule.Soak is { WantsSoak: true }));
 }

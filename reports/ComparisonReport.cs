@@ -134,7 +134,8 @@ public static class ComparisonReport
     }
 
     /// <summary>True for a metric that a rule may name.</summary>
-    public static bool HasMetric(FailRule rule) => Metrics.Names.Contains(rule.Metric);
+    public static bool HasMetric(FailRule rule) =>
+        Metrics.Names.Contains(rule.Metric) || SoakChecks.Find(rule) is not null;
 
     /// <summary>The metrics that decide, as rules call them.</summary>
     public static IReadOnlyList<string> MetricNames => Metrics.Deciding;

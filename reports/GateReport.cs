@@ -18,7 +18,8 @@ public static class GateReport
         Directory.CreateDirectory(directory);
         if (gate.Series.Model is { } model)
         {
-            ComparisonReport.Write(model, directory, painter);
+            ComparisonReport.Write(model, directory, painter: null);
+            GateDocument.Page(gate, ComparisonDocument.Of(model)).WritePage(directory, painter);
         }
 
         Document.WriteFile(

@@ -56,10 +56,11 @@ internal static class CompareText
     /// <summary>The rules that the exit code is about.</summary>
     private static string Rules(ComparisonModel model)
     {
-        string Those(FailState state) =>
-            string.Join(", ", model.Fails.Where(f => f.State == state).Select(f => f.Rule.ToString()));
-        return Those(FailState.Failed) is { Length: > 0 } failed ? $"; FAILED: {failed}"
-            : Those(FailState.Open) is { Length: > 0 } open ? $"; not decided: {open}" : "";
+        string? Those(string words, Func<FailFinding, bool> wanted) => model.Fails.Any(wanted)
+            ? $"; {words}: {string.Join(", ", model.Fails.Where(wanted).Select(f => f.Rule))}" : null;
+        return Those("FAILED", f => f.State == FailState.Failed)
+            ?? Those("not decided", f => f.State == FailState.Open)
+            ?? Those("held only by the mean", f => f.HoldsOnlyByMean) ?? "";
     }
 
     /// <summary>The ratios people ask for first.</summary>

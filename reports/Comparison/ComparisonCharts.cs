@@ -8,8 +8,8 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class ComparisonCharts
 {
-    private const Tone BaselineTone = Tone.Orange;
-    private const Tone CandidateTone = Tone.Blue;
+    public const Tone BaselineTone = Tone.Orange;
+    public const Tone CandidateTone = Tone.Blue;
 
     public static IReadOnlyList<Chart> All(ComparisonModel model) =>
         [Ratios(model), Latency(model), Timeline(model), .. Bytes(model)];
@@ -62,7 +62,7 @@ internal static class ComparisonCharts
             Empty = drawn.Length == 0 ? "no metric has a ratio: nothing above zero in both runs of a pair"
                 : null,
         };
-        return new Chart("compare-ratios", ChartNames.Sentence(CompareText.Headline(model)),
+        return new Chart("compare-ratios", $"Ratios of {model.CandidateLabel} to {model.BaselineLabel}",
             Subtitle(model), [panel]);
     }
 
@@ -275,7 +275,7 @@ internal static class ComparisonCharts
         .Where(r => r.Phase == PhaseNames.Measured && r.Kind == "latency"
             && OutcomeNames.Find(r.Outcome) == Outcome.Ok && r.ValueUs > 0);
 
-    private static LegendEntry[] Legend(ComparisonModel model) =>
+    internal static LegendEntry[] Legend(ComparisonModel model) =>
         [new LegendEntry(model.BaselineLabel, BaselineTone),
             new LegendEntry(model.CandidateLabel, CandidateTone)];
 

@@ -34,7 +34,7 @@ internal static class ComparisonDocument
                 Section.Appendix(
                     $"{isFirst[false].Count()} more metrics, none of them decided",
                     Metrics(model, isFirst[false])),
-                .. ComparisonCharts.All(model).Select((chart, i) => new ChartBlock(chart) { HasTitle = i > 0 }),
+                .. ComparisonCharts.All(model).Select(chart => new ChartBlock(chart)),
                 Provenance.Runs(model.Sides),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(

@@ -33,7 +33,7 @@ internal sealed class ComparisonModel
         Metrics = RoundMetrics.Extend(Reports.Metrics.For([.. Baseline, .. Candidate]), pairs);
         withMixtures = Compare(Metrics);
         Outcomes = [.. withMixtures.Where(outcome => !MetricOf(outcome).IsMixture)];
-        Fails = [.. rules.FailOn.Select(rule => new FailFinding(rule, OutcomeOf(rule), PairsNeeded))];
+        Fails = [.. rules.FailOn.Select(Judge)];
     }
 
     /// <summary>The runs of the main rounds, as are <see cref="Candidate"/> and <see cref="Pairs"/>.</summary>
@@ -73,6 +73,17 @@ internal sealed class ComparisonModel
 
     public IReadOnlyList<MetricOutcome> Compare(IEnumerable<Metric> metrics) =>
         PairedComparison.Compare([.. metrics.Select(Paired)], Rules);
+
+    public IEnumerable<RunPair> Soaks => pairs[RoundKind.Soak];
+
+    /// <summary>Every pair has a start. The other checks take the soak rounds.</summary>
+    public SoakOutcome Judge(SoakCheck check, double margin)
+    {
+        // Where the user chose the runs, these stand in for soak rounds.
+        IEnumerable<RunPair> soaks = Rules.HasBudget || Soaks.Any() ? Soaks
+            : pairs[RoundKind.Main].Where(pair => !pair.IsSliced);
+        return new SoakOutcome(check, margin, check.Topic == SoakTopic.Start ? pairs.SelectMany(kind => kind) : soaks);
+    }
 
     public Metric MetricOf(MetricOutcome outcome) => Metrics.First(m => m.Key == outcome.Metric.Key);
 
@@ -141,7 +152,7 @@ internal sealed class ComparisonModel
             + $"{Units.Percent(Rules.MinimumEffect)} do not matter. "
             + (Rules.IsJudgedOnce ? "Tails are pooled over the rounds."
                 : "You may add pairs and look again as often as you like; verdicts allow for it.")
-            + (Pairs < Outliers.MinPairs ? "" : " Outliers of CPU time are winsorised."),
+            + (Outcomes.All(o => o.Change == o.RawChange) ? "" : " Outliers of CPU time are winsorised."),
     };
 
     public string NoiseNote => Pairs < 2
@@ -196,6 +207,10 @@ internal sealed class ComparisonModel
                 .OfType<LatencyDistribution>(),
         ];
     }
+
+    private FailFinding Judge(FailRule rule) => SoakChecks.Find(rule) is { } check
+        ? FailFinding.Of(rule, Judge(check, Math.Abs(rule.Change)))
+        : FailFinding.Of(rule, OutcomeOf(rule), PairsNeeded);
 
     private MetricOutcome? OutcomeOf(FailRule rule)
     {

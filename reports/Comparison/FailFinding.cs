@@ -1,19 +1,60 @@
 namespace Testbed.Reports;
 
-/// <summary>What became of a rule; without an outcome the runs do not have its metric.</summary>
-/// <param name="PairsNeeded">Pairs that would decide all metrics that look changed.</param>
-internal sealed record FailFinding(FailRule Rule, MetricOutcome? Outcome, int? PairsNeeded)
+/// <summary>What became of a rule.</summary>
+internal sealed record FailFinding(FailRule Rule, FailState State, string Sentence)
 {
-    public FailState State => Outcome is null ? FailState.Open : Rule.Judge(Outcome);
+    /// <summary>It is open, and further main rounds can decide it.</summary>
+    public bool WantsPairs { get; private init; }
 
-    public string Sentence => Outcome is null ? $"{Rule}: these runs have no such metric"
-        : State switch
+    /// <summary>It holds, but its interval leaves room for breaking it.</summary>
+    public bool HoldsOnlyByMean { get; private init; }
+
+    /// <summary>Null: its metric is no check of soak rounds.</summary>
+    public SoakOutcome? Soak { get; private init; }
+
+    /// <param name="outcome">Null: the runs do not have the rule's metric.</param>
+    /// <param name="pairsNeeded">Pairs that would decide all metrics that look changed.</param>
+    public static FailFinding Of(FailRule rule, MetricOutcome? outcome, int? pairsNeeded)
+    {
+        if (outcome is null)
         {
-            FailState.Failed => $"{Rule} FAILED: {CompareText.Change(Outcome)}",
-            FailState.Open => $"{Rule} is not decided: {CompareText.Change(Outcome)}"
-                + (Outcome.HasNoAnswer ? "" : $", which may be chance; {Enough} pairs would tell"),
-            _ => $"{Rule} holds: {CompareText.Change(Outcome)}",
-        };
+            return new FailFinding(rule, FailState.Open, $"{rule}: these runs have no such metric");
+        }
 
-    private string Enough => Outcome?.PairsNeeded is null ? "more" : $"{PairsNeeded}";
+        FailState state = rule.Judge(outcome);
+        string change = CompareText.Change(outcome);
+        if (outcome.Ratio is not null && outcome.RawChange != outcome.Change)
+        {
+            change += $" ({Units.Times(Math.Exp(outcome.RawChange.Mean))} with its outliers)";
+        }
+
+        if (rule.HoldsOnlyByMean(outcome))
+        {
+            string sentence = $"{rule} holds only by its mean: {change}, but a change beyond the rule is not ruled out";
+            return new FailFinding(rule, state, sentence) { HoldsOnlyByMean = true };
+        }
+
+        if (state == FailState.Open && !outcome.HasNoAnswer)
+        {
+            change += $", which may be chance; {(outcome.PairsNeeded is null ? "more" : pairsNeeded)} pairs would tell";
+        }
+
+        return Of(rule, state, change) with { WantsPairs = state == FailState.Open };
+    }
+
+    public static FailFinding Of(FailRule rule, SoakOutcome outcome)
+    {
+        string limit = outcome.Limit is null ? "" : $"; with its floor, the limit is {outcome.Check.Format(outcome.Limit)}";
+        return Of(rule, outcome.State ?? FailState.Open, outcome.Sentence + limit) with
+        {
+            Soak = outcome, WantsPairs = outcome is { State: FailState.Open, Check.Topic: SoakTopic.Start },
+        };
+    }
+
+    private static FailFinding Of(FailRule rule, FailState state, string change) => new(rule, state, state switch
+    {
+        FailState.Failed => $"{rule} FAILED: {change}",
+        FailState.Open => $"{rule} is not decided: {change}",
+        _ => $"{rule} holds: {change}",
+    });
 }

@@ -1,6 +1,8 @@
+using Testbed.Results;
+
 namespace Testbed.Reports;
 
-/// <summary>The report of a gate; its page is that of the comparison.</summary>
+/// <summary>The report of a gate.</summary>
 internal static class GateDocument
 {
     /// <summary>GitHub takes a summary of 1 MiB, but comments only of 65,536 characters.</summary>
@@ -13,11 +15,12 @@ internal static class GateDocument
 
     public static string Sentence(GateFindings gate) => gate.Verdict switch
     {
-        GateVerdict.Passed => "no regression" + (gate.Reason is string why ? $": {why}" : RuledOut(gate)),
+        GateVerdict.Passed when gate.Reason is string why => $"no regression: {why}",
+        GateVerdict.Passed => "no regression" + RuledOut(gate) + SoakText.RuledOut(gate.Series),
         GateVerdict.Regression when gate.Costs.FirstOrDefault(c => c.IsWorse) is { } worst =>
             $"REGRESSION: {worst.Sentence}" + More(gate.Costs.Count(c => c.IsWorse) - 1),
         GateVerdict.Regression => "REGRESSION: " + string.Join(", ", gate.Deciding
-            .Where(o => o.Verdict == MetricVerdict.Worse).Select(Changed)),
+            .Where(o => o.Verdict == MetricVerdict.Worse).Select(Changed).Concat(Checks(gate, FailState.Failed))),
         GateVerdict.Missed => "LIMIT MISSED: " + string.Join("; ", gate.Series.Limits
             .Where(l => l.IsMissed).Select(Kept)),
         GateVerdict.Undecided => "UNDECIDED: " + (gate.Reason ?? Doubts(gate)),
@@ -26,7 +29,7 @@ internal static class GateDocument
 
     public static Document Of(GateFindings gate) => new("Performance gate", Sentence(gate))
     {
-        Remarks = [.. NoiseText.Cautions(gate.Series.Runs)],
+        Remarks = [.. SoakText.Disagreement(gate.Series), .. NoiseText.Cautions(gate.Series.Runs)],
         Blocks =
         [
             new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets),
@@ -39,8 +42,32 @@ internal static class GateDocument
                 : ComparisonDocument.Ratios(model, gate.Deciding)
                 .Number("would be seen", DetectableText)
                 .Text("verdict", o => CompareText.Word(o.Verdict)),
+            SoakText.TableOf(gate.Series),
+            HowToSee(gate),
         ],
     };
+
+    /// <summary>The page of the comparison, under the gate's answer and with what has become worse.</summary>
+    public static Document Page(GateFindings gate, Document comparison)
+    {
+        IReadOnlyList<GateLead> leads = GateLead.Of(gate);
+        Block[] chart = leads.Count == 0 ? [] : [new ChartBlock(GateLead.ChartOf(leads, gate.Series.Model!))];
+        Look look = gate.Verdict switch
+        {
+            GateVerdict.Passed => Look.Good,
+            GateVerdict.Undecided or GateVerdict.Void => Look.Open,
+            _ => Look.Bad,
+        };
+        return Of(gate) with
+        {
+            Subtitle = comparison.Subtitle, Word = "GATE", Look = look,
+            Blocks = [.. chart, HowToSee(gate), SoakText.TableOf(gate.Series), .. comparison.Blocks],
+        };
+    }
+
+    /// <summary>The <c>run</c> command that shows a regression; null without one.</summary>
+    public static string? Command(GateFindings gate) =>
+        GateLead.Of(gate) is [var first, ..] ? first.Command(gate.Candidate) : null;
 
     /// <summary>For a pull request, where nothing else says what it is about.</summary>
     public static string Markdown(GateFindings gate)
@@ -65,12 +92,23 @@ internal static class GateDocument
         cases.AddRange(gate.Deciding.Select(o => new JUnitCase(
             "runs", CaseName(o), 0, o.Verdict == MetricVerdict.Worse ? Changed(o) : null,
             gate.Verdict == GateVerdict.Undecided && o.LooksWorse ? "not decided: " + Changed(o) : null)));
+        cases.AddRange(gate.Series.Checks.Select(o => new JUnitCase(
+            "checks", o.Check.Name, 0, o.State == FailState.Failed ? o.Sentence : null,
+            o.State is null or FailState.Open ? "not decided: " + o.Sentence : null)));
         cases.AddRange(gate.Series.Limits.Select(l => new JUnitCase(
             "limits", l.Limit, 0, l.IsMissed ? Kept(l) : null, null)));
         cases.Add(new JUnitCase("gate", "verdict", gate.Seconds,
             gate.Verdict == GateVerdict.Passed ? null : Sentence(gate), null));
         return cases;
     }
+
+    private static LabelledList HowToSee(GateFindings gate) => Command(gate) is not { } command ? new() : new(
+        new Labelled("next", "The gate's index.html draws both sides. This command runs the candidate by itself; repeat it "
+            + "with the baseline as --node-program."),
+        new Labelled("command", command) { IsCommand = true });
+
+    private static IEnumerable<string> Checks(GateFindings gate, FailState state) =>
+        gate.Series.Checks.Where(check => check.State == state).Select(check => check.Sentence);
 
     /// <summary>CI servers follow a case by its name, and the released one is that of the nodes' time.</summary>
     private static string CaseName(MetricOutcome outcome) => outcome.Metric.Key switch
@@ -95,7 +133,8 @@ internal static class GateDocument
             .ToLookup(o => SeriesRule.RulesOut(o, gate.Allowed));
         if (!isRuledOut[false].Any())
         {
-            return $" of more than {margin} in CPU time, goodput or median latency";
+            string cpu = isRuledOut[true].Any(o => o.Metric.Key == Metrics.NodeCpu) ? "CPU time, " : "";
+            return $" of more than {margin} in {cpu}goodput or median latency in {Units.Count(gate.Series.Pairs, "round")}";
         }
 
         return $" of more than {margin} in {PlainAnswer.List([.. isRuledOut[true].Select(CompareText.NameOf)])}; the "
@@ -107,6 +146,11 @@ internal static class GateDocument
         if (gate.Deciding.FirstOrDefault(o => o.HasNoAnswer) is { } unanswered)
         {
             return Changed(unanswered);
+        }
+
+        if (Checks(gate, FailState.Open).Any())
+        {
+            return string.Join(", ", Checks(gate, FailState.Open)) + "; a longer --budget would repeat the measurement";
         }
 
         string[] doubts =

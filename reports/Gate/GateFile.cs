@@ -32,6 +32,12 @@ internal sealed record GateFile
     /// <summary>The metrics that decide.</summary>
     public required IReadOnlyList<GateMetric> Figures { get; init; }
 
+    /// <summary>The checks of soak rounds that are switched on.</summary>
+    public required IReadOnlyList<GateCheck> Checks { get; init; }
+
+    /// <summary>The <c>run</c> command that shows a regression.</summary>
+    public string? Command { get; init; }
+
     /// <summary>The thresholds that runs were to keep.</summary>
     public required IReadOnlyList<GateThreshold> Limits { get; init; }
 
@@ -49,6 +55,7 @@ internal sealed record GateFile
         NotCounted = gate.NotCounted, Pairs = gate.Series.Pairs, VoidRuns = gate.VoidRuns,
         DisturbedRuns = gate.Series.Runs.Count(run => run.IsDisturbed),
         Figures = [.. gate.Deciding.Select(o => GateMetric.Of(gate.Series.Model!.MetricOf(o), o))],
+        Checks = [.. gate.Series.Checks.Select(GateCheck.Of)], Command = GateDocument.Command(gate),
         Limits = gate.Series.Limits, Allowed = gate.Allowed, Seconds = Math.Round(gate.Seconds, 1),
         BudgetSeconds = gate.BudgetSeconds,
     };
@@ -66,4 +73,14 @@ internal sealed record GateMetric(
         metric.Name, metric.Key, Units.Finite(outcome.BaselineMedian), Units.Finite(outcome.CandidateMedian),
         outcome.Ratio, outcome.RatioInterval?.Low, outcome.RatioInterval?.High, outcome.Detectable,
         CompareText.Word(outcome.Verdict));
+}
+
+/// <summary>A check of <c>gate.json</c>, with medians over its pairs.</summary>
+internal sealed record GateCheck(
+    string Name, double? Baseline, double? Candidate, double? Limit, double Margin, int Pairs, int PairsBeyond,
+    string Verdict)
+{
+    public static GateCheck Of(SoakOutcome outcome) => new(
+        outcome.Check.Name, outcome.Baseline, Units.Finite(outcome.Candidate), outcome.Limit, outcome.Margin,
+        outcome.Values.Count, outcome.Beyond, outcome.Word);
 }

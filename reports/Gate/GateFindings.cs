@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -29,6 +30,10 @@ public sealed record GateBuild(string Name, string Program, string Kind)
 {
     /// <summary>What the program that ran says it is: its version, or its commit. Null: nothing.</summary>
     public string? Version { get; init; }
+
+    /// <summary>The program is removed when the gate ends.</summary>
+    [JsonIgnore]
+    public bool IsTemporary { get; init; }
 }
 
 public sealed record GateThreshold(string Limit, int Missed, int Runs)

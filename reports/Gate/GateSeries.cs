@@ -14,6 +14,15 @@ public sealed class GateSeries(ComparisonRules rules)
     /// <summary>How the rounds were made, in sentences.</summary>
     public IReadOnlyList<string> Method { get; set; } = [];
 
+    /// <summary>Margins of checks by name, in place of their defaults. An infinite one switches a check off.</summary>
+    public IReadOnlyDictionary<string, double> Margins { get; init; } = new Dictionary<string, double>();
+
+    /// <summary>A soak round has shown something that counts only once it is repeated.</summary>
+    public bool WantsSoak => Checks.Any(check => check.WantsSoak);
+
+    /// <summary>The checks that are switched on.</summary>
+    internal IReadOnlyList<SoakOutcome> Checks { get; private set; } = [];
+
     internal int RunCount => baseline.Count + candidate.Count;
 
     /// <summary>The runs of the main rounds.</summary>
@@ -43,10 +52,26 @@ public sealed class GateSeries(ComparisonRules rules)
         baseline.AddRange(baselineDirectories.Select(RunData.Load));
         candidate.AddRange(candidateDirectories.Select(RunData.Load));
         Model = new ComparisonModel(baseline, candidate, rules with { Method = Method });
+        Checks =
+        [
+            .. from check in SoakChecks.All
+               let margin = Margins.GetValueOrDefault(check.Name, Math.Max(check.Margin, rules.MinimumEffect))
+               where double.IsFinite(margin)
+               select Model.Judge(check, margin),
+        ];
     }
 
     /// <summary>What the pairs say; <paramref name="isLast"/> when there is no time for more.</summary>
-    public SeriesVerdict Judge(bool isLast) => SeriesRule.Judge(Deciding, rules, isLast);
+    public SeriesVerdict Judge(bool isLast)
+    {
+        SeriesVerdict ofRounds = SeriesRule.Judge(Deciding, rules, isLast);
+        if (ofRounds == SeriesVerdict.Worse || Checks.Any(check => check.State == FailState.Failed))
+        {
+            return SeriesVerdict.Worse;
+        }
+
+        return Checks.Any(check => check.State == FailState.Open) ? SeriesVerdict.Open : ofRounds;
+    }
 
     /// <summary>Where the deciding metrics stand, in one line.</summary>
     public string Standing => Model is null ? "" : string.Join(", ", Model.Outcomes

@@ -307,8 +307,14 @@ internal static class RunDocument
                     + "with keys and metadata",
             ]),
             new Labelled("per op", costs is [null] ? [] : [string.Join(", ", costs.OfType<string>())]),
+            new Labelled("store", summary.Footprint is { } footprint ? [Sentence(footprint)] : []),
             new Labelled("machine", NoiseText.Machine(summary)));
     }
+
+    private static string Sentence(Footprint store) => $"ready after {Units.Nanos(store.StartNs)}"
+        + (store.LoadedRssBytes is { } memory ? $", {Units.Bytes(memory)} of memory after loading" : "")
+        + (store.PreconditionPerSecond is { } rate ? $", preconditioned at {Units.Rate(rate)}" : "")
+        + (store.DataSizes is [.., var last] ? $", {Units.Bytes(last.Bytes)} of files in the end" : "");
 
     private static string Sentence(SyncMetrics syncs) =>
         (syncs.PerWrite is double each ? $"{Units.Three(each)} per acknowledged write, " : "")

@@ -52,14 +52,26 @@ public sealed partial record FailRule(string Metric, bool IsRise, double Change)
 
         // From zero to anything is a rise beyond every limit.
         double? ratio = outcome.Ratio ?? (outcome.CandidateMedian / outcome.BaselineMedian);
-        bool isBeyond = IsRise ? ratio > 1 + Change : ratio < 1 + Change;
+        if (!IsBeyond(ratio))
+        {
+            bool isRawBeyond = outcome.Ratio is not null && IsBeyond(Math.Exp(outcome.RawChange.Mean));
+            return isRawBeyond ? FailState.Open : FailState.Kept;
+        }
+
         bool isCertain = outcome.Metric.IsCounted
             ? outcome.Verdict != MetricVerdict.Inconclusive : outcome.IsCertain;
-        return !isBeyond ? FailState.Kept : isCertain ? FailState.Failed : FailState.Open;
+        return isCertain ? FailState.Failed : FailState.Open;
     }
+
+    /// <summary>True where the rule holds, but the interval leaves room for breaking it.</summary>
+    public bool HoldsOnlyByMean(MetricOutcome outcome) => Judge(outcome) == FailState.Kept
+        && !outcome.Metric.IsCounted && outcome is not { Ratio: null, Lower: 0, Higher: 0 }
+        && !outcome.StaysWithin(1 + Change, IsRise);
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture, $"{Metric}{(IsRise ? ">+" : "<")}{Change * 100:0.##}%");
+
+    private bool IsBeyond(double? ratio) => IsRise ? ratio > 1 + Change : ratio < 1 + Change;
 
     [GeneratedRegex(@"^\s*(?<figure>[a-z][\w. -]*?)\s*(?<sign>[<>])\s*(?<change>[+-]?\d+([.,]\d+)?)\s*%\s*$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

@@ -61,8 +61,8 @@ public sealed record PairedMetric(
     public bool IsCounted { get; init; }
 
     /// <summary>
-    /// True for what a busy machine distorts in single runs, which says nothing of the candidate: they are
-    /// winsorised within their side.
+    /// True for what a busy machine distorts in single runs. Winsorised values may then show a change that the raw
+    /// ones leave open, but never that there is none.
     /// </summary>
     public bool HasOutliers { get; init; }
 
@@ -107,6 +107,9 @@ public sealed record MetricOutcome(
     /// <summary>The change, of logarithms where there is a ratio.</summary>
     public PairedChange Change { get; init; }
 
+    /// <summary>The change of the values as they were measured, where <see cref="Change"/> may be winsorised.</summary>
+    public PairedChange RawChange { get; init; }
+
     /// <summary>
     /// A run has no such latency, for too many of its operations failed. There is no ratio then: only pairs
     /// that all agree decide.
@@ -145,6 +148,15 @@ public sealed record MetricOutcome(
     /// <summary>Half the width of the 95 % interval, as a logarithm; infinite where there is none.</summary>
     public double HalfWidth =>
         Ratio is null ? double.PositiveInfinity : Change.Reach(PairedComparison.IntervalEvidence);
+
+    /// <summary>True where the 95 % interval of the raw values ends at or before a ratio.</summary>
+    /// <param name="isRise">True: the interval must lie below the ratio; false: above it.</param>
+    public bool StaysWithin(double ratio, bool isRise)
+    {
+        double room = Math.Log(ratio) - RawChange.Mean;
+        return Ratio is not null && Pairs >= PairedComparison.MinPairs
+            && RawChange.Reach(PairedComparison.IntervalEvidence) <= (isRise ? room : -room);
+    }
 
     /// <summary>
     /// Further pairs, if they vary alike, after which the interval lies within a share of the ratio. Null: it does
@@ -189,14 +201,14 @@ public static class PairedComparison
     public static IReadOnlyList<MetricOutcome> Compare(
         IReadOnlyList<PairedMetric> metrics, ComparisonRules rules)
     {
-        MetricOutcome[] raw = [.. metrics.Select(Measure).OfType<MetricOutcome>()];
+        MetricOutcome[] raw = [.. metrics.Select(metric => Measure(metric, winsorises: false)).OfType<MetricOutcome>()];
         ILookup<bool, double> stakes = raw.Where(o => !o.Metric.IsCounted)
             .ToLookup(o => o.Metric.IsPrimary, o => o.Metric.Stake);
         return
         [
             .. raw.Select(o => o.Metric.IsCounted ? o with { Verdict = JudgeCounted(o, rules) }
                 : o.HasNoAnswer ? o with { Verdict = JudgeUnanswered(o) }
-                : Judge(o, o.Metric.Stake / stakes[o.Metric.IsPrimary].Sum(), rules)),
+                : JudgeTimed(o, o.Metric.Stake / stakes[o.Metric.IsPrimary].Sum(), rules)),
         ];
     }
 
@@ -227,7 +239,21 @@ public static class PairedComparison
             : MetricVerdict.Inconclusive;
     }
 
-    private static MetricOutcome? Measure(PairedMetric metric)
+    /// <summary>The raw values decide. Winsorising can only make certain a change that their mean shows too.</summary>
+    private static MetricOutcome JudgeTimed(MetricOutcome measured, double share, ComparisonRules rules)
+    {
+        MetricOutcome raw = Judge(measured, share, rules);
+        if (!raw.Metric.HasOutliers || raw.Verdict != MetricVerdict.Inconclusive)
+        {
+            return raw;
+        }
+
+        MetricOutcome winsorised = Judge(Measure(raw.Metric, winsorises: true)!, share, rules);
+        bool isChange = winsorised.Verdict is MetricVerdict.Worse or MetricVerdict.Better;
+        return isChange && winsorised.LooksWorse == raw.LooksWorse ? winsorised with { RawChange = raw.Change } : raw;
+    }
+
+    private static MetricOutcome? Measure(PairedMetric metric, bool winsorises)
     {
         PairedValue[] pairs = [.. Paired(metric)];
         if (pairs.Length == 0)
@@ -246,7 +272,7 @@ public static class PairedComparison
         }
 
         PairedChange change = !areFinite ? default
-            : PairedChange.Of(metric.HasOutliers ? Outliers.Winsorised(values) : values);
+            : PairedChange.Of(winsorises ? Outliers.Winsorised(values) : values);
         change = (metric.Pooled?.Change ?? change) with { IsJudgedOnce = metric.IsJudgedOnce };
         double baseline = metric.Pooled?.Baseline ?? Quantiles.Median([.. pairs.Select(p => p.Baseline)]);
         double candidate = metric.Pooled?.Candidate ?? Quantiles.Median([.. pairs.Select(p => p.Candidate)]);
@@ -255,7 +281,7 @@ public static class PairedComparison
             ratios ? IntervalOf(pairs, change) : null, pairs.Count(p => p.Candidate < p.Baseline),
             pairs.Count(p => p.Candidate > p.Baseline), MetricVerdict.Inconclusive)
         {
-            Change = change,
+            Change = change, RawChange = change,
         };
     }
 

@@ -58,9 +58,13 @@ public static class SeriesRule
             ? SeriesVerdict.Open : SeriesVerdict.NotWorse;
     }
 
-    /// <summary>True when the metric's 95 % interval leaves no room for getting worse by more than a share.</summary>
-    public static bool RulesOut(MetricOutcome outcome, double margin) =>
-        outcome.Pairs >= MinPairs && Worsening(outcome) + outcome.HalfWidth <= Math.Log(1 + margin);
+    /// <summary>True when the metric's raw interval leaves no room for getting worse by more than a share.</summary>
+    public static bool RulesOut(MetricOutcome outcome, double margin)
+    {
+        bool isRiseWorse = outcome.Metric.Direction == Direction.LowerIsBetter;
+        return outcome.Pairs >= MinPairs
+            && outcome.StaysWithin(isRiseWorse ? 1 + margin : 1 / (1 + margin), isRiseWorse);
+    }
 
     /// <summary>The change, above zero where it is one for the worse.</summary>
     private static double Worsening(MetricOutcome outcome) =>

@@ -18,6 +18,9 @@ public enum RoundKind
 
     /// <summary>A closed loop saturates the store.</summary>
     Saturation,
+
+    /// <summary>The store runs for a while in real time, which shows what short, sliced rounds hide.</summary>
+    Soak,
 }
 
 internal sealed class RoundKindConverter()

@@ -93,6 +93,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SliceMetrics? Slices { get; init; }
 
+    /// <summary>Null where the run started no nodes, and before 0.4.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Footprint? Footprint { get; init; }
+
     /// <summary>Memory of all nodes at the end; null when they were not asked.</summary>
     public MemoryMetrics? Memory { get; init; }
 

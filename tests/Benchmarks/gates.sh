@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Shows how often `harness gate --allow runs=2% --budget 3m` is right, on Linux with a C compiler:
+# Shows how often `harness gate --allow runs=2% --budget 3m --soak 0s` is right, on Linux with a C compiler:
 #   tests/Benchmarks/gates.sh STORE PROGRAM N CASE... [-- OPTION...]
 #   tests/Benchmarks/gates.sh raft artifacts/node/testbed-node 10 equal noisy inline=5 background=5 delay=4
 #   tests/Benchmarks/gates.sh redis /usr/bin/redis-server 10 equal background=5 -- --nodes 1
@@ -49,7 +49,7 @@ for case in "${cases[@]}"; do
     begun=$SECONDS
     said=$("${HARNESS:-$root/harness.sh}" gate --system "$store" --baseline "$scratch/old" --candidate "$scratch/new" \
       --allow runs=2% --budget "${BUDGET:-3m}" --results "${TESTBED_RESULTS:-$root/artifacts/gates}" --quiet \
-      "${options[@]}" 2>&1)
+      --soak 0s "${options[@]}" 2>&1)
     status=$?
     ends[status]=$((${ends[status]-0} + 1))
     printf '%s  %-12s  exit %d  %3d s  %s\n' "$store" "$case" "$status" "$((SECONDS - begun))" "${said%%$'\n'*}"

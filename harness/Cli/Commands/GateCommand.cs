@@ -12,8 +12,8 @@ internal static class GateCommand
     {
         var command = new CliCommand(
             "gate",
-            "Says whether one build of a store is slower than another: makes runs of both in turns until that is "
-                + "clear, and of a built-in store first counts what operations cost. Exit code 1: it is.",
+            "Says whether one build of a store is slower than another, or needs more memory, disk or time to recover. "
+                + "It runs both until that is clear. Exit code 1 means a regression.",
             "harness gate --system mystore.json --baseline git:origin/main",
             "harness gate --system etcd --nodes 3 --baseline old/etcd --candidate new/etcd",
             "harness gate --baseline git:origin/main",
@@ -21,11 +21,18 @@ internal static class GateCommand
         Flag[] ofRuns =
         [
             Flags.Strategy, Flags.Nodes, Flags.Code, Flags.Level, Flags.Workload, Flags.Properties,
-            Flags.Records, Flags.ValueSize, Flags.Rate, Flags.Duration, Flags.Warmup, Flags.MaxLag,
-            Flags.Kill, Flags.Seed, Flags.Results,
+            Flags.Records, Flags.ValueSize, Flags.Rate,
+            Flags.Duration with
+            {
+                Help = "Measured time of each round at the fixed rate. If it is given, all these rounds have the kills.",
+                DefaultText = "2s; 6s with thresholds, or where the builds cannot take turns in slices",
+            },
+            Flags.Warmup with { DefaultText = "300ms; 2s without slices; 1s in a soak, or with --duration or thresholds" },
+            Flags.MaxLag, Flags.Kill, Flags.Seed, Flags.Results,
         ];
+        var plainDefaults = GateOptions.Defaults.Without(Flags.Duration, Flags.Warmup);
         command.With(GateFlags.All.Select(flag => flag with { Section = "Gate" }))
-            .With(ofRuns.Select(flag => flag with { Section = "Runs" }), GateOptions.Defaults)
+            .With(ofRuns.Select(flag => flag with { Section = "Runs" }), plainDefaults)
             .With([.. Flags.In(Flags.OfThresholds, Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File])
             .With(Init(context));
         return command.Does(context, (spec, parse, cancel) =>
@@ -36,7 +43,7 @@ internal static class GateCommand
                     ? file : null,
             };
             return context.MakeAsync(
-                options.Run, () => DryRun.ShowAsync(options.Run, context, cancel),
+                options.Run, () => DryRun.ShowAsync(options, context, cancel),
                 view => context.Gate(options, view, cancel));
         });
     }
@@ -53,7 +60,7 @@ internal static class GateCommand
                 Help = "Description of your store, with a build.", DefaultText = "the built-in stores",
                 Section = GateFiles.Force.Section,
             },
-            GateFiles.Harness, GateFiles.Force,
+            GateFiles.Harness, GateFiles.Comment, GateFiles.Force,
         ])
         .Does(context, async (spec, _, cancel) => context.Say(
             await GateFiles.WriteAsync(spec, context.DirectoryPath, cancel).ConfigureAwait(false)));

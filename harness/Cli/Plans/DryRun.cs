@@ -1,10 +1,13 @@
+using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Series.Comparing;
+using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Series.Searching;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Plans;
 
@@ -21,6 +24,27 @@ internal static class DryRun
         Write(context, [.. PlanText.Of(run), ("directory", PlanText.DirectoryOf(run)),
             ("takes", PlanText.Time(PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>Shows a gate by the run of a main round, and the times of each kind of round.</summary>
+    public static async Task<int> ShowAsync(GateOptions options, CliContext context, CancellationToken cancel)
+    {
+        ResultsRoot.RequireReachable(options.Run.ResultsRoot);
+        var plan = options.RoundsOf(options.Run, options.Run);
+        var main = await PreparedRun.OfAsync(plan.Shape(options.Run, RoundKind.Main, 0), cancel).ConfigureAwait(false);
+        Write(context,
+        [
+            .. PlanText.Of(main),
+            .. plan.Kinds.Prepend(RoundKind.Trial).Select(kind => ("rounds", Round(plan.Shape(options.Run, kind, 0)))),
+            ("directory", Path.Combine(options.Run.ResultsRoot, "gate-TIME")),
+            ("takes", $"until the answer is clear, or --budget {DurationText.Format(options.BudgetNanos)} is spent"),
+        ]);
+        return await JudgeAsync(main, context, cancel).ConfigureAwait(false);
+
+        static string Round(RunOptions run) => $"{run.Round.ToString().ToLowerInvariant()}: "
+            + (run.Precondition > 0 ? $"up to {Units.Count(run.Precondition, "operation")} at full speed, then " : "")
+            + $"{Units.Seconds(run.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.DurationNanos / 1e9)} a side"
+            + (run.Faults.IsEmpty ? "" : $", with {Units.Count(run.CompilePlan().Faults.Count, "kill")}");
     }
 
     /// <summary>Shows a search for a rate by its first run; the others have another rate and seed.</summary>
@@ -106,7 +130,7 @@ internal static class DryRun
 
     /// <summary>The first run of each side in each cell, or in each kind of round.</summary>
     private static IEnumerable<RunOptions> FirstRuns(CompareOptions options) => options.Rounds is { } plan
-        ? plan.Shares.SelectMany(share => plan.Sides.Select(side => plan.Shape(side, share.Kind, index: 0)))
+        ? plan.Kinds.SelectMany(kind => plan.Sides.Select(side => plan.Shape(side, kind, index: 0)))
         : options.Cells.SelectMany(cell => cell);
 
     /// <summary>What would keep the cluster from starting, as the run that ends with it says it.</summary>

@@ -31,6 +31,11 @@ internal static class PlanText
             + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
             + Text($"; timeout {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
             + (o.SeedGiven ? "" : Text($", random: --seed {o.Seed} keeps it")));
+        if (o.Precondition > 0)
+        {
+            yield return ("load", Text($"first {o.Precondition:N0} operations as fast as the clients can"));
+        }
+
         yield return ("phases", string.Join(", ",
             PlannedPhases.Of(run.Plan, o.WarmupNanos, o.DurationNanos, o.UpgradeAtNanos)
                 .Select(phase => $"{phase.Name} from {Seconds(phase.FromNanos)}")

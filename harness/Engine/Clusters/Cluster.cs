@@ -105,6 +105,10 @@ internal sealed class Cluster : ICluster
 
     public IGeneratorPlaces? Generators => Host.Generators;
 
+    public TimeSpan? StartTime { get; private set; }
+
+    public IReadOnlyList<string> DataPaths => [.. Site.Nodes.Select(node => node.DataDirectory)];
+
     public bool TellsStored => Options.System.HasStorageMetrics;
 
     public IReadOnlyList<NodeStatus?> LastStatuses => _said;
@@ -268,6 +272,7 @@ internal sealed class Cluster : ICluster
         var system = Options.System;
         await OpenAsync(cancel).ConfigureAwait(false);
 
+        var begun = Options.Time.GetTimestamp();
         var members = _nodes.Where(node => !Site.Nodes[node.Index].IsRemoved).ToList();
         foreach (var stage in members.GroupBy(node => system.StageOf(node.Index, Count)).OrderBy(each => each.Key))
         {
@@ -283,6 +288,7 @@ internal sealed class Cluster : ICluster
             await ForAllAsync(members, (node, token) => node.ReadyAsync(token), cancel).ConfigureAwait(false);
         }
 
+        StartTime = Options.Time.GetElapsedTime(begun);
         if (system.HasStatusApi)
         {
             ThrowIf(await WireCheck.MismatchAsync(Probe, [Site.Nodes[0].Address], any: false, cancel)

@@ -57,6 +57,12 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     /// <summary>Null where the syncs of its nodes are not watched.</summary>
     SyncTally? Syncs => null;
 
+    /// <summary>From the first launch until every node was ready; null: the nodes were not started here.</summary>
+    TimeSpan? StartTime => null;
+
+    /// <summary>The data directory of each node, as that node sees it.</summary>
+    IReadOnlyList<string> DataPaths => [];
+
     /// <summary>Its nodes say what they store; those of others do not.</summary>
     bool TellsStored => true;
 

@@ -79,6 +79,14 @@ internal sealed class LoadGenerator
     public Task<LoadReport> LoadRecordsAsync(CancellationToken cancel) =>
         RunPhaseAsync(CreateInsertPhase, cancel);
 
+    /// <summary>Makes so many operations of the workload in a closed loop, or as many as fit into the time.</summary>
+    public async Task<LoadReport> PreconditionAsync(long count, long maxNanos, CancellationToken cancel)
+    {
+        var budget = new OperationBudget(count, 0);
+        var report = await RunPhaseAsync(() => CreateClosedPhase(maxNanos, budget), cancel).ConfigureAwait(false);
+        return report with { CountReached = budget.IsSpent };
+    }
+
     /// <summary>
     /// Runs the workload for a time, or until <see cref="LoadOptions.OperationCount"/> operations have begun
     /// if that comes first; then waits for what is in flight.

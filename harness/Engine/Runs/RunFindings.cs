@@ -29,6 +29,8 @@ internal sealed record RunFindings
     /// <summary>When the measured time began; null when it never did.</summary>
     public long? MeasuredFromNanos { get; init; }
 
+    public Footprint? Footprint { get; init; }
+
     public RunMetrics? Metrics { get; init; }
 
     /// <summary>The violation at which <c>--fail-fast</c> stopped the run; null for none.</summary>

@@ -127,6 +127,8 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     /// <summary>Operations after which the measured time ends early; null: it does not.</summary>
     public long? OperationCount => Spec.Find(RunLength.OperationCount);
 
+    public long Precondition => Spec.Get(Flags.Precondition);
+
     public long WarmupNanos => Spec.Get(Flags.Warmup);
 
     public long QuietNanos => Context.QuietNanos;

@@ -21,6 +21,7 @@ internal sealed class RunPhases(
     private readonly RunClock _clock = recording.Clock;
     private readonly CancellationToken _violation = recording.FailFast?.Stop ?? CancellationToken.None;
     private readonly TrafficMeter _traffic = new(watch.Sampler, load.Client);
+    private readonly FootprintMeter _footprint = new(options, cluster, watch.Sampler, recording.Clock);
     private long _measuredFrom;
     private long _sentBefore;
 
@@ -48,6 +49,7 @@ internal sealed class RunPhases(
             if (await ConnectAsync(cancel).ConfigureAwait(false)
                 && await TryFirstRecordsAsync(cancel).ConfigureAwait(false)
                 && await LoadRecordsAsync(cancel).ConfigureAwait(false)
+                && await PreconditionAsync(cancel).ConfigureAwait(false)
                 && await AwaitStartAsync(cancel).ConfigureAwait(false) is { } warmupFrom
                 && await MeasureAsync(warmupFrom, cancel).ConfigureAwait(false))
             {
@@ -61,6 +63,7 @@ internal sealed class RunPhases(
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
                 DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
+                Footprint = _footprint.Found,
             };
             await CleanUpAsync().ConfigureAwait(false);
         }
@@ -149,6 +152,7 @@ internal sealed class RunPhases(
             return false;
         }
 
+        await _footprint.AddLoadedAsync(cancel).ConfigureAwait(false);
         var loaded = load.Own.FirstRecords.Count + report.Ok;
         return loaded == records || VoidAfterLoading(loaded);
     }
@@ -164,10 +168,32 @@ internal sealed class RunPhases(
         return Void(CauseKind.RecordsNotLoaded, Invariant($"{records - loaded} of {records} records could not be loaded"));
     }
 
+    /// <summary>Ages the store with the workload's operations. False: the run ends here.</summary>
+    private async Task<bool> PreconditionAsync(CancellationToken cancel)
+    {
+        if (options.Precondition == 0)
+        {
+            return true;
+        }
+
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany, _violation);
+        var report = await load.Own.PreconditionAsync(options.Precondition, options.DurationNanos, end.Token)
+            .ConfigureAwait(false);
+        cancel.ThrowIfCancellationRequested();
+        _footprint.AddPrecondition(report);
+        if (!report.CountReached && !end.IsCancellationRequested)
+        {
+            Note("--precondition was cut short, since it took longer than --duration");
+        }
+
+        return !end.IsCancellationRequested;
+    }
+
     /// <summary>When the warm-up begins; null: never.</summary>
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
         await (watch.Slices?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await (options.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         return await load.AgreeAsync(cancel).ConfigureAwait(false);
     }
 
@@ -187,7 +213,7 @@ internal sealed class RunPhases(
         var running = load.RunAsync(warmupFrom, MeasuredUntil - warmupFrom, _measuredFrom, end.Token);
         var room = new RoomWatch(options, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
-        await EndMeasuringAsync(running).ConfigureAwait(false);
+        await Task.WhenAll(EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
         LoadReport? report = null;
         try
         {
@@ -234,6 +260,8 @@ internal sealed class RunPhases(
         {
             Found = Found with { Slices = await slices.LeaveAsync(cancel).ConfigureAwait(false) };
         }
+
+        await (options.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask).ConfigureAwait(false);
 
         // After Ctrl-C what is still in force ends with the cluster, unless that stays.
         var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;

@@ -32,6 +32,8 @@ internal static class RunSummary
                 directory.RunId, judged.Verdict, promises.Counterexamples, directory.TimelinePath, check.Isolation));
         }
 
+        // Beside another run, neither the harness's CPU time nor that of other programs can be told apart.
+        var cpus = options.Context.SideBySide is null ? found.Cpus : null;
         var summary = new Summary
         {
             RunId = directory.RunId,
@@ -54,9 +56,10 @@ internal static class RunSummary
             ReadBack = found.ReadBack,
             Replicas = found.Replicas,
             Bytes = RunBytes.Of(options, found, metrics),
-            Instrument = found.Cpus?.Of(options, metrics),
-            Disturbance = found.Cpus?.Disturbance,
+            Instrument = cpus?.Of(options, metrics),
+            Disturbance = cpus?.Disturbance,
             Slices = found.Slices,
+            Footprint = found.Footprint,
             Memory = RunBytes.Memory(found),
             Traffic = found.Traffic.Count == 0 ? null : found.Traffic,
             Faults = faults,

@@ -55,6 +55,23 @@ public sealed class GateTests
         Assert.Equal(("passed", 0), ((string)Result(results)["verdict"]!, (int)Result(results)["pairs"]!));
     }
 
+    [Fact]
+    public async Task A_soak_round_measures_the_memory_files_and_recovery_of_real_nodes()
+    {
+        using var results = new ResultsDirectory();
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "resources are read from /proc");
+        var (exitCode, output, error) = await HarnessProcess.RunAsync(
+            "compare", "--side", "raft", "--side", "raft value-size=64KiB", "--nodes", "1", "--durability", "os",
+            "--rate", "100", "--records", "200", "--precondition", "100", "--duration", "300ms", "--warmup", "0s",
+            "--max-lag", "10s", "--soak", "3s", "--budget", "1s", "--fail-on", "disk-kept>+25%",
+            "--fail-on", "memory>+900%", "--fail-on", "recovery>+9000%", "--results", results.Root);
+
+        Assert.True(exitCode == 3, $"exit {exitCode}\n{output}\n{error}");
+        Assert.Matches(@"is not decided: bytes kept on disk [\d.]+ MB against", output);
+        Assert.Contains("memory>+900% holds", output, StringComparison.Ordinal);
+        Assert.Contains("recovery>+9000% holds", output, StringComparison.Ordinal);
+    }
+
     /// <summary>The nodes next to the harness against themselves.</summary>
     private static Task<(int ExitCode, string Out, string Error)> GateAsync(
         ResultsDirectory results, params string[] more) => HarnessProcess.RunAsync(

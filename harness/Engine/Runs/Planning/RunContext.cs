@@ -33,6 +33,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// <summary>The clock on which the run takes turns with others; null: it has the machine to itself.</summary>
     public SliceClock? Slices { get; init; }
 
+    /// <summary>Null unless the run's load goes on at the same time as that of other runs.</summary>
+    public SideBySide? SideBySide { get; init; }
+
     /// <summary>How long the cluster is left alone after the measured time, before the final read.</summary>
     public long QuietNanos { get; init; } = 1_000_000_000;
 

@@ -176,6 +176,9 @@ internal static class RunRules
         ThrowIf(run.Generators > 0 && run.FailFast,
             "--fail-fast judges operations in the order in which they come, and those of several generators "
             + "come in none; leave one of the two out", Flags.FailFast, Flags.Generators);
+        ThrowIf(run is { Generators: > 0, Precondition: > 0 },
+            "--generators would repeat the operations of --precondition; give a longer --warmup instead",
+            Flags.Precondition, Flags.Generators);
         ThrowIf(run.Generators > workload.RecordCount,
             $"--generators {run.Generators}: there are only {workload.RecordCount} records to share",
             Flags.Generators);

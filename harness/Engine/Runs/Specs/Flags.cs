@@ -169,6 +169,10 @@ internal static class Flags
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
         "Warm-up before the measured time.", 5_000_000_000);
 
+    public static readonly Flag<long> Precondition = Add(OfLoad, "--precondition", Forms.Count(0, 1_000_000_000),
+        "Operations of the workload that age the store before the warm-up. They are sent as fast as the clients can, "
+        + "for at most --duration.");
+
     public static readonly Flag<long> Timeout = Add(OfLoad, "--timeout", Forms.Latency,
         "Timeout of an operation.", 1_000_000_000);
 

@@ -65,7 +65,9 @@ internal static class CompareExecutor
         var last = await rounds.MakeTrialAsync().ConfigureAwait(false);
         var worst = last.Select(run => run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         List<SweepRun> runs = [];
-        for (var round = 0; last.All(run => Counts(run.Summary)) && rounds.Next is { } kind; round++)
+        var soaks = new CompareSoaks(options.Plan!, rules, rounds, series);
+        RoundKind? Next() => soaks.IsDue ? RoundKind.Soak : rounds.Next;
+        for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { } kind; round++)
         {
             last = await rounds.MakeAsync(kind).ConfigureAwait(false);
             worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
@@ -75,7 +77,11 @@ internal static class CompareExecutor
             }
 
             runs.AddRange(last.Select((run, side) => new SweepRun(0, side, round, run.Run, Counts: true)));
-            if (rounds.HasNeededRounds && ComparisonProgress.IsDecided(options.Plan!, runs, rules))
+            if (kind == RoundKind.Soak)
+            {
+                soaks.Judge(runs);
+            }
+            else if (rounds.HasNeededRounds && ComparisonProgress.IsDecided(options.Plan!, runs, rules))
             {
                 break;
             }
@@ -91,7 +97,8 @@ internal static class CompareExecutor
         var cutShort = last.Select(run => run.Summary).Where(run => !Counts(run)).Take(1)
             .Select(run => $"caution: the rounds ended early, since {run.RunId} is {RunSeries.Describe(run)}");
         worst = series.Cancel.IsCancellationRequested ? ExitCodes.Worse(worst, ExitCodes.Interrupted) : worst;
-        return Report(options, runs, rules with { Method = rounds.Method, Cautions = [.. cutShort] }, series, worst);
+        rules = rules with { Method = rounds.Method, Cautions = [.. cutShort, .. soaks.Cautions] };
+        return Report(options, runs, rules, series, worst);
     }
 
     private static bool Counts(Summary run) => run.ExitCode is ExitCodes.Ok or ExitCodes.Missed && run.Verdict.Counts();

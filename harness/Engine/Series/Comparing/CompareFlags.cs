@@ -1,4 +1,5 @@
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Systems;
 using Testbed.Reports;
 
@@ -58,11 +59,16 @@ internal static class CompareFlags
         "--budget", Forms.Duration(), "Time after which the rounds end, even if they have not decided.")
     { Default = 180_000_000_000 };
 
+    public static readonly Flag<long> Soak = new(
+        "--soak", SoakPlan.Form,
+        "Measured time of a round in real time, which checks the slices and judges rules on resources; 0s makes none.")
+    { DefaultText = "--duration if it is given; else 6s, or 30s with --fail-on" };
+
     public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
         "--fail-on", Forms.Of("RULE", Rule).Many(),
         "Exit code 1 when a metric changed so much, 3 when that is not certain, such as \"read-p99>+20%\" or "
-        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)} and those of "
-        + "compare.csv; repeatable.")
+        + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)}, those of "
+        + $"compare.csv, and the checks {string.Join(", ", SoakChecks.Names)}; repeatable.")
     { AddsUp = true, Default = [] };
 
     public static readonly Flag<bool> Force =
@@ -81,11 +87,20 @@ internal static class CompareFlags
         Typed = Flags.Cluster.Typed with { Placeholder = "process|docker|kubernetes", Words = [] },
     };
 
-    public static Flag[] All => [Systems, Sides, Vary, Programs, Repeat, Budget, FailOn, Force];
+    public static Flag[] All => [Systems, Sides, Vary, Programs, Repeat, Budget, Soak, FailOn, Force];
 
-    private static FailRule Rule(string text) => FailRule.Parse(text) is not { } rule
-        ? throw Forms.Wrong(text, "is not a metric with a change such as read-p99>+20% or goodput<-5%")
-        : ComparisonReport.HasMetric(rule) ? rule
-        : throw new FormatException($"there is no metric '{rule.Metric}'; the deciding ones are "
-            + string.Join(", ", ComparisonReport.MetricNames));
+    private static FailRule Rule(string text)
+    {
+        var rule = FailRule.Parse(text)
+            ?? throw Forms.Wrong(text, "is not a metric with a change such as read-p99>+20% or goodput<-5%");
+        if (ComparisonReport.HasMetric(rule))
+        {
+            return rule;
+        }
+
+        throw SoakChecks.Names.Contains(rule.Metric)
+            ? Forms.Wrong(text, $"is a change for the better; write {rule.Metric}{(rule.IsRise ? "<-" : ">+")}20%")
+            : new FormatException($"there is no metric '{rule.Metric}'; the deciding ones are "
+                + string.Join(", ", ComparisonReport.MetricNames));
+    }
 }

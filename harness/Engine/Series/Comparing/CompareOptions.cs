@@ -48,12 +48,23 @@ internal sealed record CompareOptions
         : new RoundPlan(Cells[0], Plan.Sides)
         {
             HasFailRules = FailOn.Count > 0,
+            Soak = SoakNanos == 0 ? null
+                : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == SoakChecks.Recovery) },
 
             // Any other node may be compiling its code, which must not count against it.
             WarmupNanos = Cells[0].All(IsNative) ? RoundPlan.ShortWarmupNanos : RoundPlan.LongWarmupNanos,
         };
 
     public bool Force => Run.Spec.Get(CompareFlags.Force);
+
+    private long SoakNanos
+    {
+        get
+        {
+            var usual = FailOn.Count > 0 ? SoakPlan.DefaultNanos : RoundPlan.WholeNanos;
+            return Run.Spec.Find(CompareFlags.Soak) ?? (Run.Spec.IsSaid(Flags.Duration) ? Run.DurationNanos : usual);
+        }
+    }
 
     /// <summary>True where the spec asks for runs to be made.</summary>
     public static bool MakesRuns(RunSpec spec) =>
@@ -67,7 +78,7 @@ internal sealed record CompareOptions
         IReadOnlyList<string> baseline, IReadOnlyList<string> candidate, RunSpec spec, RunContext context)
     {
         var ofRuns = Flags.All.Except(Flags.In(Flags.OfResults, Flags.OfThresholds, Flags.OfOutput))
-            .Concat([CompareFlags.Repeat, CompareFlags.Budget, Flags.Plant, Flags.LyingNode]);
+            .Concat([CompareFlags.Repeat, CompareFlags.Budget, CompareFlags.Soak, Flags.Plant, Flags.LyingNode]);
         return ofRuns.FirstOrDefault(spec.IsMeant) is { } flag
             ? throw new UsageException(
                 $"{flag.Name} is for --strategies; finished runs are compared as they are", flag)
@@ -167,8 +178,12 @@ internal sealed record CompareOptions
             ? "--side is one side; give another, or --vary"
             : $"--strategies: '{sides[0].Spec.Get(Flags.Strategy).Name}' is not two systems such as raft,ecc; see: "
                 + "harness systems", CompareFlags.Systems, CompareFlags.Sides);
-        ThrowIf(spec.IsMeant(CompareFlags.Budget) && (spec.Has(CompareFlags.Repeat) || variations.Count > 0),
-            "--repeat and sweeps make a fixed number of runs; leave out --budget", CompareFlags.Budget);
+        foreach (var ofRounds in new[] { CompareFlags.Budget, CompareFlags.Soak })
+        {
+            ThrowIf(spec.IsMeant(ofRounds) && (spec.Has(CompareFlags.Repeat) || variations.Count > 0),
+                $"--repeat and sweeps make a fixed number of runs; leave out {ofRounds.Name}", ofRounds);
+        }
+
         ThrowIf(variations.Count > 2,
             "at most two options can vary, a list of --value-size included", CompareFlags.Vary);
         ThrowIf(variations.Count > 0 && spec.Has(CompareFlags.FailOn), spec.Has(CompareFlags.Vary)

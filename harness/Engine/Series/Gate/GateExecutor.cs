@@ -65,7 +65,7 @@ internal static class GateExecutor
         Setting = $"{options.Run.Nodes} node{(options.Run.Nodes == 1 ? "" : "s")}, durability {options.Run.Level.Word()}",
         Baseline = baseline,
         Candidate = candidate,
-        Series = new GateSeries(new ComparisonRules(Level, options.Allowed)),
+        Series = new GateSeries(new ComparisonRules(Level, options.Allowed)) { Margins = options.AllowedCosts },
         Allowed = options.Allowed,
         BudgetSeconds = options.BudgetNanos / 1e9,
         Seconds = 0,

@@ -22,6 +22,10 @@ internal static class GateFiles
         "Where the workflow of an external store downloads the archive of the harness.")
     { DefaultText = $"a copy of this harness in {Archive}" };
 
+    public static readonly Flag<bool> Comment = new(
+        "--comment", Forms.Switch,
+        "The workflow keeps the answer in one comment on the pull request. Those from forks get only the job's summary.");
+
     private const string Archive = ".github/testbed.tar.gz";
 
     private static readonly JsonSerializerOptions s_form = new() { WriteIndented = true, NewLine = "\n" };
@@ -38,7 +42,8 @@ internal static class GateFiles
         if (store is null)
         {
             UsageException.ThrowIf(url is not null, "--harness is for external stores; add --system FILE");
-            return Write(directory, spec, new() { [Options] = Text(Json(options)), [Workflow] = Text(WorkflowText) })
+            var workflow = WithComment(WorkflowText, spec, "gate", "${{ matrix.strategy }}");
+            return Write(directory, spec, new() { [Options] = Text(Json(options)), [Workflow] = Text(workflow) })
                 + (File.Exists(Path.Combine(directory, "harness.sh")) ? ""
                     : "\nthe workflow starts ./harness.sh, which is not here: it works in the top directory of a clone "
                         + "of Testbed; for your own store add --system FILE");
@@ -49,7 +54,8 @@ internal static class GateFiles
         options["system"] = await SourceTree.PathOfAsync(store.SourceFile!, cancel).ConfigureAwait(false);
         var files = new Dictionary<string, Action<Stream>>
         {
-            [Options] = Text(Json(options)), [Workflow] = Text(WorkflowOf(store, url)),
+            [Options] = Text(Json(options)),
+            [Workflow] = Text(WithComment(WorkflowOf(store, url), spec, "\"$RUNNER_TEMP\"/gate", "store")),
         };
         if (url is null)
         {
@@ -80,6 +86,48 @@ internal static class GateFiles
     private static Action<Stream> Text(string text) => stream => stream.Write(Encoding.UTF8.GetBytes(text));
 
     private static string Json(Dictionary<string, string> options) => JsonSerializer.Serialize(options, s_form) + "\n";
+
+    /// <summary>Adds the step that comments, if that is asked for. The token of a fork may not write.</summary>
+    /// <param name="results">The results directory, as a word of the shell.</param>
+    /// <param name="name">Tells this job's comment from those of other jobs.</param>
+    private static string WithComment(string workflow, RunSpec spec, string results, string name)
+    {
+        if (!spec.Get(Comment))
+        {
+            return workflow;
+        }
+
+        const string read = "  contents: read\n";
+        const string write = """
+              pull-requests: write
+            concurrency:
+              group: gate-${{ github.ref }}
+              cancel-in-progress: true
+
+            """;
+        return workflow.Replace(read, read + write, StringComparison.Ordinal) + $$$"""
+                  - name: Comment on the pull request
+                    if: ${{ !cancelled() && github.event.pull_request.head.repo.full_name == github.repository }}
+                    continue-on-error: true
+                    env:
+                      GH_TOKEN: ${{ github.token }}
+                      ISSUES: repos/${{ github.repository }}/issues
+                      NUMBER: ${{ github.event.pull_request.number }}
+                      MARK: <!-- testbed gate {{{name}}} -->
+                    run: |
+                      body="$RUNNER_TEMP/comment.md"
+                      printf '%s\n\n' "$MARK" > "$body"
+                      cat {{{results}}}/gate-*/gate.md >> "$body" || echo "The gate gave no answer; see its log." >> "$body"
+                      ids=$(gh api --paginate "$ISSUES/$NUMBER/comments" \
+                        --jq '.[] | select(.user.login == "github-actions[bot]" and (.body | startswith(env.MARK))) | .id')
+                      if [ -n "$ids" ]; then
+                        gh api --silent -X PATCH "$ISSUES/comments/${ids%%[!0-9]*}" -F body=@"$body"
+                      else
+                        gh api --silent "$ISSUES/$NUMBER/comments" -F body=@"$body"
+                      fi
+
+            """;
+    }
 
     private static string WorkflowOf(ExternalSystem store, Uri? url)
     {

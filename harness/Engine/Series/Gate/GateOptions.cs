@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Reports;
@@ -26,6 +27,9 @@ internal sealed record GateOptions
     public double Allowed => AllowedCosts.GetValueOrDefault(GateFlags.Runs, 0.1);
 
     public IReadOnlyDictionary<string, double> AllowedCosts { get; init; } = new Dictionary<string, double>();
+
+    /// <summary>Null: the gate makes no soak round.</summary>
+    public SoakPlan? Soak { get; init; }
 
     /// <summary>Compares builds of two kinds.</summary>
     public bool Force { get; init; }
@@ -76,7 +80,8 @@ internal sealed record GateOptions
                 $"gate compares two programs of nodes, and the description of {store.Name} has no start", Flags.Strategy);
             CheckSide(store, baseline, GateFlags.Baseline, context);
             CheckSide(store, spec.Get(GateFlags.Candidate), GateFlags.Candidate, context);
-            var counter = spec.Get(GateFlags.Allow).Select(rise => rise.Name).FirstOrDefault(n => n != GateFlags.Runs);
+            var counter = spec.Get(GateFlags.Allow).Select(rise => rise.Name)
+                .FirstOrDefault(CostComparison.Names.Contains);
             UsageException.ThrowIf(counter is not null,
                 $"--allow {counter}: only the built-in stores have counters; use runs=N%", GateFlags.Allow);
             UsageException.ThrowIf(spec.Has(GateFlags.Slow) || spec.Has(GateFlags.Chatter),
@@ -96,13 +101,20 @@ internal sealed record GateOptions
             defaults = defaults.Without(Flags.KillRole);
         }
 
+        var allowed = spec.Get(GateFlags.Allow).GroupBy(rise => rise.Name)
+            .ToDictionary(rises => rises.Key, rises => rises.Last().Percent / 100);
+        var soak = new SoakPlan(spec.Find(GateFlags.Soak) ?? Math.Max(SoakPlan.DefaultNanos, spec.Get(Flags.Duration)))
+        {
+            Ages = true,
+            Recovers = spec.Find(Flags.Kill) != 0 && double.IsFinite(allowed.GetValueOrDefault(SoakChecks.Recovery)),
+        };
         return new GateOptions
         {
             Baseline = baseline,
             Candidate = spec.Get(GateFlags.Candidate),
             BudgetNanos = spec.Get(GateFlags.Budget),
-            AllowedCosts = spec.Get(GateFlags.Allow).GroupBy(rise => rise.Name)
-                .ToDictionary(rises => rises.Key, rises => rises.Last().Percent / 100),
+            AllowedCosts = allowed,
+            Soak = soak.Nanos > 0 ? soak : null,
             Force = spec.Get(GateFlags.Force),
             Run = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context with { QuietNanos = QuietNanos }),
             TestCandidate =
@@ -112,6 +124,9 @@ internal sealed record GateOptions
             ],
         };
     }
+
+    public RoundPlan RoundsOf(RunOptions baseline, RunOptions candidate) =>
+        new([baseline, candidate], ["the baseline", "the candidate"]) { IsGate = true, Soak = Soak };
 
     public static string NoBuild(SystemDescription store) =>
         $"the description of {store.Name} does not say how it is built; add "
@@ -130,6 +145,8 @@ internal static class GateFlags
 {
     public const string Runs = "runs";
 
+    private const string Off = "off";
+
     public static readonly Flag<string?> Baseline = new(
         "--baseline", Forms.Text("PATH|git:REF")!,
         "Node program to compare against, or a commit, which is built: an external store by the build of its "
@@ -142,28 +159,48 @@ internal static class GateFlags
         new("--force", Forms.Switch, "Compares builds of a built-in store that were not compiled alike.");
 
     public static readonly Flag<long> Budget = new(
-        "--budget", Forms.Duration(), "Time for counters and runs; a clear answer takes one to three minutes.")
+        "--budget", Forms.Duration(),
+        "Time for counters and rounds, which a soak round may overrun; a clear answer takes two to four minutes.")
     { Default = 600_000_000_000 };
 
+    public static readonly Flag<long> Soak = new(
+        "--soak", SoakPlan.Form,
+        "Measured time of a soak round, which judges resources, recovery and stalls in real time; 0s makes none.")
+    { DefaultText = "30s, or --duration if that is longer" };
+
     public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
-        "--allow", Forms.Of("NAME=N%", Rise, rise => $"{rise.Name}={ShareText.PercentText(rise.Percent)}").Many(),
-        "Rise that is no regression, such as runs=10% for the metrics of runs (the default) or messages=5%; "
-        + $"counters of the built-in stores are {string.Join(", ", CostComparison.Names)}; repeatable.")
+        "--allow", Forms.Of("NAME=N%", Rise, Text).Many(),
+        "Change that is no regression, such as runs=10% for the metrics of the short rounds (the default), memory=50% "
+        + $"or messages=5%. Checks, which NAME={Off} switches off, are {string.Join(", ", SoakChecks.Names)}. "
+        + $"Counters of the built-in stores are {string.Join(", ", CostComparison.Names)}. Repeatable.")
     { AddsUp = true, Default = [] };
 
     public static readonly Flag<int> Slow = new("--test-slow", Forms.Number(0, 10_000), "") { IsHidden = true };
 
     public static readonly Flag<bool> Chatter = new("--test-chatter", Forms.Switch, "") { IsHidden = true };
 
-    public static Flag[] All => [Baseline, Candidate, Force, Budget, Allow, Slow, Chatter];
+    public static Flag[] All => [Baseline, Candidate, Force, Budget, Soak, Allow, Slow, Chatter];
+
+    private static string Text((string Name, double Percent) rise) =>
+        $"{rise.Name}={(double.IsFinite(rise.Percent) ? ShareText.PercentText(rise.Percent) : Off)}";
 
     private static (string Name, double Percent) Rise(string text)
     {
         var parts = text.Split('=', 2, StringSplitOptions.TrimEntries);
-        var (name, share) = (FailRule.NameOf(parts[0]), parts[^1]);
-        return name != Runs && !CostComparison.Names.Contains(name)
-            ? throw Forms.Wrong(name, $"is not {Runs}, {string.Join(", ", CostComparison.Names)}")
-            : ShareText.Percent(share) is { } percent and <= 10_000 ? (name, percent)
+        var name = FailRule.NameOf(parts[0]);
+        var share = parts[^1];
+        string[] names = [Runs, .. CostComparison.Names, .. SoakChecks.Names];
+        if (!names.Contains(name))
+        {
+            throw Forms.Wrong(name, $"is not {string.Join(", ", names)}");
+        }
+
+        if (SoakChecks.Names.Contains(name) && share.Equals(Off, StringComparison.OrdinalIgnoreCase))
+        {
+            return (name, double.PositiveInfinity);
+        }
+
+        return ShareText.Percent(share) is { } percent and <= 10_000 ? (name, percent)
             : throw Forms.Wrong(text, $"is not a share such as {name}=10%{ShareText.Doubt(share)}");
     }
 }

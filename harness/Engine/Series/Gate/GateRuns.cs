@@ -15,14 +15,14 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
 
     public async Task<GateFindings> MakeAsync()
     {
-        var plan = new RoundPlan([RunOf(0, 0), RunOf(1, 0)], ["the baseline", "the candidate"]) { IsGate = true };
+        var plan = options.RoundsOf(RunOf(0, 0), RunOf(1, 0));
         var rounds = new RoundSeries(plan, RunOf, series) { MaxAttempts = LagLimit.Attempts, BeforeRetry = _lag.Add };
         if (await rounds.MakeTrialAsync().ConfigureAwait(false) is [_, ..] trial && Take(trial) is { } failed)
         {
             return failed;
         }
 
-        while (rounds.Next is { } kind)
+        while (Next(rounds) is { } kind)
         {
             var runs = await rounds.MakeAsync(kind).ConfigureAwait(false);
             if (runs.Count == 0)
@@ -39,7 +39,8 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             gate.Series.Add([runs[0].DirectoryPath], [runs[1].DirectoryPath]);
             series.View.Detail(FormattableString.Invariant($"after {gate.Series.Pairs} pairs: {gate.Series.Standing}"));
             var verdict = gate.Series.Judge(isLast: false);
-            if (verdict == SeriesVerdict.Worse || (verdict == SeriesVerdict.NotWorse && rounds.HasNeededRounds))
+            var isComplete = rounds.HasNeededRounds && !LacksSoak(rounds);
+            if (verdict == SeriesVerdict.Worse || (verdict == SeriesVerdict.NotWorse && isComplete))
             {
                 return Conclude(verdict);
             }
@@ -48,6 +49,18 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         series.Cancel.ThrowIfCancellationRequested();
         return Conclude(gate.Series.Judge(isLast: true));
     }
+
+    /// <summary>
+    /// Short rounds find most regressions sooner, so the first soak round waits until they are enough for a pass. No
+    /// gate passes without it, so it is made even if the budget is spent.
+    /// </summary>
+    private RoundKind? Next(RoundSeries rounds)
+    {
+        var isFirstDue = LacksSoak(rounds) && gate.Series.Pairs >= SeriesRule.MinPairs;
+        return isFirstDue || (gate.Series.WantsSoak && !series.IsOver) ? RoundKind.Soak : rounds.Next;
+    }
+
+    private bool LacksSoak(RoundSeries rounds) => options.Soak is not null && rounds.Soaks == 0;
 
     private GateFindings Conclude(SeriesVerdict verdict)
     {
@@ -107,7 +120,8 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     private RunOptions RunOf(int side, int round)
     {
         var program = side == 0 ? gate.Baseline.Program : gate.Candidate.Program;
-        var spec = options.Run.Spec.With(Flags.NodeProgram, program).With(Flags.MaxLag, _lag.Nanos);
+        var spec = options.Run.Spec.With(Flags.NodeProgram, program)
+            .With(Flags.MaxLag, _lag.Nanos, options.Run.Spec.OriginOf(Flags.MaxLag));
         var context = options.Run.Context with { TestArguments = side == 0 ? [] : options.TestCandidate };
         return new RunOptions(spec, context)
             .WithSeed(options.Run.Seed + (ulong)round)

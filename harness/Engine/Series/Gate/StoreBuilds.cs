@@ -60,7 +60,8 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
                 throw new UsageException(TableLayout.Printable(system.Redact($"{name} cannot be built: {why}")));
             }
 
-            built.Add(new GateBuild(name, ProgramAt(system, system.File.Build!.Program, checkout), ""));
+            var program = ProgramAt(system, system.File.Build!.Program, checkout);
+            built.Add(new GateBuild(name, program, "") { IsTemporary = true });
         }
 
         return built;

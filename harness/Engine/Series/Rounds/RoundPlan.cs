@@ -15,10 +15,10 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 {
     public const long ShortWarmupNanos = 300 * Milli;
     public const long LongWarmupNanos = 2_000 * Milli;
+    public const long WholeNanos = 6_000 * Milli;
 
     private const long Milli = 1_000_000;
     private const long SlicedNanos = 2_000 * Milli;
-    private const long WholeNanos = 6_000 * Milli;
     private const long SaturatedNanos = 700 * Milli;
     private const long QuietNanos = 200 * Milli;
 
@@ -36,6 +36,12 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
     /// <summary>Why the sides run one after the other; null: they take turns in slices.</summary>
     public string? WhyWhole { get; init; } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    /// <summary>The measured time of a main round of whole runs, unless the user gives one.</summary>
+    public long WholeRunNanos { get; init; } = WholeNanos;
+
+    /// <summary>Null: there are no soak rounds. They have no share of the budget; the command asks for each.</summary>
+    public SoakPlan? Soak { get; init; }
 
     /// <summary>How long the slower side took to recover in the last round with kills; null: not known.</summary>
     public long? RecoveryNanos { get; init; }
@@ -74,6 +80,10 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// <summary>The built-in stores elect and restart within a fraction of a second; others may take several.</summary>
     private bool RepeatsKills => HitsLeader && Sides.All(side => side.System.UsesBundledNode);
 
+    /// <summary>The kinds of rounds that give samples.</summary>
+    public IEnumerable<RoundKind> Kinds =>
+        Shares.Select(share => share.Kind).Concat(Soak is null ? [] : [RoundKind.Soak]);
+
     /// <summary>The run of one side in a round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)
@@ -96,11 +106,12 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         {
             RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.DurationNanos, SlicedNanos)),
             RoundKind.Kill => WithKills(healthy, run, index),
+            RoundKind.Soak => Soak!.AddTo(healthy, run),
             RoundKind.Saturation => healthy
                 .Without(Flags.Arrival)
                 .With(Flags.Rate, double.PositiveInfinity)
                 .With(Flags.Duration, isSliced ? SaturatedNanos : SlicedNanos),
-            _ => healthy.With(Flags.Duration, isSliced ? SlicedNanos : WholeNanos),
+            _ => healthy.With(Flags.Duration, isSliced ? SlicedNanos : WholeRunNanos),
         };
         return new RunOptions(spec, run.Context with { QuietNanos = QuietNanos });
     }

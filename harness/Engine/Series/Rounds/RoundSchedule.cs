@@ -12,14 +12,22 @@ internal sealed class RoundSchedule(IReadOnlyList<RoundShare> shares)
 {
     private readonly List<(RoundKind Kind, TimeSpan Took)> _made = [];
 
-    public int Count => _made.Count;
+    /// <summary>All rounds, also those before a restart.</summary>
+    public int Count { get; private set; }
 
     /// <summary>Every kind that needs a number of rounds has them.</summary>
     public bool HasNeededRounds => !shares.Any(share => CountOf(share.Kind) < share.Rounds);
 
     public int CountOf(RoundKind kind) => _made.Count(round => round.Kind == kind);
 
-    public void Add(RoundKind kind, TimeSpan took) => _made.Add((kind, took));
+    public void Add(RoundKind kind, TimeSpan took)
+    {
+        _made.Add((kind, took));
+        Count++;
+    }
+
+    /// <summary>The kinds that share the budget begin anew.</summary>
+    public void Restart() => _made.RemoveAll(round => shares.Any(share => share.Kind == round.Kind));
 
     /// <summary>The kind that is furthest behind its share, of those that still fit; null: none does.</summary>
     public RoundKind? Next(Func<TimeSpan, bool> hasTimeFor) => shares

@@ -14,7 +14,7 @@ namespace Testbed.Harness.Series.Rounds;
 internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> runOf, RunSeries series)
 {
     private readonly RoundSchedule _schedule = new([.. plan.Shares]);
-    private readonly List<(RoundKind Kind, long DurationNanos, Summary Summary)> _runs = [];
+    private readonly List<(RoundKind Kind, long DurationNanos, IReadOnlyList<Summary> Sides)> _runs = [];
     private RoundPlan _plan = plan;
     private IReadOnlyList<Summary> _trial = [];
 
@@ -26,6 +26,13 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public RoundKind? Next => series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor);
 
     public bool HasNeededRounds => _schedule.HasNeededRounds;
+
+    public bool IsSliced => _plan.WhyWhole is null;
+
+    /// <summary>The plan has soak rounds, and a main round has shown how to make them.</summary>
+    public bool CanSoak => _plan.Soak is not null && _schedule.CountOf(RoundKind.Main) > 0;
+
+    public int Soaks => _schedule.CountOf(RoundKind.Soak);
 
     /// <summary>How the rounds were made, in sentences for the report.</summary>
     public IReadOnlyList<string> Method => [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices()];
@@ -59,9 +66,24 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         return [];
     }
 
+    /// <summary>Begins anew with whole runs as long as a soak round. The sliced rounds no longer count.</summary>
+    public void StopSlicing(string why)
+    {
+        _plan = _plan with { WhyWhole = why, WholeRunNanos = _plan.Soak!.Nanos };
+        _schedule.Restart();
+        _runs.RemoveAll(round => round.Kind != RoundKind.Soak);
+        series.View.Note(WholeRuns(why));
+    }
+
     /// <summary>Returns the runs by side; none if they did not count and the budget is spent.</summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind)
     {
+        if (kind == RoundKind.Soak && Soaks == 0)
+        {
+            var soak = _plan.Soak!.After(_runs.ConvertAll(each => each.Sides), _plan.Sides, Environment.ProcessorCount);
+            _plan = _plan with { Soak = soak };
+        }
+
         var begun = series.Elapsed;
         var first = RunOf(0, kind);
         var label = Invariant($"round {_schedule.Count + 1}{Words(kind)}, seed {first.Seed}");
@@ -79,7 +101,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
         if (runs.All(run => run.Summary.Verdict.Counts()))
         {
-            _runs.Add((kind, first.DurationNanos, runs[0].Summary));
+            var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.DurationNanos;
+            _runs.Add((kind, nanos, [.. runs.Select(run => run.Summary)]));
         }
 
         return runs;
@@ -92,7 +115,12 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             .Select(run => Turns.SideOf(run, sides)).ToList();
         var step = new SeriesStep(label, _ => order.ConvertAll(side => RunOf(side, kind)))
         {
-            MakeRuns = _plan.WhyWhole is null ? SlicedRound.MakeAsync : null,
+            MakeRuns = kind switch
+            {
+                RoundKind.Soak when _plan.Soak!.IsSideBySide => SideBySideRound.MakeAsync,
+                not RoundKind.Soak when IsSliced => SlicedRound.MakeAsync,
+                _ => null,
+            },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
             IsOptional = _schedule.CountOf(kind) > 0,
             BeforeRetry = BeforeRetry,
@@ -116,6 +144,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     {
         RoundKind.Kill => " with kills",
         RoundKind.Saturation => " at saturation",
+        RoundKind.Soak => _plan.Soak!.IsSideBySide ? " in real time (soak, side by side)" : " in real time (soak)",
         _ => _plan.HasKillRounds ? " without faults" : "",
     };
 
@@ -134,7 +163,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     private string Slices()
     {
-        var meanNanos = _runs.Where(run => run.Kind == RoundKind.Main).Average(run => run.Summary.Slices?.MeanNs);
+        var meanNanos = _runs.Where(run => run.Kind == RoundKind.Main).Average(run => run.Sides[0].Slices?.MeanNs);
         var sentence = $"slices: the sides took turns of {Units.Nanos((long?)meanNanos)} on average.";
         var idle = _trial.Select(run => run.Slices?.IdleCpus).OfType<double>().Select(NoiseText.Cpus).ToList();
         return idle.Count < _trial.Count ? sentence

@@ -54,6 +54,61 @@ public sealed class GateExecutorTests : IDisposable
         Assert.InRange(_runs.Made.Count, 3, 4);
     }
 
+    [Theory]
+    [InlineData(0, "--seed=1", ExitCodes.Ok, 1)]
+    [InlineData(1, "--seed=1", ExitCodes.Ok, 3)]
+    [InlineData(9, "--seed=1", ExitCodes.Missed, 2)]
+    [InlineData(9, "--budget=170s", ExitCodes.Undecided, 1)]
+    [InlineData(9, "--allow=memory=300%", ExitCodes.Ok, 1)]
+    [InlineData(9, "--allow=memory=off", ExitCodes.Ok, 1)]
+    [InlineData(9, "--soak=0s", ExitCodes.Ok, 0)]
+    public async Task What_a_soak_round_shows_is_repeated_before_it_counts(
+        int badSoaks, string option, int exitCode, int soaks)
+    {
+        Assert.Equal(exitCode, await GateOfMemoryAsync(badSoaks, option));
+
+        Assert.Equal(soaks, _runs.Made.Count(IsSoakOfCandidate));
+        Assert.All(_runs.Made.Where(IsSoakOfCandidate), run =>
+            Assert.True(run is { Slices: null, DurationNanos: >= 30_000_000_000, Precondition: > 0 }));
+    }
+
+    [Fact]
+    public async Task A_pass_names_what_was_not_measured_and_JUnit_skips_it()
+    {
+        await GateOfMemoryAsync(badSoaks: 0, "--allow=stall=off");
+
+        Assert.Matches("not measured: .*disk-kept.*; switched off: stall", Read("gate.json"));
+        Assert.Matches("name=\"disk-kept\".*\n *<skipped", Read("junit.xml"));
+    }
+
+    [Fact]
+    public async Task A_regression_gets_a_chart_and_a_command()
+    {
+        await GateOfMemoryAsync(badSoaks: 9, "--seed=1");
+
+        Assert.Contains("Memory after loading: pair by pair", Read("index.html"), StringComparison.Ordinal);
+        Assert.Contains("harness run ", _runs.Output, StringComparison.Ordinal);
+    }
+
+    private static bool IsSoakOfCandidate(RunOptions run) =>
+        run.Round == RoundKind.Soak && Path.GetFileName(run.NodeProgram) == "new";
+
+    private string Read(string name) =>
+        File.ReadAllText(Directory.GetFiles(_runs.Root, name, SearchOption.AllDirectories).Single());
+
+    /// <summary>All runs are alike, but the candidate's first soaks take three times the memory.</summary>
+    private Task<int> GateOfMemoryAsync(int badSoaks, string option)
+    {
+        Summary? first = null;
+        _runs.Change = summary =>
+        {
+            first ??= summary;
+            var isBad = IsSoakOfCandidate(_runs.Made[^1]) && _runs.Made.Count(IsSoakOfCandidate) <= badSoaks;
+            return first with { Footprint = new Footprint(1) { LoadedRssBytes = isBad ? 300_000_000 : 100_000_000 } };
+        };
+        return GateAsync(WithoutCounters, _ => [], "--kill=0", option);
+    }
+
     private async Task<int> GateAsync(string candidate, Func<RunOptions, CauseKind[]> causesOf, params string[] more)
     {
         string[] sides = ["--baseline", Script("old", WithoutCounters), "--candidate", Script("new", candidate)];

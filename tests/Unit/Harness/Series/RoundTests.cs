@@ -15,6 +15,7 @@ public sealed class RoundTests : IDisposable
     private readonly CliRun _cli = new();
     private Func<RunOptions, CauseKind[]> _causes = _ => [];
     private Func<RunOptions, double> _cpu = _ => 100;
+    private Func<RunOptions, bool> _hasBacklog = _ => false;
     private double _idleCpus;
     private bool _isVerbose = true;
 
@@ -44,7 +45,7 @@ public sealed class RoundTests : IDisposable
     {
         _cpu = run => 100 + (_runs.Made.Count % 5 * 30);
 
-        Assert.Equal(0, await CompareAsync("--budget", "170s"));
+        Assert.Equal(0, await CompareAsync("--budget", "190s"));
 
         Assert.Equal(2 * 7, Main.Count);
         Assert.Matches(@"node CPU per operation .* [\d,]+00  inconclusive", _runs.Output);
@@ -56,7 +57,7 @@ public sealed class RoundTests : IDisposable
         _cpu = run => 100 + (_runs.Made.Count % 5 * 30);
         _causes = _ => Main.Count > 2 * 6 ? [CauseKind.LoadLate] : [];
 
-        Assert.Equal(0, await CompareAsync("--budget", "170s"));
+        Assert.Equal(0, await CompareAsync("--budget", "190s"));
 
         Assert.Equal(2 * 8, Main.Count);
         Assert.Contains("6 pairs", _runs.Output, StringComparison.Ordinal);
@@ -95,7 +96,7 @@ public sealed class RoundTests : IDisposable
         _isVerbose = false;
         _cpu = run => 100 + (_runs.Made.Count % 5 * 60);
 
-        await CompareAsync("--budget", "170s");
+        await CompareAsync("--budget", "190s");
 
         Assert.InRange(_runs.Output.Count(c => c == '\n'), 12, 24);
         Assert.Matches("(?m)^undecided: .*node CPU per operation", _runs.Output);
@@ -172,12 +173,41 @@ public sealed class RoundTests : IDisposable
         Assert.InRange(_runs.Made.Count, run, run + 1);
     }
 
+    [Fact]
+    public async Task Where_slices_hide_a_backlog_real_time_decides()
+    {
+        _hasBacklog = run => run is { Strategy: "ecc", Slices: null };
+
+        Assert.Equal(ExitCodes.Missed, await CompareAsync("--budget", "1h", "--fail-on", "write-p50>+200%"));
+
+        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Round == RoundKind.Soak));
+        Assert.Contains("caution: ECC has a p50 of 600 ms in real time", _runs.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_backlog_that_does_not_come_again_leaves_the_slices_in_force()
+    {
+        _hasBacklog = run => run.Round == RoundKind.Soak && _runs.Made.Count <= 6;
+
+        Assert.Equal(0, await CompareAsync("--budget", "1h"));
+
+        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Round == RoundKind.Soak));
+        Assert.All(Main, run => Assert.NotNull(run.Slices));
+    }
+
+    [Theory]
+    [InlineData("failed>+10%", ExitCodes.Ok)]
+    [InlineData("soak-goodput<-10%", ExitCodes.Undecided)]
+    public async Task A_rule_on_a_check_holds_only_if_that_was_measured(string rule, int exitCode) =>
+        Assert.Equal(exitCode, await CompareAsync("--budget", "1h", "--fail-on", rule));
+
     private async Task<int> CompareAsync(params string[] more)
     {
         IReadOnlyList<OperationSummary>? sameLatencies = null;
         _runs.Change = summary => summary with
         {
-            Operations = sameLatencies ??= summary.Operations,
+            Operations = [.. (sameLatencies ??= summary.Operations).Select(each =>
+                _hasBacklog(_runs.Made[^1]) ? each with { LatencyP50Us = 600_000, OfferedP50Us = 600_000 } : each)],
             Bytes = summary.Bytes with { CpuMicrosPerOperation = _cpu(_runs.Made[^1]) },
             Slices = _runs.Made[^1].Slices is null ? null : new SliceMetrics(40, 50_000_000, _idleCpus),
         };

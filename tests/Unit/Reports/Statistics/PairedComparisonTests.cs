@@ -83,6 +83,31 @@ public class PairedComparisonTests
         Assert.InRange(outcome.Ratio!.Value, 1.2, 1.27);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(0.8)]
+    public void Ten_times_the_CPU_time_in_three_of_ten_launches_passes_nothing(double otherwise)
+    {
+        double?[] candidate = [.. Enumerable.Range(0, 10).Select(i => i < 3 ? 1000 : (otherwise * 100) + (i % 2))];
+        PairedMetric cpu = new("m", "m", Direction.LowerIsBetter, Repeat(100, 10), candidate, null) { HasOutliers = true };
+
+        MetricOutcome outcome = Compare([cpu])[0];
+
+        Assert.Equal(MetricVerdict.Inconclusive, outcome.Verdict);
+        Assert.InRange(outcome.Ratio!.Value, 1.7, 2.1);
+        Assert.False(SeriesRule.RulesOut(outcome, 0.1));
+        Assert.Equal(FailState.Open, new FailRule("m", IsRise: true, 0.1).Judge(outcome));
+    }
+
+    [Fact]
+    public void A_rule_whose_interval_reaches_beyond_it_holds_only_by_its_mean()
+    {
+        FailRule rule = new("m", IsRise: true, 0.2);
+
+        Assert.True(rule.HoldsOnlyByMean(One(Repeat(100, 4), [50, 200, 60, 170])));
+        Assert.False(rule.HoldsOnlyByMean(One(Repeat(100, 4), [99, 101, 100, 102])));
+    }
+
     [Fact]
     public void Zeros_have_no_ratio_but_their_pairs_still_decide()
     {

@@ -1,0 +1,20 @@
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>Lets runs share their measured time, while each starts, loads and recovers by itself.</summary>
+/// <param name="allReady">Completes once every run has joined or ended.</param>
+/// <param name="previous">Completes once the runs before this one have ended.</param>
+internal sealed class SideBySide(Task allReady, Task previous)
+{
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes once the run has loaded its records.</summary>
+    public Task Ready => _ready.Task;
+
+    public Task JoinAsync()
+    {
+        _ready.SetResult();
+        return allReady;
+    }
+
+    public async Task LeaveAsync() => await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

@@ -1,0 +1,62 @@
+using Testbed.Harness.Series.Rounds;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Comparing;
+
+/// <summary>Decides when a comparison makes a soak round, and whether its slices can be trusted.</summary>
+internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundSeries rounds, RunSeries series)
+{
+    private IReadOnlyDictionary<string, string> _suspected = new Dictionary<string, string>();
+    private string? _disagreement;
+    private bool _isRuleWaiting = rules.FailOn.Any(rule => SoakChecks.Names.Contains(rule.Metric));
+
+    public bool IsDue => rounds.CanSoak && !series.Cancel.IsCancellationRequested
+        && (IsIndispensable || ((AreSlicesUnchecked || _isRuleWaiting) && !series.IsOver));
+
+    public IEnumerable<string> Cautions
+    {
+        get
+        {
+            if (_disagreement is not null)
+            {
+                yield return $"caution: {_disagreement}. Real time decides, so all figures are of whole runs.";
+            }
+            else if (_suspected.Count > 0)
+            {
+                yield return $"caution: {_suspected.Values.First()}; that was not repeated.";
+            }
+            else if (AreSlicesUnchecked)
+            {
+                yield return "caution: no round in real time has checked the slices, which can hide a backlog.";
+            }
+        }
+    }
+
+    /// <summary>Whatever the budget, a suspicion is followed up, and a rule on a check gets one round.</summary>
+    private bool IsIndispensable => _suspected.Count > 0 || (_isRuleWaiting && rounds.Soaks == 0);
+
+    private bool AreSlicesUnchecked => rounds is { IsSliced: true, Soaks: 0 };
+
+    /// <summary>Judges the soak round at the end of the runs. Removes the sliced runs if they flatter a side.</summary>
+    public void Judge(List<SweepRun> runs)
+    {
+        _isRuleWaiting = _isRuleWaiting && ComparisonProgress.WantsSoak(plan, runs, rules);
+        if (!rounds.IsSliced)
+        {
+            return;
+        }
+
+        var found = SliceCheck.Disagreements(plan.Sides, Last(RoundKind.Main), Last(RoundKind.Soak));
+        _disagreement = found.FirstOrDefault(side => _suspected.ContainsKey(side.Key)).Value;
+        _suspected = _suspected.Count == 0 ? found : new Dictionary<string, string>();
+        if (_disagreement is not null)
+        {
+            rounds.StopSlicing(_disagreement);
+            runs.RemoveAll(run => run.Run.Manifest.Round != RoundKind.Soak);
+        }
+
+        List<RunData> Last(RoundKind kind) =>
+            [.. runs.Select(run => run.Run).Where(run => run.Manifest.Round == kind).TakeLast(plan.Sides.Count)];
+    }
+}

@@ -1,0 +1,122 @@
+using Testbed.Faults;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Rounds;
+
+/// <summary>How the soak rounds of a series are made: long, in real time, and on a store that has been used.</summary>
+/// <param name="Nanos">The measured time.</param>
+internal sealed record SoakPlan(long Nanos)
+{
+    public const long DefaultNanos = 30_000_000_000;
+    public const long MaxPrecondition = 100_000;
+
+    /// <summary>A thousand records take less memory than an allocator's segments.</summary>
+    private const long MaxRecords = 10_000;
+
+    /// <summary>The limits on records and operations are for values of this size, and shrink for larger ones.</summary>
+    private const double UsualValueBytes = 1024;
+
+    private const long WarmupNanos = 1_000_000_000;
+    private const long AfterKillNanos = 500_000_000;
+
+    /// <summary>A soak takes long to make again, and its checks bear more noise than those of short rounds.</summary>
+    private const long MaxLagNanos = 100_000_000;
+
+    /// <summary>Nodes are sampled once a second, so a shorter soak would measure nothing.</summary>
+    public static ValueForm<long> Form { get; } = Forms.Duration(zeroAllowed: true) with
+    {
+        Read = (text, directory) => Forms.Duration(zeroAllowed: true).Read(text, directory) switch
+        {
+            > 0 and < 3_000_000_000 => throw Forms.Wrong(text, "is too short; give at least 3s, or 0s for no soak round"),
+            var nanos => nanos,
+        },
+    };
+
+    /// <summary>The store gets more records, and is preconditioned.</summary>
+    public bool Ages { get; init; }
+
+    /// <summary>A node is killed in the end, where it has data to recover.</summary>
+    public bool Recovers { get; init; }
+
+    /// <summary>The loads run at the same time. That halves the time, and all sides meet the same machine.</summary>
+    public bool IsSideBySide { get; private init; }
+
+    /// <summary>How many operations the slower side makes in a tenth of the measured time.</summary>
+    private long Affordable { get; init; } = MaxPrecondition;
+
+    /// <summary>Fits the plan to what the rounds so far have shown, each a run of every side.</summary>
+    public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunOptions> sides, int cpus)
+    {
+        // Sides that sync share a disk's queue, where a stall of one would be a stall of all.
+        var canShare = rounds[^1].All(run => run.Slices is not null)
+            && sides.All(side => side is { RatePerSecond: not null, Level: not Durability.Fsync });
+        var operations = (long)(rounds.Max(round => round.Min(Goodput)) * Nanos / 1e10);
+        return this with
+        {
+            IsSideBySide = canShare && rounds.Min(round => round.Sum(BusyCpus)) <= cpus / 2.0,
+            Affordable = Math.Min(MaxPrecondition, operations / 100 * 100),
+        };
+    }
+
+    /// <param name="healthy">The spec of <paramref name="run"/> without faults and thresholds.</param>
+    public RunSpec AddTo(RunSpec healthy, RunOptions run)
+    {
+        var spec = healthy.With(Flags.Duration, Nanos);
+        if (!run.Spec.IsSaid(Flags.MaxLag))
+        {
+            spec = spec.With(Flags.MaxLag, MaxLagNanos);
+        }
+
+        if (run.OperationCount is not null)
+        {
+            spec = spec.Without(RunLength.OperationCount).With(
+                Flags.Properties, new Dictionary<string, string>(spec.Get(Flags.Properties)) { ["operationcount"] = "0" });
+        }
+
+        if (Ages)
+        {
+            spec = Aged(spec, run);
+        }
+
+        var keepsData = run.Tolerance > 0 || run.Level != Durability.Memory;
+        return Recovers && keepsData && run is { Nodes: > 0, RatePerSecond: not null } ? WithKill(spec, run) : spec;
+    }
+
+    private static double Goodput(Summary run) =>
+        run.Operations.Where(each => each.Phase == PhaseNames.Measured).Sum(each => each.GoodputPerSecond);
+
+    private static double BusyCpus(Summary run) =>
+        (run.Bytes.CpuMicrosPerOperation + run.Instrument?.CpuMicrosPerOperation) * Goodput(run) / 1e6
+        ?? double.PositiveInfinity;
+
+    private RunSpec Aged(RunSpec spec, RunOptions run)
+    {
+        var workload = WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec;
+        var scale = Math.Min(1, UsualValueBytes / workload.MaxValueBytes);
+        var records = Math.Min(Affordable, (long)(scale * MaxRecords));
+        var isOurChoice = !run.Spec.IsSaid(Flags.Records) && workload.InsertCount == run.Spec.Get(Flags.Records);
+        if (isOurChoice && records > workload.InsertCount)
+        {
+            spec = spec.With(Flags.Records, records);
+        }
+
+        if (!run.Spec.IsSaid(Flags.Warmup))
+        {
+            spec = spec.With(Flags.Warmup, WarmupNanos);
+        }
+
+        return spec.With(Flags.Precondition, Math.Min(Affordable, (long)(scale * MaxPrecondition)));
+    }
+
+    /// <summary>The node starts again once the load has ended, and before every key is read back.</summary>
+    private RunSpec WithKill(RunSpec spec, RunOptions run)
+    {
+        var target = run.Tolerance > 0 && run.System.Facts.HasLeader ? "follower" : "any";
+        spec = spec.WithFaults([$"kill:{target}@{DurationText.Format(Nanos)}"]).With(Flags.Duration, Nanos + AfterKillNanos);
+        return run.Tolerance > 0 ? spec : spec.With(Flags.AllowOutage, true);
+    }
+}

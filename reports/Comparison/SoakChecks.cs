@@ -1,0 +1,138 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>What a check is about. An answer names these topics rather than each check.</summary>
+internal enum SoakTopic
+{
+    Memory,
+    Disk,
+    Failures,
+    Start,
+    Recovery,
+    Speed,
+}
+
+/// <summary>A metric of soak rounds, which <see cref="RepeatRule"/> judges.</summary>
+/// <param name="Name">What <c>--allow</c> and <c>--fail-on</c> call it.</param>
+/// <param name="Margin">The default, as a share of the baseline.</param>
+internal sealed record SoakCheck(string Name, string Label, SoakTopic Topic, double Margin)
+{
+    public required Func<SoakRun, double?> Value { get; init; }
+
+    /// <summary>The largest difference that never matters, given the runs of baseline and candidate.</summary>
+    public required Func<SoakRun, SoakRun, double> Floor { get; init; }
+
+    public Func<double?, string> Format { get; init; } = Units.Micros;
+
+    /// <summary>What shows it over time; null: it happens once in a run.</summary>
+    public Func<SoakRun, IEnumerable<TimedValue>>? Curve { get; init; }
+
+    public Direction Direction { get; init; }
+}
+
+/// <summary>The checks of resources, recovery, and speed in real time.</summary>
+public static class SoakChecks
+{
+    public const string Recovery = "recovery";
+    public const string Stall = "stall";
+
+    private const double MiB = 1 << 20;
+
+    /// <summary>An allocator or a garbage collector takes and returns a few segments as it likes.</summary>
+    private const double MemoryFloorPerNode = 4 * MiB;
+
+    internal static IReadOnlyList<SoakCheck> All { get; } =
+    [
+        new("memory", "memory after loading", SoakTopic.Memory, Margin: 0.2)
+        {
+            Value = run => run.Footprint?.LoadedRssBytes,
+            Floor = PerNode(MemoryFloorPerNode), Format = Units.Bytes, Curve = run => run.Memory,
+        },
+        new("memory-growth", "memory growth under load", SoakTopic.Memory, Margin: 0.5)
+        {
+            Value = AtFixedRate(MemoryGrowth), Floor = GrowthFloor, Format = Units.Bytes, Curve = run => run.Memory,
+        },
+        new("memory-peak", "peak memory", SoakTopic.Memory, Margin: 0.5)
+        {
+            Value = AtFixedRate(run => Max(run.Memory)),
+            Floor = PerNode(4 * MemoryFloorPerNode), Format = Units.Bytes, Curve = run => run.Memory,
+        },
+        new("disk-written", "bytes written to disk", SoakTopic.Disk, Margin: 0.25)
+        {
+            Value = AtFixedRate(run => Max(run.DiskWritten)),
+            Floor = PerNode(MiB), Format = Units.Bytes, Curve = run => run.DiskWritten,
+        },
+        new("disk-kept", "bytes kept on disk", SoakTopic.Disk, Margin: 0.25)
+        {
+            Value = AtFixedRate(run => run.DiskKept.Average(size => (double?)size.Value)),
+            Floor = PerNode(MiB), Format = Units.Bytes, Curve = run => run.DiskKept,
+        },
+        new("failed", "failed operations", SoakTopic.Failures, Margin: 0.5)
+        {
+            // The kill at the end of a soak may take the few operations that are in flight.
+            Value = run => run.FailedShare, Floor = (baseline, _) => Math.Max(0.0002, 5.0 / baseline.Offered),
+            Format = Units.Percent, Curve = run => run.FailedShares,
+        },
+        new("start", "time to start", SoakTopic.Start, Margin: 0.25)
+        {
+            Value = run => run.Footprint?.StartNs / 1e3, Floor = Millis(250),
+        },
+        new(Recovery, "time to recover", SoakTopic.Recovery, Margin: 0.5)
+        {
+            Value = AtFixedRate(run => run.RecoveryMicros), Floor = Millis(250),
+        },
+        new(Stall, "longest stall", SoakTopic.Speed, Margin: 0.5)
+        {
+            Value = run => Max(run.StallMicros), Floor = Millis(50), Curve = run => run.StallMicros,
+        },
+        new("soak-p99", "p99 in real time", SoakTopic.Speed, Margin: 1)
+        {
+            Value = run => run.Latency(LatencyPoint.P99), Floor = Millis(5), Curve = run => run.P99Micros,
+        },
+        new("soak-read-p50", "late read p50", SoakTopic.Speed, Margin: 0.25)
+        {
+            Value = run => run.LateMedian(run.ReadP50Micros), Floor = Millis(0.1), Curve = run => run.ReadP50Micros,
+        },
+        new("soak-write-p50", "late write p50", SoakTopic.Speed, Margin: 0.25)
+        {
+            Value = run => run.LateMedian(run.WriteP50Micros), Floor = Millis(0.1), Curve = run => run.WriteP50Micros,
+        },
+        new("soak-cpu", "late node CPU per operation", SoakTopic.Speed, Margin: 0.25)
+        {
+            Value = run => run.LateCpuMicros, Floor = Millis(0.01), Curve = run => run.CpuMicros,
+        },
+        new("soak-goodput", "top goodput in real time", SoakTopic.Speed, Margin: 0.35)
+        {
+            Value = run => run.HasFixedRate ? run.Footprint?.PreconditionPerSecond : run.Goodput,
+            Floor = (_, _) => 10, Format = Units.Rate, Direction = Direction.HigherIsBetter,
+        },
+    ];
+
+    public static IReadOnlyList<string> Names { get; } = [.. All.Select(check => check.Name)];
+
+    /// <summary>Null unless the rule names a check, and limits a change for the worse.</summary>
+    internal static SoakCheck? Find(FailRule rule) => All.FirstOrDefault(check =>
+        check.Name == rule.Metric && rule.IsRise == (check.Direction == Direction.LowerIsBetter));
+
+    private static double? MemoryGrowth(SoakRun run) =>
+        run.LateMedian(run.Memory) - run.Footprint?.LoadedRssBytes is double grown ? Math.Max(0, grown) : null;
+
+    /// <summary>A large heap varies by more, and a candidate that starts smaller may grow by what it saved.</summary>
+    private static double GrowthFloor(SoakRun baseline, SoakRun candidate)
+    {
+        double ofHeap = baseline.LateMedian(baseline.Memory) / 10 ?? 0;
+        double saved = baseline.Footprint?.LoadedRssBytes - candidate.Footprint?.LoadedRssBytes ?? 0;
+        return Math.Max(ofHeap, MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, saved);
+    }
+
+    private static double? Max(IEnumerable<TimedValue> values) => values.Max(each => (double?)each.Value);
+
+    private static Func<SoakRun, double?> AtFixedRate(Func<SoakRun, double?> value) =>
+        run => run.HasFixedRate ? value(run) : null;
+
+    private static Func<SoakRun, SoakRun, double> PerNode(double bytes) =>
+        (baseline, _) => bytes * baseline.Run.Manifest.Nodes;
+
+    private static Func<SoakRun, SoakRun, double> Millis(double millis) => (_, _) => millis * 1e3;
+}

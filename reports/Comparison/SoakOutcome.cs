@@ -1,0 +1,89 @@
+namespace Testbed.Reports;
+
+/// <summary>What some pairs say of a check.</summary>
+internal sealed class SoakOutcome
+{
+    /// <summary>Elections make starts vary widely, and every round has one, so more pairs must agree.</summary>
+    private const int MinStarts = 6;
+
+    private readonly RepeatRule rule;
+
+    public SoakOutcome(SoakCheck check, double margin, IEnumerable<RunPair> pairs)
+    {
+        Check = check;
+        rule = new RepeatRule(check.Direction, margin);
+        List<FlooredPair> values = [];
+        bool isOneSided = false;
+        foreach (RunPair pair in pairs)
+        {
+            SoakRun baseline = new(pair.Baseline);
+            SoakRun candidate = new(pair.Candidate);
+            if (Units.Finite(check.Value(baseline)) is not double before)
+            {
+                continue;
+            }
+
+            if (check.Value(candidate) is not double now)
+            {
+                isOneSided = true;
+                continue;
+            }
+
+            values.Add(new FlooredPair(before, now, check.Floor(baseline, candidate)));
+            if (rule.CountBeyond([values[^1]]) > 0)
+            {
+                Example = pair;
+            }
+        }
+
+        Values = values;
+        State = values.Count > 0 ? rule.Judge(values) : null;
+        bool isHasty = check.Topic == SoakTopic.Start && State == FailState.Failed && values.Count < MinStarts;
+        if (isHasty || (isOneSided && State is null))
+        {
+            State = FailState.Open;
+        }
+    }
+
+    public SoakCheck Check { get; }
+
+    public double Margin => rule.Margin;
+
+    public IReadOnlyList<FlooredPair> Values { get; }
+
+    /// <summary>Null: it was not measured.</summary>
+    public FailState? State { get; }
+
+    /// <summary>The last pair whose candidate was beyond the limit; null: none was.</summary>
+    public RunPair? Example { get; }
+
+    /// <summary>It is open, and only a further soak round can decide it.</summary>
+    public bool WantsSoak => State == FailState.Open && Check.Topic != SoakTopic.Start;
+
+    public int Beyond => rule.CountBeyond(Values);
+
+    public double? Baseline => Median(pair => pair.Baseline);
+
+    public double? Candidate => Median(pair => pair.Candidate);
+
+    public double? Limit => Median(pair => rule.Limit(pair.Baseline, pair.Floor));
+
+    public string Word => State switch
+    {
+        null => "not measured",
+        FailState.Failed => "worse",
+        FailState.Open => "inconclusive",
+        _ => "within",
+    };
+
+    public string Sentence => Values.Count == 0 ? $"{Check.Label} was not measured on both sides"
+        : $"{Check.Label} {Check.Format(Candidate)} against {Check.Format(Baseline)} "
+            + $"(beyond its limit in {Beyond} of {Units.Count(Values.Count, "pair")})";
+
+    private double? Median(Func<FlooredPair, double> value)
+    {
+        // Interpolating would make no number of an infinite value.
+        double[] sorted = [.. Values.Select(value).Order()];
+        return sorted.Length == 0 ? null : (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+}

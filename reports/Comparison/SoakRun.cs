@@ -1,0 +1,126 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <param name="Seconds">Since the measured time began.</param>
+internal readonly record struct TimedValue(double Seconds, double Value);
+
+/// <summary>What a store did over time, until the first fault of a run. Unknown values are null or left out.</summary>
+internal sealed class SoakRun(Findings findings)
+{
+    private const double WindowSeconds = WindowSeries.WindowNs / 1e9;
+
+    public RunData Run => findings.Run;
+
+    public Footprint? Footprint => Run.Summary.Footprint;
+
+    /// <summary>How long it was measured without a fault.</summary>
+    public double Seconds { get; } = findings.Clock.Phases.FirstOrDefault(phase => phase.Name == PhaseNames.Steady).End;
+
+    /// <summary>In a closed loop the faster side writes more, so what the sides pile up cannot be compared.</summary>
+    public bool HasFixedRate => Run.Manifest.OfferedRate is not null;
+
+    public IEnumerable<TimedValue> Memory => OfAllNodes(row => row.RssBytes);
+
+    public IEnumerable<TimedValue> DiskKept => (Footprint?.DataSizes ?? [])
+        .Select(size => new TimedValue(findings.Clock.Seconds(size.AtNs), size.Bytes));
+
+    /// <summary>Since the nodes started. Linux counts no writes to a file system in memory.</summary>
+    public IEnumerable<TimedValue> DiskWritten
+    {
+        get
+        {
+            TimedValue[] written = [.. OfAllNodes(row => row.DiskWriteBytes)];
+            return written.All(each => each.Value == 0) && DiskKept.Any(each => each.Value > 0) ? [] : written;
+        }
+    }
+
+    /// <summary>The nodes' CPU time for each operation, from one second to the next.</summary>
+    public IEnumerable<TimedValue> CpuMicros
+    {
+        get
+        {
+            TimedValue[] used = [.. CpuSeconds.Where(at => at.Seconds >= 0).DistinctBy(at => Math.Round(at.Seconds))];
+            return used.Zip(used.Skip(1), (from, to) => new TimedValue(to.Seconds, CpuMicrosBetween(from, to)));
+        }
+    }
+
+    public double? LateCpuMicros =>
+        Late(CpuSeconds) is [var first, .., var last] ? Units.Finite(CpuMicrosBetween(first, last)) : null;
+
+    public IEnumerable<TimedValue> ReadP50Micros => Windows(findings.Reads, (series, i) => series.P50Us[i]);
+
+    public IEnumerable<TimedValue> WriteP50Micros => Windows(findings.Writes, (series, i) => series.P50Us[i]);
+
+    public IEnumerable<TimedValue> P99Micros => WorstOf(Windows((series, i) => series.P99Us[i]));
+
+    /// <summary>The longest wait in each window, less the time for which the harness itself was held up.</summary>
+    public IEnumerable<TimedValue> StallMicros
+    {
+        get
+        {
+            ILookup<long, PauseRow> pauses = Run.Pauses.ToLookup(pause => pause.TNs / PauseRow.WindowNanos);
+            return
+                from wait in WorstOf(Windows((series, i) => series.MaxUs[i]))
+                where wait.Seconds + WindowSeconds + (wait.Value / 1e6) < Seconds || Run.Faults.Count == 0
+                let window = findings.Clock.Nanos(wait.Seconds + (WindowSeconds / 2)) / PauseRow.WindowNanos
+                let pauseNs = pauses[window].Concat(pauses[window + 1]).Max(pause => (long?)pause.LongestNs) ?? 0
+                select wait with { Value = Math.Max(0, wait.Value - (pauseNs / 1e3)) };
+        }
+    }
+
+    public IEnumerable<TimedValue> GoodputPerSecond => Windows((series, i) => series.Good[i] / WindowSeconds)
+        .GroupBy(each => each.Seconds, (seconds, same) => new TimedValue(seconds, same.Sum(each => each.Value)));
+
+    public IEnumerable<TimedValue> FailedShares => PerSecond((series, i) => series.All[i]).Zip(
+        PerSecond((series, i) => series.Answered[i]), (all, ok) => all with { Value = 1 - (ok.Value / all.Value) });
+
+    public long Offered => Operations.Sum(each => each.Offered);
+
+    public double? Goodput => Offered > 0 ? Operations.Sum(each => each.GoodputPerSecond) : null;
+
+    public double? FailedShare => Offered > 0 ? 1 - ((double)Operations.Sum(each => each.Answered) / Offered) : null;
+
+    /// <summary>From the restart of a killed node until it had caught up; infinite if it never did.</summary>
+    public double? RecoveryMicros => Run.Faults
+        .Where(row => row.Kind == Faults.FaultKinds.Kill.Name && row.HealRequestedNs is not null)
+        .Join(Run.Summary.Faults, row => row.Id, kill => kill.Id, (row, kill) => kill.CaughtUpNs - row.HealRequestedNs)
+        .Max(nanos => (double?)(nanos / 1e3 ?? double.PositiveInfinity));
+
+    private IEnumerable<OperationSummary> Operations => findings.Ordered(PhaseNames.Steady);
+
+    private IEnumerable<TimedValue> CpuSeconds => OfAllNodes(row => row.CpuSeconds);
+
+    /// <summary>Of the slowest kind of operation. Failures are left out: they have a check of their own.</summary>
+    public double? Latency(LatencyPoint point) => Operations.Max(point.Good);
+
+    /// <summary>The median over the last third of the time.</summary>
+    public double? LateMedian(IEnumerable<TimedValue> values) =>
+        Late(values) is [_, ..] late ? Quantiles.Median([.. late.Select(each => each.Value)]) : null;
+
+    private static IEnumerable<TimedValue> WorstOf(IEnumerable<TimedValue> windows) =>
+        windows.GroupBy(each => each.Seconds, (_, same) => same.MaxBy(each => each.Value)).OrderBy(at => at.Seconds);
+
+    private TimedValue[] Late(IEnumerable<TimedValue> values) => [.. values.Where(at => at.Seconds >= Seconds * 2 / 3)];
+
+    private double CpuMicrosBetween(TimedValue from, TimedValue to) =>
+        (to.Value - from.Value) * 1e6 / (to.Seconds - from.Seconds) / (Offered / Seconds);
+
+    private IEnumerable<TimedValue> OfAllNodes(Func<NodeRow, double?> value) =>
+        from row in Run.Nodes
+        group value(row) by findings.Clock.Seconds(row.TNs) into sample
+        where sample.Key <= Seconds && sample.Count() == Run.Manifest.Nodes && !sample.Contains(null)
+        select new TimedValue(sample.Key, sample.Sum() ?? 0);
+
+    private IEnumerable<TimedValue> PerSecond(Func<WindowSeries, int, double> count) =>
+        from window in Windows(count)
+        group window.Value by Math.Floor(window.Seconds) into second
+        select new TimedValue(second.Key, second.Sum());
+
+    private IEnumerable<TimedValue> Windows(Func<WindowSeries, int, double> value) =>
+        Windows(findings.Reads, value).Concat(Windows(findings.Writes, value));
+
+    private IEnumerable<TimedValue> Windows(WindowSeries series, Func<WindowSeries, int, double> value) =>
+        series.Seconds.Select((seconds, i) => new TimedValue(seconds, value(series, i)))
+            .Where(at => at.Seconds >= 0 && at.Seconds + WindowSeconds <= Seconds && !double.IsNaN(at.Value));
+}

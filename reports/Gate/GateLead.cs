@@ -1,0 +1,119 @@
+using Testbed.Operations;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Where to look into a metric that has become worse: a pair of runs, and its chart.</summary>
+/// <param name="Curve">Null: the metric happens once in a run.</param>
+internal sealed record GateLead(
+    string Label, RunPair Pair, IReadOnlyList<double?> Baseline, IReadOnlyList<double?> Candidate,
+    Func<double?, string> Format, Func<SoakRun, IEnumerable<TimedValue>>? Curve)
+{
+    private bool IsOfRecovery { get; init; }
+
+    public static IReadOnlyList<GateLead> Of(GateFindings gate) =>
+    [
+        .. gate.Series.Checks.Where(check => check.State == FailState.Failed).Select(Of),
+        .. gate.Deciding.Where(o => o.Verdict == MetricVerdict.Worse).Select(o => Of(gate.Series.Model!, o)),
+    ];
+
+    /// <summary>Each metric over time in one pair, and in all pairs.</summary>
+    public static Chart ChartOf(IReadOnlyList<GateLead> leads, ComparisonModel model) => new(
+        "gate-regression", "What has become worse", RunWords.Workload(leads[0].Pair.Candidate.Run.Manifest),
+        [.. leads.SelectMany(lead => lead.Panels())
+            .Select(panel => panel with { Legend = ComparisonCharts.Legend(model) })]);
+
+    /// <summary>Makes the candidate's run again by itself, with its report.</summary>
+    public string Command(GateBuild candidate)
+    {
+        List<string> words = [.. AgainCommand.Arguments(Pair.Candidate.Run.Manifest)];
+        Remove(words, "--no-report", values: 0);
+        Remove(words, "--results", values: 1);
+        if (Pair.Candidate.Run.Manifest.Round == RoundKind.Soak && !IsOfRecovery)
+        {
+            // The kill at the end would spoil the percentiles of the whole run.
+            Remove(words, "--fault", values: 1);
+            Remove(words, "--allow-outage", values: 0);
+        }
+
+        if (candidate.IsTemporary)
+        {
+            words = words.ConvertAll(word => word.Replace(candidate.Program, "YOUR-BUILD", StringComparison.Ordinal));
+        }
+
+        return $"harness {string.Join(' ', words.Select(ShellWord.Quote))} --verbose";
+    }
+
+    private static void Remove(List<string> words, string option, int values)
+    {
+        if (words.IndexOf(option) is >= 0 and int index)
+        {
+            words.RemoveRange(index, 1 + values);
+        }
+    }
+
+    private static GateLead Of(SoakOutcome outcome) => new(
+        outcome.Check.Label, outcome.Example!, [.. outcome.Values.Select(pair => pair.Baseline)],
+        [.. outcome.Values.Select(pair => pair.Candidate)], outcome.Check.Format, outcome.Check.Curve)
+    {
+        IsOfRecovery = outcome.Check.Topic == SoakTopic.Recovery,
+    };
+
+    private static GateLead Of(ComparisonModel model, MetricOutcome outcome)
+    {
+        Metric metric = model.MetricOf(outcome);
+        RunPair[] byRatio =
+            [.. model.PairsOf(metric).OrderBy(pair => metric.Value(pair.Candidate) / metric.Value(pair.Baseline))];
+        return new GateLead(
+            metric.Label, byRatio[byRatio.Length / 2], outcome.Metric.Baseline, outcome.Metric.Candidate, metric.Format,
+            CurveOf(metric));
+    }
+
+    /// <summary>The comparison's timeline already draws a round with kills.</summary>
+    private static Func<SoakRun, IEnumerable<TimedValue>>? CurveOf(Metric metric) => metric switch
+    {
+        { Round: RoundKind.Kill } => null,
+        { IsTail: true } => run => run.P99Micros,
+        { Latency: { } latency } when OperationNames.IsRead(latency.Operation) => run => run.ReadP50Micros,
+        { Latency: not null } => run => run.WriteP50Micros,
+        { Key: Metrics.NodeCpu } => run => run.CpuMicros,
+        _ when metric.Key.EndsWith(Metrics.Goodput, StringComparison.Ordinal) => run => run.GoodputPerSecond,
+        _ => null,
+    };
+
+    private IEnumerable<Panel> Panels()
+    {
+        string title = ChartNames.Sentence(Label);
+        if (Curve?.Invoke(new SoakRun(Pair.Baseline)).ToArray() is [_, _, ..] baseline)
+        {
+            TimedValue[] candidate = [.. Curve(new SoakRun(Pair.Candidate))];
+            double[] times = [.. baseline.Concat(candidate).Select(each => each.Seconds)];
+            Axis time = AxisScales.Linear("seconds since the measured time began", times.Min(), times.Max(), 12);
+            yield return PanelOf($"{title}: one pair over time", time, baseline, candidate, dotRadius: 0);
+        }
+
+        Axis pairs = AxisScales.Linear("pair", 0.5, Baseline.Count + 0.5, 12, minStep: 1);
+        yield return PanelOf($"{title}: pair by pair", pairs, Numbered(Baseline), Numbered(Candidate), dotRadius: 3);
+
+        static TimedValue[] Numbered(IEnumerable<double?> values) =>
+            [.. values.Select((value, i) => new TimedValue(i + 1, value ?? double.NaN))];
+    }
+
+    private Panel PanelOf(string title, Axis x, TimedValue[] baseline, TimedValue[] candidate, double dotRadius)
+    {
+        Axis y = AxisScales.FromZero("", baseline.Concat(candidate).Max(each => Units.Finite(each.Value)) ?? 0);
+        return new Panel
+        {
+            Title = title,
+            X = x,
+            Y = y with { Ticks = [.. y.Ticks.Select(tick => tick with { Label = Format(tick.Position) })] },
+            Marks = [Line(baseline, ComparisonCharts.BaselineTone), Line(candidate, ComparisonCharts.CandidateTone)],
+        };
+
+        LineMark Line(TimedValue[] values, Tone tone) => new(
+            [.. values.Select(at => at.Seconds)], [.. values.Select(at => Units.Finite(at.Value) ?? double.NaN)], tone)
+        {
+            DotRadius = dotRadius,
+        };
+    }
+}

@@ -1,0 +1,67 @@
+namespace Testbed.Reports;
+
+/// <summary>What the report of a gate says of its soak rounds.</summary>
+internal static class SoakText
+{
+    /// <summary>The end of a pass: what the checks ruled out over how long a life, and what they did not.</summary>
+    public static string RuledOut(GateSeries series)
+    {
+        if (series.Model is not { } model)
+        {
+            return "";
+        }
+
+        if (model.Soaks.FirstOrDefault() is not { } soak)
+        {
+            return $"; without a soak round, the store was watched for only {Life(model.Candidate[0])}";
+        }
+
+        SoakOutcome[] kept = [.. series.Checks.Where(each => each.State == FailState.Kept)];
+        string[] topics = [.. kept.Select(each => WordOf(each.Check.Topic)).Distinct()];
+
+        // On a busy machine the baseline stalls too, and the reader must see how much that leaves open.
+        SoakOutcome? stall = Array.Find(kept, each => each is { Check.Name: SoakChecks.Stall, Beyond: 0 });
+        return (topics.Length > 0 ? $"; no large one in {PlainAnswer.List(topics)}" : "; the store was watched")
+            + $" over {Life(soak.Candidate)}"
+            + (stall is null ? "" : $", with stalls of up to {Units.Micros(stall.Values.Max(pair => pair.Candidate))}")
+            + Clause("seen too seldom to count", Names(each => each.Beyond > 0))
+            + Clause("not measured", Names(each => each.State is null))
+            + Clause("switched off", [.. SoakChecks.Names.Except(Names(_ => true))]);
+
+        string[] Names(Func<SoakOutcome, bool> wanted) => [.. series.Checks.Where(wanted).Select(o => o.Check.Name)];
+    }
+
+    /// <summary>Says so where only real time shows that the candidate is slower.</summary>
+    public static IEnumerable<string> Disagreement(GateSeries series)
+    {
+        if (series.Checks.Any(each => each is { State: FailState.Failed, Check.Topic: SoakTopic.Speed })
+            && series.Model!.Example.IsSliced && series.Deciding.All(each => each.Verdict != MetricVerdict.Worse))
+        {
+            yield return "The short rounds in slices did not establish this. The soak rounds ran in real time, and decide.";
+        }
+    }
+
+    public static Table TableOf(GateSeries series) => Table.Of(series.Checks.Where(each => each.State is not null))
+        .Text("check", each => each.Check.Name)
+        .Number("baseline", each => each.Check.Format(each.Baseline))
+        .Number("candidate", each => each.Check.Format(each.Candidate))
+        .Number("limit", each => each.Check.Format(each.Limit))
+        .Number("pairs beyond", each => $"{each.Beyond} of {each.Values.Count}")
+        .Text("verdict", each => each.Word);
+
+    private static string Life(Findings run) => $"{Units.Seconds(new SoakRun(run).Seconds)} of load and "
+        + Units.Count(run.Run.Summary.Check.AcknowledgedWrites, "write");
+
+    private static string Clause(string what, string[] names) =>
+        names.Length == 0 ? "" : $"; {what}: {string.Join(", ", names)}";
+
+    private static string WordOf(SoakTopic topic) => topic switch
+    {
+        SoakTopic.Memory => "memory",
+        SoakTopic.Disk => "disk use",
+        SoakTopic.Failures => "failures",
+        SoakTopic.Start => "start",
+        SoakTopic.Recovery => "recovery",
+        _ => "speed in real time",
+    };
+}

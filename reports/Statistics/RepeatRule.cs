@@ -1,0 +1,47 @@
+namespace Testbed.Reports;
+
+/// <summary>One metric of both runs of a pair.</summary>
+/// <param name="Floor">A smaller difference does not matter, whatever its ratio.</param>
+internal readonly record struct FlooredPair(double Baseline, double Candidate, double Floor);
+
+/// <summary>
+/// Judges a metric whose pairs take too long to collect an interval. It finds only large changes: those beyond a margin
+/// and a floor, which show again when the pair is repeated.
+/// </summary>
+/// <param name="Margin">A share of the baseline.</param>
+internal sealed record RepeatRule(Direction Direction, double Margin)
+{
+    /// <summary>The worst value that the candidate may have beside this one of the baseline.</summary>
+    public double Limit(double baseline, double floor, int times = 1)
+    {
+        double room = times * Math.Max(floor, Margin * Math.Abs(baseline));
+        return Direction == Direction.LowerIsBetter ? baseline + room : baseline - room;
+    }
+
+    /// <summary>The pairs whose candidate is beyond the limit, and not just because its baseline was lucky.</summary>
+    public int CountBeyond(IReadOnlyList<FlooredPair> pairs)
+    {
+        double[] baselines = [.. pairs.Select(pair => pair.Baseline).OrderBy(Badness)];
+        return pairs.Count(pair => IsBeyond(pair, pair.Baseline) && IsBeyond(pair, baselines[(pairs.Count - 1) / 2]));
+    }
+
+    /// <summary>Takes at least one pair.</summary>
+    public FailState Judge(IReadOnlyList<FlooredPair> pairs)
+    {
+        int beyond = CountBeyond(pairs);
+        if (3 * beyond <= pairs.Count)
+        {
+            return FailState.Kept;
+        }
+
+        bool isGross = pairs.Count >= 2
+            && pairs.All(pair => pairs.All(other => IsBeyond(pair, other.Baseline, times: 2)));
+        bool isRepeated = beyond >= 3 && 4 * beyond >= 3 * pairs.Count;
+        return isGross || isRepeated ? FailState.Failed : FailState.Open;
+    }
+
+    private bool IsBeyond(FlooredPair pair, double baseline, int times = 1) =>
+        Badness(pair.Candidate) > Badness(Limit(baseline, pair.Floor, times));
+
+    private double Badness(double value) => Direction == Direction.LowerIsBetter ? value : -value;
+}
