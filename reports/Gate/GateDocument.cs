@@ -156,7 +156,7 @@ internal static class GateDocument
         string[] doubts =
         [
             .. gate.Deciding
-                .Where(o => o is { LooksWorse: true, Change.Evidence: >= 1, Ratio: double r }
+                .Where(o => o is { LooksWorse: true, Change.Evidence: > 1, Ratio: double r }
                     && Math.Abs(r - 1) >= gate.Allowed)
                 .Select(Changed),
         ];

@@ -20,6 +20,13 @@ public sealed class GateSeries(ComparisonRules rules)
     /// <summary>A soak round has shown something that counts only once it is repeated.</summary>
     public bool WantsSoak => Checks.Any(check => check.WantsSoak);
 
+    /// <summary>The kinds of rounds that have ruled out a regression, so that the others can have their time.</summary>
+    public IEnumerable<RoundKind> Settled => Checks.Any(check => check.State == FailState.Open) ? [] :
+        from outcome in Deciding
+        group outcome by Model!.MetricOf(outcome).Round into kind
+        where SeriesRule.Judge([.. kind], rules) == SeriesVerdict.NotWorse
+        select kind.Key;
+
     /// <summary>The checks that are switched on.</summary>
     internal IReadOnlyList<SoakOutcome> Checks { get; private set; } = [];
 

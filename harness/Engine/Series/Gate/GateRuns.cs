@@ -38,11 +38,9 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             gate.Series.Method = rounds.Method;
             gate.Series.Add([runs[0].DirectoryPath], [runs[1].DirectoryPath]);
             series.View.Detail(FormattableString.Invariant($"after {gate.Series.Pairs} pairs: {gate.Series.Standing}"));
-            var verdict = gate.Series.Judge(isLast: false);
-            var isComplete = rounds.HasNeededRounds && !LacksSoak(rounds);
-            if (verdict == SeriesVerdict.Worse || (verdict == SeriesVerdict.NotWorse && isComplete))
+            if (gate.Series.Judge(isLast: false) == SeriesVerdict.Worse)
             {
-                return Conclude(verdict);
+                return Conclude(SeriesVerdict.Worse);
             }
         }
 
@@ -56,11 +54,10 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// </summary>
     private RoundKind? Next(RoundSeries rounds)
     {
-        var isFirstDue = LacksSoak(rounds) && gate.Series.Pairs >= SeriesRule.MinPairs;
-        return isFirstDue || (gate.Series.WantsSoak && !series.IsOver) ? RoundKind.Soak : rounds.Next;
+        var isFirstDue = rounds is { CanSoak: true, Soaks: 0 } && gate.Series.Pairs >= SeriesRule.MinPairs;
+        var isRepeatDue = gate.Series.WantsSoak && !series.IsOver;
+        return isFirstDue || isRepeatDue ? RoundKind.Soak : rounds.NextExcept(gate.Series.Settled);
     }
-
-    private bool LacksSoak(RoundSeries rounds) => options.Soak is not null && rounds.Soaks == 0;
 
     private GateFindings Conclude(SeriesVerdict verdict)
     {

@@ -30,7 +30,8 @@ internal sealed class RoundSchedule(IReadOnlyList<RoundShare> shares)
     public void Restart() => _made.RemoveAll(round => shares.Any(share => share.Kind == round.Kind));
 
     /// <summary>The kind that is furthest behind its share, of those that still fit; null: none does.</summary>
-    public RoundKind? Next(Func<TimeSpan, bool> hasTimeFor) => shares
+    public RoundKind? Next(Func<TimeSpan, bool> hasTimeFor, IEnumerable<RoundKind> except) => shares
+        .ExceptBy(except, share => share.Kind)
         .Where(share => CountOf(share.Kind) != share.Rounds && Fits(share.Kind, hasTimeFor))
         .MinBy(share => TimeOf(share.Kind) / share.Weight)?.Kind;
 

@@ -23,7 +23,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 
     /// <summary>The kind of the next round; null: the budget has no room for one.</summary>
-    public RoundKind? Next => series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor);
+    public RoundKind? Next => NextExcept([]);
 
     public bool HasNeededRounds => _schedule.HasNeededRounds;
 
@@ -36,6 +36,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     /// <summary>How the rounds were made, in sentences for the report.</summary>
     public IReadOnlyList<string> Method => [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices()];
+
+    public RoundKind? NextExcept(IEnumerable<RoundKind> kinds) =>
+        series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, kinds);
 
     /// <summary>
     /// Finds out whether the sides can take turns in slices. The trial round is no sample, since the harness is still

@@ -57,7 +57,7 @@ internal sealed record SoakPlan(long Nanos)
         var operations = (long)(rounds.Max(round => round.Min(Goodput)) * Nanos / 1e10);
         return this with
         {
-            IsSideBySide = canShare && rounds.Min(round => round.Sum(BusyCpus)) <= cpus / 2.0,
+            IsSideBySide = canShare && rounds.Min(round => round.Sum(BusyCpus)) <= cpus * 2 / 3.0,
             Affordable = Math.Min(MaxPrecondition, operations / 100 * 100),
         };
     }

@@ -93,7 +93,7 @@ public sealed class StoreGateTests : IDisposable
         _ = await RepositoryAsync();
         Describe(Build + """ "notes": "{env:TESTBED_TESTS}", """, "bench/mine.json");
         Assert.Equal(0, await _cli.Run(
-            "gate", "init", "--system", "bench/mine.json", "--harness", "https://example.org/a b.tar.gz"));
+            "gate", "init", "--system", "bench/mine.json", "--harness", "https://example.org/a b.tar.gz", "--comment"));
         Assert.Equal(0, await _cli.Run("gate", "--options", "testbed.gate.json"));
         Assert.Equal(In("bench/mine.json"), _cli.Gate!.Run.System.SourceFile);
         await Verify(_cli.Out + await File.ReadAllTextAsync(In(".github/workflows/gate.yml"), Cancel));
