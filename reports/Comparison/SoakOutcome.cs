@@ -76,7 +76,7 @@ internal sealed class SoakOutcome
         _ => "within",
     };
 
-    public string Sentence => Values.Count == 0 ? $"{Check.Label} was not measured on both sides"
+    public string Sentence => Values.Count == 0 ? $"{Check.Label} could not be measured"
         : $"{Check.Label} {Check.Format(Candidate)} against {Check.Format(Baseline)} "
             + $"(beyond its limit in {Beyond} of {Units.Count(Values.Count, "pair")})";
 

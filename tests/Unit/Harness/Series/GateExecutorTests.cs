@@ -58,7 +58,7 @@ public sealed class GateExecutorTests : IDisposable
     [InlineData(0, "--seed=1", ExitCodes.Ok, 1)]
     [InlineData(1, "--seed=1", ExitCodes.Ok, 3)]
     [InlineData(9, "--seed=1", ExitCodes.Missed, 2)]
-    [InlineData(9, "--budget=170s", ExitCodes.Undecided, 1)]
+    [InlineData(9, "--budget=150s", ExitCodes.Undecided, 1)]
     [InlineData(9, "--allow=memory=300%", ExitCodes.Ok, 1)]
     [InlineData(9, "--allow=memory=off", ExitCodes.Ok, 1)]
     [InlineData(9, "--soak=0s", ExitCodes.Ok, 0)]
