@@ -98,7 +98,7 @@ internal sealed partial class RecomputedSummary
 
     /// <summary>What nodes, the schedule or the harness's own clock tell.</summary>
     [GeneratedRegex(@"^(exit_code|phases|bytes|memory|traffic|budget|nodes|client_counters|declared_lost|replicas|promises"
-        + @"|read_back\.from_ns|instrument|disturbance|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns))\b")]
+        + @"|read_back\.from_ns|instrument|footprint|disturbance|schedule_lag_p99_ns|attempted_share|check\.(check_seconds|counterexample)|faults\.0\.(id|caught_up_ns))\b")]
     private static partial Regex NotOfAHistory();
 
     private static double? Micros(IEnumerable<double> nanos, double share)
