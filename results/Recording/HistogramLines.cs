@@ -1,5 +1,4 @@
 using System.Globalization;
-using HdrHistogram;
 
 namespace Testbed.Results;
 
@@ -10,9 +9,9 @@ namespace Testbed.Results;
 internal static class HistogramLines
 {
     /// <summary>The line of one second; the tag with its prefix, or empty.</summary>
-    public static string Of(string tag, double second, LongHistogram histogram, HistogramText encoding)
+    public static string Of(string tag, double second, IntervalHistogram histogram, HistogramText encoding)
     {
-        var max = histogram.TotalCount == 0 ? 0 : histogram.GetMaxValue() / 1e6;
+        var max = histogram.MaxValue / 1e6;
         return string.Create(CultureInfo.InvariantCulture,
             $"{(tag.Length == 0 ? "" : tag + ",")}{second:F3},1.000,{max:F3},{encoding.Encode(histogram)}");
     }

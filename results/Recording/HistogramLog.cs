@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using HdrHistogram;
 using Testbed.Operations;
 
 namespace Testbed.Results;
@@ -22,8 +21,8 @@ internal sealed class HistogramLog : IDisposable
     private readonly string _path;
     private readonly PartialFile _file;
     private readonly StreamWriter _text;
-    private readonly LongHistogram?[] _cells = new LongHistogram?[Window.CellCount];
-    private readonly LongHistogram _total = Histograms.Create();
+    private readonly IntervalHistogram?[] _cells = new IntervalHistogram?[Window.CellCount];
+    private readonly IntervalHistogram _total = new();
     private readonly HistogramText _encoding = new();
     private long _second = -1;
     private int _lines;
@@ -42,6 +41,9 @@ internal sealed class HistogramLog : IDisposable
         Write($"#[BaseTime: {seconds} (seconds since epoch)]");
         Write(
             "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"");
+
+        // The first line takes tens of milliseconds to compile, which would fall into the measured time.
+        _ = HistogramLines.Of("", 0, _total, _encoding);
     }
 
     /// <summary>Adds a window; windows come in order of time, late ones last.</summary>
@@ -63,7 +65,7 @@ internal sealed class HistogramLog : IDisposable
                 continue;
             }
 
-            var histogram = _cells[i] ??= Histograms.Create();
+            var histogram = _cells[i] ??= new();
             var good = outcome.IsAnswer();
             foreach (var sample in cell)
             {
@@ -142,7 +144,7 @@ internal sealed class HistogramLog : IDisposable
         _total.Reset();
     }
 
-    private void WriteLine(LongHistogram histogram, string tag) =>
+    private void WriteLine(IntervalHistogram histogram, string tag) =>
         Write(HistogramLines.Of(tag, _second, histogram, _encoding));
 
     private void Write(string line)

@@ -19,10 +19,10 @@ internal sealed class HistogramText
     private readonly ByteBuffer _plain = ByteBuffer.Allocate(
         Histograms.Create().GetNeededByteBufferCapacity());
 
-    public string Encode(LongHistogram histogram)
+    public string Encode(IntervalHistogram histogram)
     {
         _plain.Position = 0;
-        var bytes = new byte[histogram.Encode(_plain, HistogramEncoderV2.Instance)];
+        var bytes = new byte[HistogramEncoderV2.Instance.Encode(histogram.ToRecordedData(), _plain)];
         _plain.Position = 0;
         for (var i = 0; i < bytes.Length; i++)
         {
@@ -43,9 +43,9 @@ internal sealed class HistogramText
     }
 
     /// <summary>What some texts hold, together.</summary>
-    public static LongHistogram Sum(IEnumerable<string> texts)
+    public static IntervalHistogram Sum(IEnumerable<string> texts)
     {
-        var sum = Histograms.Create();
+        var sum = new IntervalHistogram();
         foreach (var text in texts)
         {
             sum.Add(HistogramEncoding.DecodeFromCompressedByteBuffer(

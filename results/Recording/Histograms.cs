@@ -10,7 +10,9 @@ internal static class Histograms
     /// <summary>One hour.</summary>
     public const long HighestNanos = 3_600_000_000_000;
 
-    public static LongHistogram Create() => new(1, HighestNanos, 3);
+    public const int Digits = 3;
+
+    public static LongHistogram Create() => new(1, HighestNanos, Digits);
 
     /// <summary>
     /// Microseconds at a percentile by nearest rank, as in windows: the library would round the rank down,

@@ -117,6 +117,20 @@ public sealed class RunRecorder : IDisposable
     }
 
     /// <summary>
+    /// Writes the windows so far without holding them back, as is possible while no operation is in flight. After
+    /// loading, this keeps the work, and the compilation of its code, out of the measured time.
+    /// </summary>
+    public void WriteEndedWindows()
+    {
+        lock (_gate)
+        {
+            var now = _nowNanos();
+            Drain(now);
+            WriteOut(_windows.TakeUntil(now));
+        }
+    }
+
+    /// <summary>
     /// Takes in everything that workers recorded (they must have stopped), writes the rest, and sums up.
     /// </summary>
     public RunMetrics Finish(long endNanos)

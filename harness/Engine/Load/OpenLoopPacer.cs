@@ -28,7 +28,10 @@ internal static class OpenLoopPacer
     {
         try
         {
-            (Thread.CurrentThread.Name, Thread.CurrentThread.Priority) = ("load pacer", ThreadPriority.AboveNormal);
+            Thread.CurrentThread.Name = "load pacer";
+
+            // Linux ignores this; there the threads in the background give way instead.
+            Thread.CurrentThread.Priority = ThreadPriority.AboveNormal;
             using var sleeper = new PreciseSleeper();
             while (!phase.IsExhausted)
             {

@@ -18,10 +18,8 @@ internal sealed class ClusterWatch : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A sample costs a node and the harness milliseconds, which show in the tail of a healthy run.</summary>
-    private static readonly TimeSpan CalmSampleInterval = TimeSpan.FromSeconds(1);
-
     private readonly RunOptions _options;
+    private readonly FaultPlan _plan;
     private readonly RunRecording _recording;
     private readonly IRunView _view;
     private readonly BudgetWatch _budget;
@@ -33,6 +31,7 @@ internal sealed class ClusterWatch : IDisposable
         RunOptions options, FaultPlan plan, ICluster cluster, RunRecording recording, IRunView view)
     {
         (_options, _recording, _view) = (options, recording, view);
+        _plan = plan;
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         _catchUpEnd = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock.Time);
         CatchUp = new CatchUpWatch(cluster, clock)
@@ -86,9 +85,8 @@ internal sealed class ClusterWatch : IDisposable
 
     public void Start(LoadSource load)
     {
-        var isCalm = _options.Faults.IsEmpty && Upgrade is null;
         _sampling = Task.WhenAll(
-            Sampler.RunAsync(isCalm ? CalmSampleInterval : Interval, _samplingEnd.Token),
+            Sampler.RunAsync(SampleInterval, _samplingEnd.Token),
             _recording.Clock.RepeatAsync(Interval, TickAsync, _samplingEnd.Token));
 
         Task TickAsync()
@@ -126,6 +124,17 @@ internal sealed class ClusterWatch : IDisposable
     {
         _catchUpEnd.Dispose();
         _samplingEnd.Dispose();
+    }
+
+    private TimeSpan SampleInterval()
+    {
+        var measuredNanos = _recording.Clock.NowNanos - MeasuredFromNanos;
+        var isStarting = Tracker.Records.Any(record =>
+            record is { TookEffect: true, HealedNanos: null } && record.Fault.HealAtNanos <= measuredNanos);
+        var caughtUpNanos = CatchUp.AllCaughtUpNanos();
+        var isCatchingUp = caughtUpNanos is null || caughtUpNanos > Sampler.LastBeganNanos;
+        var interval = SamplePace.At(measuredNanos, _plan, isStarting || isCatchingUp || Upgrade is not null);
+        return _options.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
     }
 
     private void Healed(int fault, int node) => CatchUp.Begin(fault, node, _catchUpEnd.Token);

@@ -21,6 +21,9 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// <summary>The newest sample; empty before the first.</summary>
     public IReadOnlyList<NodeRow> Last => _last;
 
+    /// <summary>When the first node was asked for the newest sample.</summary>
+    public long LastBeganNanos { get; private set; }
+
     /// <summary>While true, what nodes use is summed up.</summary>
     public bool Measuring { get; set; }
 
@@ -56,23 +59,31 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// Samples until cancelled, one node after the other: asked all at once, they would take the CPUs
     /// from the operations of that moment, and that would show in the run's p99.
     /// </summary>
-    public Task RunAsync(TimeSpan interval, CancellationToken cancel) => clock.RepeatAsync(
-        interval,
+    /// <param name="interval">Tells the time that should lie between two samples now.</param>
+    public Task RunAsync(Func<TimeSpan> interval, CancellationToken cancel) => clock.RepeatAsync(
+        SamplePace.Frequent,
         async () =>
         {
-            await SampleAsync(interval, cancel).ConfigureAwait(false);
-            Keep();
+            var wanted = interval();
+            if (wanted <= SamplePace.Frequent || clock.NowNanos - LastBeganNanos >= wanted.TotalNanoseconds)
+            {
+                await SampleAsync(SamplePace.Frequent, cancel).ConfigureAwait(false);
+                Keep();
+            }
         },
         cancel);
 
     /// <summary>Samples every node, spread over some time; there may be none.</summary>
-    private Task SampleAsync(TimeSpan over, CancellationToken cancel) =>
-        Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(async node =>
+    private Task SampleAsync(TimeSpan over, CancellationToken cancel)
+    {
+        LastBeganNanos = clock.NowNanos;
+        return Task.WhenAll(Enumerable.Range(0, cluster.Count).Select(async node =>
         {
             var laterNanos = (long)over.TotalNanoseconds * node / cluster.Count;
             await clock.DelayUntilAsync(clock.NowNanos + laterNanos, cancel).ConfigureAwait(false);
             await SampleNodeAsync(node, cancel).ConfigureAwait(false);
         }));
+    }
 
     /// <summary>Samples of a node do not overtake each other, or its counters would seem to fall.</summary>
     private async Task SampleNodeAsync(int node, CancellationToken cancel)

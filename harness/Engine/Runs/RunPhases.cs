@@ -14,6 +14,9 @@ internal sealed class RunPhases(
     RunOptions options, ICluster cluster, LoadSource load, ClusterWatch watch, RunRecording recording,
     NodeCrashes crashes, IRunView view)
 {
+    /// <summary>A sample of all nodes at once takes about so long, and would delay the first operations.</summary>
+    private const long FirstSampleLeadNanos = 10_000_000;
+
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(15);
@@ -192,6 +195,7 @@ internal sealed class RunPhases(
     /// <summary>When the warm-up begins; null: never.</summary>
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
+        recording.Recorder.WriteEndedWindows();
         await (watch.Slices?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         await (options.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         return await load.AgreeAsync(cancel).ConfigureAwait(false);
@@ -276,15 +280,20 @@ internal sealed class RunPhases(
 
     private async Task BeginMeasuringAsync(FaultExecutor executor, CancellationToken cancel)
     {
-        await _clock.DelayUntilAsync(_measuredFrom, cancel).ConfigureAwait(false);
-        watch.Tracker.Begin(_measuredFrom, MeasuredUntil);
-        await watch.Sampler.SampleAsync(cancel).ConfigureAwait(false);
+        await _clock.DelayUntilAsync(_measuredFrom - FirstSampleLeadNanos, cancel).ConfigureAwait(false);
+        await Task.WhenAll(BeginPhaseAsync(cancel), watch.Sampler.SampleAsync(cancel)).ConfigureAwait(false);
         watch.Sampler.Measuring = true;
         cluster.Syncs?.BeginMeasuring();
         watch.Cpu.Begin();
         _sentBefore = load.SentBytes ?? 0;
         await (watch.Upgrade?.RunAsync(_measuredFrom, MeasuredUntil, cancel) ?? executor.RunAsync(cancel))
             .ConfigureAwait(false);
+    }
+
+    private async Task BeginPhaseAsync(CancellationToken cancel)
+    {
+        await _clock.DelayUntilAsync(_measuredFrom, cancel).ConfigureAwait(false);
+        watch.Tracker.Begin(_measuredFrom, MeasuredUntil);
     }
 
     private async Task EndMeasuringAsync(Task<LoadReport> running)

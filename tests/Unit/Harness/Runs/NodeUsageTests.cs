@@ -19,7 +19,7 @@ public sealed class NodeUsageTests
             Assert.Empty(rows);
             end.Cancel();
         });
-        await sampler.RunAsync(TimeSpan.FromSeconds(1), end.Token);
+        await sampler.RunAsync(() => SamplePace.Frequent, end.Token);
         Assert.True(end.IsCancellationRequested);
     }
 

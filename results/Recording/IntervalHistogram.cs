@@ -1,0 +1,47 @@
+using HdrHistogram;
+using HdrHistogram.Encoding;
+
+namespace Testbed.Results;
+
+/// <summary>
+/// A histogram that hands its counts to the library's encoder by itself. The library first looks for the maximum with
+/// an enumerator, which keeps a CPU from the load for a millisecond per histogram.
+/// </summary>
+internal sealed class IntervalHistogram() : LongHistogram(1, Histograms.HighestNanos, Histograms.Digits)
+{
+    public long MaxValue => TotalCount == 0 ? 0 : GetValueAtPercentile(100);
+
+    /// <summary>The counts up to the last one that is not zero.</summary>
+    public IRecordedData ToRecordedData()
+    {
+        var length = 1;
+        for (var left = TotalCount - GetCountAtIndex(0); left > 0; length++)
+        {
+            left -= GetCountAtIndex(length);
+        }
+
+        var counts = new long[length];
+        for (var i = 0; i < length; i++)
+        {
+            counts[i] = GetCountAtIndex(i);
+        }
+
+        return new RecordedCounts(counts);
+    }
+
+    private sealed record RecordedCounts(long[] Counts) : IRecordedData
+    {
+        /// <summary>Marks the V2 encoding.</summary>
+        public int Cookie => 0x1c849303 | 0x10;
+
+        public int NormalizingIndexOffset => 0;
+
+        public int NumberOfSignificantValueDigits => Histograms.Digits;
+
+        public long LowestDiscernibleValue => 1;
+
+        public long HighestTrackableValue => Histograms.HighestNanos;
+
+        public double IntegerToDoubleValueConversionRatio => 1;
+    }
+}
