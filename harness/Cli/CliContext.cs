@@ -76,6 +76,7 @@ internal sealed record CliContext
 
     public RunContext ForRuns(ParseResult parse) => new(DirectoryPath, ResultsRoot.Resolve(null, this), DrawSeed())
     {
+        OwnsProcess = true,
         NodeProgram = NodeProgram,
         OptionVariables = [.. OptionSources.Variables((CliCommand)parse.CommandResult.Command).Select(v => v.Name)],
         Platforms = Platforms.Of,

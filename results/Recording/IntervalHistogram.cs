@@ -9,9 +9,12 @@ namespace Testbed.Results;
 /// </summary>
 internal sealed class IntervalHistogram() : LongHistogram(1, Histograms.HighestNanos, Histograms.Digits)
 {
+    /// <summary>Reused, since a few arrays of this size cause a full garbage collection.</summary>
+    private long[] _counts = [];
+
     public long MaxValue => TotalCount == 0 ? 0 : GetValueAtPercentile(100);
 
-    /// <summary>The counts up to the last one that is not zero.</summary>
+    /// <summary>The counts, which may end with zeros. They are valid until the next call.</summary>
     public IRecordedData ToRecordedData()
     {
         var length = 1;
@@ -20,13 +23,13 @@ internal sealed class IntervalHistogram() : LongHistogram(1, Histograms.HighestN
             left -= GetCountAtIndex(length);
         }
 
-        var counts = new long[length];
-        for (var i = 0; i < length; i++)
+        Array.Resize(ref _counts, Math.Max(length, _counts.Length));
+        for (var i = 0; i < _counts.Length; i++)
         {
-            counts[i] = GetCountAtIndex(i);
+            _counts[i] = GetCountAtIndex(i);
         }
 
-        return new RecordedCounts(counts);
+        return new RecordedCounts(_counts);
     }
 
     private sealed record RecordedCounts(long[] Counts) : IRecordedData

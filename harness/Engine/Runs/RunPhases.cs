@@ -196,6 +196,14 @@ internal sealed class RunPhases(
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
         recording.Recorder.WriteEndedWindows();
+        if (options.Context.OwnsProcess)
+        {
+            // The first collection of the measured time would take 10 ms to move all that the start has left.
+            // Each of these moves it on by one generation.
+            GC.Collect();
+            GC.Collect(1);
+        }
+
         await (watch.Slices?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         await (options.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         return await load.AgreeAsync(cancel).ConfigureAwait(false);

@@ -21,6 +21,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
 
+    /// <summary>The process is the harness, and not a program that uses the library.</summary>
+    public bool OwnsProcess { get; init; }
+
     /// <summary>The command line; null: another command makes the run.</summary>
     public IReadOnlyList<string>? Argv { get; init; }
 

@@ -34,7 +34,8 @@ public sealed class SamplePaceTests
         [
             new PlannedFault
             {
-                Id = 1, Kind = kind, Target = FaultTarget.Node(0), AtNanos = 10_000 * Milli, HealAtNanos = 20_000 * Milli,
+                Id = 1, Kind = kind, Target = FaultTarget.Node(0),
+                AtNanos = 10_000 * Milli, HealAtNanos = 20_000 * Milli,
             },
         ],
     };
