@@ -17,6 +17,10 @@ public sealed record ExternalClientOptions
     /// <summary>Further lists of host:port by which a redirect may name the nodes, each in node order.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Aliases { get; init; } = [];
 
+    /// <summary>For each further port that the description names, such as sentinel: host:port of all nodes.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> Ports { get; init; } =
+        new Dictionary<string, IReadOnlyList<string>>();
+
     /// <summary>The requests of a client of kind http; null for other kinds.</summary>
     public HttpApi? Http { get; init; }
 

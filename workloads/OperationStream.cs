@@ -78,7 +78,8 @@ public sealed class OperationStream : IOperationStream
         var scanLength = type == OperationType.Scan ? (int)_scanLength.Next(_scans) : 0;
         var writes = type is OperationType.Update or OperationType.Insert
             or OperationType.ReadModifyWrite or OperationType.CompareAndSet;
-        var valueBytes = writes ? _recordLength.Next(_lengths) : 0;
+        var mayFill = _spec.FillsMisses && type == OperationType.Read;
+        var valueBytes = writes || mayFill ? _recordLength.Next(_lengths) : 0;
         var field = !_spec.WriteAllFields && type is OperationType.Update or OperationType.ReadModifyWrite
             ? (int)_lengths.Below(_spec.FieldCount)
             : -1;

@@ -38,6 +38,9 @@ public sealed record WorkloadFile(string Name, string Text)
 /// <param name="Types">The operations that it can have.</param>
 public record WorkloadClass(string Name, string Defaults, IReadOnlyList<OperationType> Types)
 {
+    /// <inheritdoc cref="WorkloadSpec.FillsMisses"/>
+    public bool FillsMisses { get; init; }
+
     public WorkloadFile File => new(Name, $"workload={Name} {Defaults}".Replace(' ', '\n'));
 }
 

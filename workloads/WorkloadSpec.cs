@@ -108,6 +108,9 @@ public sealed record WorkloadSpec
 
     public bool HasTransactions => MaxTransactionSteps > 0;
 
+    /// <summary>A read that finds nothing goes on to write its key, as an application does with a cache.</summary>
+    public bool FillsMisses { get; init; }
+
     /// <summary>After so many a list is replaced.</summary>
     public int MaxAppendsPerList { get; init; }
 

@@ -18,6 +18,9 @@ public sealed record CheckOptions
     /// </summary>
     public HistoryTexts? Texts { get; init; }
 
+    /// <summary>The history is that of a cache, and has no appends; see <see cref="CacheRule"/>.</summary>
+    public bool AllowsMisses { get; init; }
+
     /// <summary>Maximum violations described per key; the counts still cover all.</summary>
     public int MaxViolationsPerKey { get; init; } = 4;
 

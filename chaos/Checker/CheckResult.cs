@@ -18,6 +18,9 @@ public struct CheckCounts
     public long Operations { get; set; }
     public long Keys { get; set; }
 
+    /// <summary>Reads that returned a value. They are counted only where misses are allowed.</summary>
+    public long Hits { get; set; }
+
     /// <summary>Writes and deletes that ended ok.</summary>
     public long AcknowledgedWrites { get; set; }
 
@@ -72,6 +75,7 @@ public struct CheckCounts
     {
         Operations += other.Operations;
         Keys += other.Keys;
+        Hits += other.Hits;
         AcknowledgedWrites += other.AcknowledgedWrites;
         IndefiniteWrites += other.IndefiniteWrites;
         IndefiniteSeen += other.IndefiniteSeen;

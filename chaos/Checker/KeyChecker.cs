@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Testbed.Operations;
 
 namespace Testbed.Checker;
@@ -15,6 +16,7 @@ public sealed class KeyChecker
     private readonly Culprits _culprits;
     private readonly Explain _explain;
     private readonly WeakerChecker _weaker;
+    private readonly List<HistoryOperation> _withoutAbsence = [];
     private HistoryOperation[] _operations = [];
     private int _deletes;
     private int _absentReads;
@@ -27,7 +29,7 @@ public sealed class KeyChecker
         _options = options ?? CheckOptions.Default;
         _explain = new Explain(_options.Texts);
         _chains = new CasChains(_clusters);
-        _weaker = new WeakerChecker(_explain);
+        _weaker = new WeakerChecker(_explain) { FindsLosses = !_options.AllowsMisses };
         _culprits = new Culprits(_clusters, _absence, _chains, _weaker.Lost, _explain);
     }
 
@@ -45,9 +47,28 @@ public sealed class KeyChecker
     /// Checks the operations of one key; those of a session must be in their order. Throws
     /// <see cref="ArgumentException"/> when an operation ends before it begins.
     /// </summary>
-    public KeyResult Check(long key, ReadOnlySpan<HistoryOperation> operations) =>
-        Check(key, operations, _options.InitialValue(key));
+    public KeyResult Check(long key, ReadOnlySpan<HistoryOperation> operations)
+    {
+        var initial = _options.InitialValue(key);
+        if (!_options.AllowsMisses)
+        {
+            return Check(key, operations, initial);
+        }
 
+        var hits = 0;
+        _withoutAbsence.Clear();
+        _withoutAbsence.EnsureCapacity(operations.Length);
+        foreach (ref readonly var operation in operations)
+        {
+            hits += CacheRule.IsHit(operation) ? 1 : 0;
+            _withoutAbsence.Add(CacheRule.WithoutAbsence(operation));
+        }
+
+        var result = Check(key, CollectionsMarshal.AsSpan(_withoutAbsence), initial);
+        return result with { Counts = result.Counts with { Hits = hits } };
+    }
+
+    /// <summary>Checks the operations as those of a register, whatever the options say of misses.</summary>
     internal KeyResult Check(long key, ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {
         var result = CheckByTimes(key, operations, initial);

@@ -20,6 +20,9 @@ public enum Promise
     /// <summary>The replicas agree in the end. Linearizability does not imply it: quorums hide differences.</summary>
     Converges,
 
+    /// <summary>Any read may miss, but a hit is current, or within the bound of <see cref="Staleness"/>.</summary>
+    Cache,
+
     // The levels of isolation, in their order.
     ReadCommitted,
     SnapshotIsolation,
@@ -41,6 +44,9 @@ public sealed record Promises
 
     /// <summary>The strongest level among them; null: none is about transactions.</summary>
     public Isolation? Isolation => All.Max(LevelOf);
+
+    /// <summary>The store may evict, so its other promises are only about the values that it returns.</summary>
+    public bool AllowsMisses => Has(Promise.Cache);
 
     private int Made { get; init; }
 

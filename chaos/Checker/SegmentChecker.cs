@@ -32,8 +32,14 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
     public int MaxPending { get; private set; }
 
     /// <summary>Takes the next operation, roughly in the order of completion.</summary>
-    public void Add(in HistoryOperation operation)
+    public void Add(HistoryOperation operation)
     {
+        if (options.AllowsMisses)
+        {
+            _counts.Hits += CacheRule.IsHit(operation) ? 1 : 0;
+            operation = CacheRule.WithoutAbsence(operation);
+        }
+
         _counts.Operations++;
         var isRead = operation.Kind == HistoryKind.Read;
         var isOk = operation.Outcome == Outcome.Ok;

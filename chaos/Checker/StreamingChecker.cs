@@ -82,6 +82,9 @@ public sealed class StreamingChecker
         public bool Late;
     }
 
+    /// <inheritdoc cref="CheckOptions.AllowsMisses"/>
+    public bool AllowsMisses { get; init; }
+
     /// <summary>The first violation; null as long as there is none.</summary>
     public StreamingViolation? First { get; private set; }
 
@@ -169,7 +172,7 @@ public sealed class StreamingChecker
     {
         if (value == 0)
         {
-            return Absent(ref state, start);
+            return AllowsMisses ? null : Absent(ref state, start);
         }
 
         var at = Find(state, value);

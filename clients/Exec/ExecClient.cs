@@ -28,6 +28,7 @@ internal sealed class ExecClient : ExternalClient
 
     private readonly ExecProgram _program;
     private readonly IReadOnlyList<string> _nodes;
+    private readonly IReadOnlyDictionary<string, IReadOnlyList<string>> _ports;
     private readonly TimeSpan _initTimeout;
     private readonly ExecErrors _errors;
     private readonly ConcurrentDictionary<long, ExecCall> _calls = new();
@@ -54,6 +55,7 @@ internal sealed class ExecClient : ExternalClient
     {
         _initTimeout = initTimeout;
         _nodes = options.OwnNodes;
+        _ports = options.Ports;
         _errors = new ExecErrors(options.Redact);
         _program = ExecProgram.Start(options, options.Settings.GetValueOrDefault(LogSetting));
         _writer = new Thread(Write) { IsBackground = true, Name = "testbed exec writer" };
@@ -124,7 +126,7 @@ internal sealed class ExecClient : ExternalClient
         using var json = ExecMessages.Writer(text);
         try
         {
-            ExecMessages.WriteInit(json, _nodes);
+            ExecMessages.WriteInit(json, _nodes, _ports);
             EndLine(json, text);
             Flush(text);
             if (!_ready.Wait(_initTimeout))

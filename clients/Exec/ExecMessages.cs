@@ -44,20 +44,25 @@ internal static class ExecMessages
     public static Utf8JsonWriter Writer(IBufferWriter<byte> to) => new(to, Style);
 
     /// <summary>The first line: who is asked, and the addresses of the store.</summary>
-    public static void WriteInit(Utf8JsonWriter json, IReadOnlyList<string> nodes)
+    public static void WriteInit(
+        Utf8JsonWriter json, IReadOnlyList<string> nodes,
+        IReadOnlyDictionary<string, IReadOnlyList<string>>? ports = null)
     {
         Begin(json, "init", Init);
         json.WriteString("node_id"u8, "n1"u8);
-        json.WriteStartArray("node_ids"u8);
-        json.WriteStringValue("n1"u8);
-        json.WriteEndArray();
-        json.WriteStartArray("nodes"u8);
-        foreach (var node in nodes)
+        WriteList(json, "node_ids", ["n1"]);
+        WriteList(json, "nodes", nodes);
+        if (ports is { Count: > 0 })
         {
-            json.WriteStringValue(node);
+            json.WriteStartObject("ports"u8);
+            foreach (var (name, addresses) in ports)
+            {
+                WriteList(json, name, addresses);
+            }
+
+            json.WriteEndObject();
         }
 
-        json.WriteEndArray();
         End(json);
     }
 
@@ -154,6 +159,17 @@ internal static class ExecMessages
         "txn_ok" => RequestKind.Transaction,
         _ => null,
     };
+
+    private static void WriteList(Utf8JsonWriter json, string name, IReadOnlyList<string> texts)
+    {
+        json.WriteStartArray(name);
+        foreach (var text in texts)
+        {
+            json.WriteStringValue(text);
+        }
+
+        json.WriteEndArray();
+    }
 
     private static void Begin(Utf8JsonWriter json, string type, long number)
     {

@@ -64,7 +64,7 @@ public sealed class RunResult
 /// <summary>The verdict on a run.</summary>
 public enum TestVerdict
 {
-    /// <summary>The history is linearizable.</summary>
+    /// <summary>The history is linearizable or, of a cache, every hit was current.</summary>
     Valid = VerdictKind.Valid,
 
     /// <summary>It is not, and the store never promised that.</summary>

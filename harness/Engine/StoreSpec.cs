@@ -29,7 +29,18 @@ public sealed class StoreSpec
     /// <param name="path">The description.</param>
     /// <param name="connect">Makes a client from the addresses of the nodes, each host:port.</param>
     public static StoreSpec FromFile(string path, Func<IReadOnlyList<string>, IStoreClient> connect) =>
-        new(ExternalSystems.Load(path, connect));
+        new(ExternalSystems.Load(path, options => connect(options.OwnNodes)));
+
+    /// <summary>The same for a client that needs further ports of the nodes, such as those of Sentinels.</summary>
+    /// <param name="path">The description.</param>
+    /// <param name="connect">
+    /// Makes a client from the addresses of the nodes, and from their addresses at each named port: under
+    /// <c>sentinel</c> are those of <c>{sentinel_port}</c>. These lists are empty for an attached cluster.
+    /// </param>
+    public static StoreSpec FromFile(
+        string path,
+        Func<IReadOnlyList<string>, IReadOnlyDictionary<string, IReadOnlyList<string>>, IStoreClient> connect) =>
+        new(ExternalSystems.Load(path, options => connect(options.OwnNodes, options.Ports)));
 
     /// <summary>
     /// One that promises linearizability and is reached by its client alone: no nodes are started, so no

@@ -36,6 +36,11 @@ internal static class TimelineChart
             panels.Add(KeySharePanel.Of(keys, findings.Clock, frame));
         }
 
+        if (findings.Run.Summary.Cache is { } cache)
+        {
+            panels.Add(HitRatioPanel.Of(cache, findings, frame));
+        }
+
         panels.Add(Latency(frame, findings));
         panels.AddRange(PausePanel.Of(findings, frame));
         panels.AddRange(MachinePanel.Of(findings, frame));

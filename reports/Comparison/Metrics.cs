@@ -63,6 +63,7 @@ internal static class Metrics
 
     public const string NodeCpu = "cpu_us_per_op";
     public const string Goodput = "goodput_per_s";
+    public const string HitRatio = "hit_ratio";
     public const string Memory = "nodes_rss_bytes";
     public const string NotOk = "not_ok_share";
     public const string StoredPayload = "stored_payload_per_logical";
@@ -80,7 +81,7 @@ internal static class Metrics
     private const double StakeOfCpu = 5;
 
     public static IReadOnlyList<string> Deciding { get; } =
-        ["cpu", "node-cpu", "goodput", "read-p50", "read-p99", "write-p50", "write-p99"];
+        ["cpu", "node-cpu", "goodput", "read-p50", "read-p99", "write-p50", "write-p99", "hit-ratio"];
 
     private static readonly IReadOnlyList<Metric> All =
     [
@@ -106,6 +107,7 @@ internal static class Metrics
         .. NodeMetric.All.Where(n => n.Compared is not null).Select(OfNodes),
         new(Goodput, "goodput", Direction.HigherIsBetter, f =>
             f.Total.Count == 0 ? null : f.Goodput, Units.Rate),
+        new(HitRatio, "hit ratio", Direction.HigherIsBetter, f => f.Run.Summary.Cache?.HitRatio, CacheText.Ratio),
         .. OperationWords.Sorted(Enum.GetValues<OperationType>().Select(OperationNames.Of))
             .SelectMany(Latencies),
         Lower("read_stall_us", "longest read stall", f => f.ReadStallNs / 1e3, Units.Micros)
@@ -127,7 +129,7 @@ internal static class Metrics
         string[] keys =
         [
             TotalCpu, NodeCpu, Goodput, $"{read}_latency_p50_us", $"{read}_latency_p99_us",
-            $"{write}_latency_p50_us", $"{write}_latency_p99_us",
+            $"{write}_latency_p50_us", $"{write}_latency_p99_us", HitRatio,
         ];
         return [.. All.Where(metric => runs.Any(run => metric.Value(run) is not null)).OrderBy(PlaceOf).Select(Ranked)];
 

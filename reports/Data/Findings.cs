@@ -45,7 +45,7 @@ internal sealed class Findings
 
     /// <summary>
     /// Acknowledged writes that are gone; null where none was seen to be, but nothing could be read in the
-    /// end.
+    /// end, and of a cache.
     /// </summary>
     public long? LostWrites => LostWritesOf(Run.Summary);
 
@@ -94,6 +94,11 @@ internal sealed class Findings
     /// <summary>The same of a summary alone.</summary>
     internal static long? LostWritesOf(Summary s)
     {
+        if (s.Check.AllowsMisses)
+        {
+            return null;
+        }
+
         bool wasRead = s.ReadBack is { } read ? read.AnsweredKeys > 0
             : s.DeclaredLost is { } lost ? lost.AnsweredKeys > 0
             : s.Complete && (s.Bytes.LogicalBytes > 0 || s.Check.AcknowledgedWrites == 0);

@@ -61,6 +61,12 @@ public static class PromiseCauses
             return true;
         }
 
+        // A cache that always misses gives no wrong answer, and has shown nothing.
+        if (promise == Promise.Cache)
+        {
+            return true;
+        }
+
         if (promise != Promise.Converges)
         {
             return judged.Check.Verdict != VerdictKind.Valid;

@@ -23,6 +23,7 @@ public sealed record PromiseScope
 public sealed class PromiseCheck
 {
     private const string NoRealTime = "the history has no invocations, so nothing is known of real time";
+    private const string NoHits = "no read was a hit";
 
     private static readonly Promise[] OfKeys = [.. Enum.GetValues<Promise>().Where(p => Promises.LevelOf(p) is null)];
 
@@ -44,7 +45,9 @@ public sealed class PromiseCheck
         this.whyNotReadBack = whyNotReadBack;
         Replicas = replicas;
         Scope = scope ?? new PromiseScope();
-        Promise[] checkable = Isolation is null ? OfKeys : OfTransactions;
+
+        // Whether a store is a cache takes a check of its own, which is made only where that is promised.
+        IEnumerable<Promise> checkable = Isolation is null ? OfKeys.Except([Promise.Cache]) : OfTransactions;
         Findings = [.. checkable.Union(promises.All).Select(Judge)];
 
         // What linearizability implies breaks with it, and is no news of its own.
@@ -76,6 +79,8 @@ public sealed class PromiseCheck
     internal string CorruptReads => $"{Units.Count(check.CorruptReads, "read")} returned corrupt values";
 
     internal string WhyUndecided => check.Missing ?? "the checker reached its limit before it could decide";
+
+    private bool LacksHits => check is { AllowsMisses: true, Result.Counts.Hits: 0 };
 
     /// <summary>The promise that a valid history keeps.</summary>
     private PromiseFinding Strongest => Findings.First(finding =>
@@ -172,6 +177,11 @@ public sealed class PromiseCheck
     /// <summary>What holds of a history without anomalies.</summary>
     public string WhyValid(string store)
     {
+        if (check.AllowsMisses)
+        {
+            return $"all {Units.Count(check.Result.Counts.Hits)} hits returned the current value";
+        }
+
         PromiseFinding strongest = Strongest;
         string things = Isolation is null ? "operations" : "transactions";
         return $"all {Units.Count(check.Result.Counts.Operations)} {things} are {PromiseText.Of(strongest)}"
@@ -192,7 +202,10 @@ public sealed class PromiseCheck
 
         (bool? held, string found) = promise switch
         {
+            Promise.Linearizable when check.Verdict == VerdictKind.Invalid => Linearizable(),
+            Promise.Linearizable or Promise.NoLostWrites when check.AllowsMisses => (null, "a cache may miss"),
             Promise.Linearizable => Linearizable(),
+            Promise.Cache => Cache(),
             Promise.Converges => Converges(),
             Promise.NoLostWrites => NoLostWrites(),
             _ => Weaker(promise),
@@ -265,6 +278,22 @@ public sealed class PromiseCheck
         _ => (null, WhyUndecided),
     };
 
+    /// <summary>The check has left the misses out, so what it found is about hits.</summary>
+    private (bool?, string) Cache()
+    {
+        if (promises.Has(Promise.Staleness) && check.CorruptReads == 0)
+        {
+            return Weaker(Promise.Staleness);
+        }
+
+        if (check.Result.Counts.StaleReads > 0)
+        {
+            return (false, Stale());
+        }
+
+        return check.Verdict == VerdictKind.Valid && LacksHits ? (null, NoHits) : Linearizable();
+    }
+
     private (bool?, string) Converges() => Replicas switch
     {
         null => (null, "replicas were not compared"),
@@ -312,6 +341,7 @@ public sealed class PromiseCheck
             not Promise.NoLostWrites when breaches.ImpossibleKeys > 0 =>
                 (false, "answers that nobody had written on " + Units.Count(breaches.ImpossibleKeys, "key")),
             _ when check.Missing is { } missing => (null, missing),
+            _ when LacksHits => (null, NoHits),
             _ when breaches.UntracedKeys > 0 =>
                 (null, $"on {Units.Count(breaches.UntracedKeys, "key")}, a read does not tell which write it saw"),
             Promise.Staleness when count > 0 && !hasTimes => (null, Stale() + "; the history has no times"),
@@ -335,6 +365,7 @@ public sealed class PromiseCheck
         return promise switch
         {
             Promise.Converges => null,
+            Promise.Cache => ExampleOf(Promise.Staleness),
             Promise.Linearizable => check.CorruptReads > 0 ? wrong : smallest,
             Promise.Staleness when breaches.MaxAgeNanos <= promises.MaxStalenessNanos => wrong ?? smallest,
             _ => breaches.Example(promise) ?? wrong ?? smallest,

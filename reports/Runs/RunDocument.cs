@@ -37,6 +37,7 @@ internal static class RunDocument
                 .. (withCharts ? Charts(findings) : []).Select(chart => new ChartBlock(chart)),
                 Operations(findings),
                 PromiseBlocks.Staleness(summary.Staleness),
+                new Section("Cache", new LabelledList(Cache(run, MaxSentences))),
                 Faults(findings),
                 promises with { In = arePromisesNews ? Media.None : Media.Page },
                 new Section("Correctness and cost", Correctness(findings)),
@@ -71,6 +72,7 @@ internal static class RunDocument
                 new Section("Thresholds", Limits(run.Summary)),
                 Operations(findings),
                 new LabelledList(
+                    Cache(run, MaxShortSentences),
                     new Labelled("faults", faults),
                     new Labelled("note", run.Summary.Notes),
                     ReportPath(run),
@@ -92,6 +94,12 @@ internal static class RunDocument
         string labels = string.Concat(manifest.Labels.Select(label => "; label " + label));
         return new Paragraphs([RunWords.Setting(manifest) + labels, Rate(findings)]) { In = Media.Brief };
     }
+
+    private static Labelled Cache(RunData run, int max) => new("cache", run.Summary.Cache is not { } cache ? [] :
+    [
+        CacheText.Total(cache),
+        .. Few(cache.Recoveries, recovery => CacheText.Recovery(recovery, run.Faults), "summary.json", max),
+    ]);
 
     private static Labelled ReportPath(RunData run) =>
         new("report", Has(run, "report/index.html") ? [In(run, "report/index.html")] : []);
@@ -135,6 +143,11 @@ internal static class RunDocument
         if (summary.AbortRate is double aborted)
         {
             yield return ("aborted", Units.Percent(aborted), $"of {Units.Count(findings.Attempted, "transaction")}");
+        }
+
+        if (summary.Cache is { } cache)
+        {
+            yield return ("hit ratio", CacheText.Ratio(cache.HitRatio), CacheText.Hits(cache));
         }
 
         foreach (OperationSummary o in findings.Total)

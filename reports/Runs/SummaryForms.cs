@@ -49,11 +49,16 @@ public static class SummaryForms
             ? label : $"{run.Manifest.Strategy} {run.Manifest.Workload}";
         string standing = $"{summary.Verdict.Headline()}: {summary.VerdictReason}";
         bool isValid = summary.Verdict == VerdictKind.Valid;
+        string claim = summary switch
+        {
+            { Isolation: not null } => "transactions are isolated",
+            { Check.AllowsMisses: true } => "hits are current",
+            _ => "history is linearizable",
+        };
         return
         [
             new JUnitCase(
-                suite, summary.Isolation is null ? "history is linearizable" : "transactions are isolated",
-                summary.MeasuredNs / 1e9,
+                suite, claim, summary.MeasuredNs / 1e9,
                 summary.Verdict.Counts() ? null : standing,
 
                 // What a store never promised fails nobody, but it did not hold either.

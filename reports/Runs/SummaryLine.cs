@@ -32,6 +32,11 @@ public static class SummaryLine
             yield return "aborted " + Units.Percent(aborted);
         }
 
+        if (findings.Run.Summary.Cache?.HitRatio is double hits)
+        {
+            yield return "hit ratio " + CacheText.Ratio(hits);
+        }
+
         foreach (bool isRead in (bool[])[true, false])
         {
             // Percentiles of several kinds cannot be joined: the kind of which there is most stands for them.

@@ -8,15 +8,23 @@ namespace Testbed.Reports;
 internal static class LossText
 {
     /// <summary>For a cell or a tile.</summary>
-    public static string Count(Findings findings) =>
-        findings.LostWrites is not long lost ? "not known"
-        : findings.Run.Summary.Check.IsLossExact ? Units.Count(lost)
-        : lost == 0 ? "none seen" : "at least " + Units.Count(lost);
+    public static string Count(Findings findings) => findings.LostWrites switch
+    {
+        null => findings.Run.Summary.Check.AllowsMisses ? "allowed" : "not known",
+        long lost when findings.Run.Summary.Check.IsLossExact => Units.Count(lost),
+        0 => "none seen",
+        long lost => "at least " + Units.Count(lost),
+    };
 
     public static string Sentence(Findings findings)
     {
         Summary summary = findings.Run.Summary;
         string acknowledged = Units.Count(summary.Check.AcknowledgedWrites) + " acknowledged";
+        if (summary.Check.AllowsMisses)
+        {
+            return $"{acknowledged}; a cache may evict them, so losses are not counted";
+        }
+
         if (findings.LostWrites is null)
         {
             return $"{acknowledged}; no key could be read back, so what was lost is not known";

@@ -52,12 +52,19 @@ public static class PromiseText
     {
         string[] words = text.ToLowerInvariant().Replace("≤", "<=", StringComparison.Ordinal)
             .Split([',', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return words switch
+        Promises all = words switch
         {
             [] => throw new FormatException("no promise is named; write one or more of " + string.Join(", ", Words)),
             [Nothing] => Promises.Nothing,
             _ => words.Aggregate(Promises.Nothing, (promises, word) => Add(promises, word, hint)),
         };
+        if (all.AllowsMisses && (all.Has(Promise.Linearizable) || all.Has(Promise.NoLostWrites)))
+        {
+            throw new FormatException(
+                "cache allows evictions, which linearizable and no-lost-writes forbid; promise one or the other");
+        }
+
+        return all;
     }
 
     private static Promises Add(Promises promises, string word, Func<string, IEnumerable<string>, string> hint)

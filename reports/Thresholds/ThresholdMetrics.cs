@@ -54,6 +54,8 @@ public static class ThresholdMetrics
             Also = ["abort_rate"], Thing = "transaction",
             IsAbout = name => OperationNames.Find(name) == OperationType.Append,
         },
+        new("hit_ratio", "share of the answered reads that found a value", ThresholdUnit.Share with { Example = "90%" },
+            HitRatio) { Also = ["hit_rate"], Thing = "read", IsAbout = CacheMetrics.IsLookup },
         new("lost", "share of the acknowledged writes that are gone, or were never seen while an older value "
             + "was; a lower bound", ThresholdUnit.Share, (run, _) => Lost(run)) { HasPhases = false },
         Whole("keys_unavailable", "share of a sharded store's keys that failed, in the worst second",
@@ -154,6 +156,10 @@ public static class ThresholdMetrics
     private static MetricValue Stale(Summary run, string phase, string words, Func<StalenessRow, double> value) =>
         run.Staleness.FirstOrDefault(row => row.Phase == phase && row.Node == StalenessRow.AllNodes) is { } all
             ? new MetricValue(value(all), words) : MetricValue.Without("answered read");
+
+    private static MetricValue HitRatio(Summary run, string phase) =>
+        CacheMetrics.Of(run.Operations, phase).HitRatio is double ratio
+            ? new MetricValue(ratio, "the hit ratio") : MetricValue.Without("answered read");
 
     private static MetricValue Lost(Summary run) =>
         run.Check.AcknowledgedWrites > 0 && Findings.LostWritesOf(run) is long lost

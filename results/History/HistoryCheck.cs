@@ -38,6 +38,9 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
     /// <summary>False for transactions that were recorded without their invocations.</summary>
     public bool HasRealTime { get; init; } = true;
 
+    /// <summary>The history was checked as that of a cache, so the verdict says nothing about its misses.</summary>
+    public bool AllowsMisses { get; init; }
+
     public string? Form { get; init; }
 
     /// <summary>Events of a nemesis, which are no operations.</summary>
@@ -63,7 +66,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         var options = new CheckOptions
         {
             Texts = history.Texts, InitialValues = history.InitialValues, InitialForAll = history.InitialForAll,
-            Cancel = cancel,
+            AllowsMisses = history.AllowsMisses, Cancel = cancel,
         };
         try
         {
@@ -132,6 +135,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         return new HistoryCheck(result, clock.Elapsed.TotalSeconds, Math.Max(corruptReads, checks.CorruptReads), false)
         {
             Texts = options.Texts,
+            AllowsMisses = options.AllowsMisses,
             Counterexamples = Counterexample.From(ofKey, result.Violations, options.Texts),
             Examples = Enum.GetValues<Promise>().Where(promise => breaches.Count(promise) > 0).ToDictionary(
                 promise => promise, promise => Counterexample.Around(breaches.Example(promise)!, ofKey, options.Texts)),
@@ -162,6 +166,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         SuspectWrites = Result.Counts.SuspectWrites,
         UnreadWrites = Result.Counts.UnreadWrites,
         RewrittenKeys = Result.Counts.RewrittenKeys,
+        Hits = AllowsMisses ? Result.Counts.Hits : null,
     };
 
     public VerdictFile ToFile() => new()

@@ -31,6 +31,9 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
     /// <summary>What all other keys began with; 0 is absent.</summary>
     public ulong InitialForAll { get; init; }
 
+    /// <inheritdoc cref="CheckOptions.AllowsMisses"/>
+    public bool AllowsMisses { get; init; }
+
     public string Form { get; init; } = "";
 
     /// <summary>Events of a nemesis, which are no operations.</summary>

@@ -56,6 +56,10 @@ public sealed record Summary
         && measured.Exists(o => OperationNames.Find(o.Operation) == OperationType.Append)
             ? (double)measured.Sum(o => o.Aborted) / Math.Max(1, measured.Sum(o => o.Offered)) : null;
 
+    /// <summary>Only of a run with the workload or the promise of a cache.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CacheMetrics? Cache { get; init; }
+
     public required CheckMetrics Check { get; init; }
 
     /// <summary>What became of each promise, made or not; empty in runs of earlier releases, as is staleness.</summary>
@@ -226,6 +230,13 @@ public sealed record CheckMetrics(
 
     /// <summary>Keys that were written more than once; null in runs of earlier releases.</summary>
     public long? RewrittenKeys { get; init; }
+
+    /// <summary>The reads that were judged under the promise of a cache; null: misses were judged too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Hits { get; init; }
+
+    [JsonIgnore]
+    public bool AllowsMisses => Hits is not null;
 
     /// <summary>Every key was written once and read, so the lost writes are no mere lower bound.</summary>
     [JsonIgnore]

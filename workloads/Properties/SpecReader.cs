@@ -113,6 +113,7 @@ internal sealed class SpecReader(
         {
             Name = file.Name,
             Class = known?.Name,
+            FillsMisses = known is { FillsMisses: true },
             RecordCount = records,
             OperationCount = operations,
             InsertStart = start,

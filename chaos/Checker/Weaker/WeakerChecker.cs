@@ -24,6 +24,9 @@ internal sealed class WeakerChecker
         Lost = new LostWrites(_order);
     }
 
+    /// <summary>False for a cache: its last hit of a key does not tell what it holds in the end.</summary>
+    public bool FindsLosses { get; init; } = true;
+
     /// <summary>Of all keys so far.</summary>
     public Breaches Breaches { get; } = new();
 
@@ -44,7 +47,7 @@ internal sealed class WeakerChecker
         _ties.Find(operations);
         var (ownWrites, monotonic) = _sessions.Check(operations);
         var stale = _staleness.Check(operations, Breaches);
-        var lost = Lost.Check(operations, Breaches);
+        var lost = FindsLosses ? Lost.Check(operations, Breaches) : default;
         counts.StaleReads = stale.Count;
         counts.LostWrites = lost.Count;
         counts.LastLossSeenNanos = lost.Count > 0 ? operations[lost.Read].InvokeNanos : 0;

@@ -38,7 +38,8 @@ internal static class CheckCommand
         var promised = Values.Text(
             "--promises", "LIST",
             Flags.Promises.Help
-            + " [default: linearizable; for transactions the level of their run, else strict-serializable]");
+            + " [default: linearizable; for the run of a cache its promises; for transactions the level of their run, "
+            + "else strict-serializable]");
         var json = Values.Flag("--json", "Prints the verdict as JSON.");
         var timeline = Values.Text(
             "--timeline", "FILE.html", "Writes the counterexamples as timelines or cycles, to open in a browser.");
@@ -100,14 +101,15 @@ internal static class CheckCommand
 
     private static Promises DefaultPromises(HistoryCheck check, Summary? run)
     {
-        if (check.Isolation is null)
+        if (check is { Isolation: null, AllowsMisses: false })
         {
             return Promises.Linearizable;
         }
 
-        return (run?.Promises ?? []).Where(finding => finding is { IsPromised: true, Promise: not Promise.Converges })
-            .Select(finding => finding.Promise).DefaultIfEmpty(Promise.StrictSerializable)
-            .Aggregate(Promises.Nothing, (promises, promise) => promises.With(promise));
+        var made = (run?.Promises ?? [])
+            .Where(finding => finding is { IsPromised: true, Promise: not Promise.Converges })
+            .Aggregate(Promises.Nothing, (promises, finding) => promises.With(finding.Promise, finding.BoundNs ?? 0));
+        return made == Promises.Nothing ? made.With(Promise.StrictSerializable) : made;
     }
 
     private static (HistoryCheck, Summary?) Run(
@@ -127,6 +129,9 @@ internal static class CheckCommand
         // Corrupt reads are not part of a history: their value has no identity. The run counted them.
         var summary = run?.ReadSummary();
         var history = summary is null ? read : read.InRun(run!, summary);
+        history = history with { AllowsMisses = named?.AllowsMisses ?? history.AllowsMisses };
+        UsageException.ThrowIf(history.AllowsMisses && history.Operations.Any(each => each.Kind == HistoryKind.Append),
+            "--promises: cache cannot be judged on a history with appends; name another promise");
         var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading.Cancel);
 
         // In a history the writes that loaded the records look like updates that succeeded. The summary knows better.
@@ -205,7 +210,7 @@ internal static class CheckCommand
         {
             context.Out.WriteLine(
                 $"{Count(counts.InvalidKeys, "key")} invalid, {Count(counts.Violations, "violation")}: "
-                + $"at least {Count(counts.LostWrites, "lost write")}, "
+                + (check.AllowsMisses ? "" : $"at least {Count(counts.LostWrites, "lost write")}, ")
                 + $"{Count(counts.StaleReads, "stale read")}, {Count(check.CorruptReads, "corrupt read")}, "
                 + $"{Count(counts.KeysWithoutOrder, "key")} without an order");
         }
@@ -216,7 +221,7 @@ internal static class CheckCommand
                 + "ever saw, while an older value was read afterwards");
         }
 
-        if (counts.UnreadWrites > 0)
+        if (counts.UnreadWrites > 0 && !check.AllowsMisses)
         {
             context.Out.WriteLine($"never read: {Count(counts.UnreadWrites, "acknowledged write")}, "
                 + "whose loss would not show");

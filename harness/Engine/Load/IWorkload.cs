@@ -20,7 +20,7 @@ internal interface IWorkload
     /// <summary>
     /// For <c>--fail-fast</c>: takes the events of a history as it grows, and returns the first violation.
     /// </summary>
-    Func<HistoryEvent, StreamingViolation?> CreateWatch();
+    Func<HistoryEvent, StreamingViolation?> CreateWatch(bool allowsMisses);
 }
 
 /// <summary>

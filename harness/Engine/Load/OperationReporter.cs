@@ -59,7 +59,8 @@ internal sealed class OperationReporter(IOperationSink sink)
     /// <summary>An operation ended, with its last request.</summary>
     public Outcome Ended(LoadSlot slot)
     {
-        var outcome = OutcomeOf(slot);
+        // A miss stays one whatever becomes of its fill. Otherwise a cache that refuses writes would always hit.
+        var outcome = IsFill(slot) ? Outcome.NotFound : OutcomeOf(slot);
         if (outcome == Outcome.Ok && slot.Kind == RequestKind.Get)
         {
             var bytes = slot.Result.Length;
@@ -138,7 +139,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             Degraded = degraded,
             Reason = outcome == Outcome.Corrupt
                 ? slot.Check == RecordCheck.OtherKey ? "value of another key" : "value fails its checksum"
-                : outcome == Outcome.NotFound ? null : reason,
+                : outcome == Outcome.NotFound && !IsFill(slot) ? null : reason,
         };
     }
 
@@ -155,6 +156,8 @@ internal sealed class OperationReporter(IOperationSink sink)
             IsCorrupt = type == HistoryEventType.Fail && slot.Check == RecordCheck.Corrupt,
         };
     }
+
+    private static bool IsFill(LoadSlot slot) => slot.Kind == RequestKind.Put && slot.Work.FillsMiss;
 
     private static Outcome OutcomeOf(LoadSlot slot) => slot.Outcome switch
     {

@@ -39,8 +39,9 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
                 return garbled is null ? null : new Cause(CauseKind.CorruptRead, "a value is corrupt: " + Describe(garbled));
             }
 
-            // A store that promises nothing need not keep anything.
-            if (!options.Promises.All.Any() && Array.TrueForAll(reads, read => read.Answer.Outcome == Outcome.NotFound))
+            // A cache, and a store that promises nothing, need not keep anything.
+            var mayForget = options.Promises.AllowsMisses || !options.Promises.All.Any();
+            if (mayForget && Array.TrueForAll(reads, read => read.Answer.Outcome == Outcome.NotFound))
             {
                 return null;
             }

@@ -21,7 +21,8 @@ internal static class ReplicaCheck
     /// </summary>
     public static bool MayChangeData(RunOptions options) =>
         options is { System: ExternalSystem { File.Client.Kind.NeedsProgram: true }, PinsClients: false }
-        && options.Promises.All.All(promise => promise is Promise.Linearizable or >= Promise.ReadCommitted);
+        && options.Promises.All.All(
+            promise => promise is Promise.Linearizable or Promise.Cache or >= Promise.ReadCommitted);
 
     public static async Task<ReplicaComparison> RunAsync(
         RunOptions options, ICluster cluster, LoadSource load, RunClock clock, CancellationToken cancel)
@@ -48,6 +49,11 @@ internal static class ReplicaCheck
         try
         {
             var read = system.HasStatusApi ? ReplicaReaders.Peeking(probes) : ReplicaReaders.Through(load.Client.To);
+            if (options.Promises.AllowsMisses)
+            {
+                read = WithoutMisses(read);
+            }
+
             return await new ReplicaComparer(read, load.Own.Spec, clock).CompareAsync(
                 gaps, load.Own.WrittenKeys, settle, cancel).ConfigureAwait(false);
         }
@@ -56,6 +62,15 @@ internal static class ReplicaCheck
             probes.ForEach(probe => probe.Dispose());
         }
     }
+
+    /// <summary>Each replica of a cache may evict other keys, so a node has no part in a key that it lacks.</summary>
+    private static ReplicaReader WithoutMisses(ReplicaReader read) => async (node, keys, isAgain, cancel) =>
+    {
+        var answers = await read(node, keys, isAgain, cancel).ConfigureAwait(false);
+        var holdings = Array.ConvertAll(
+            answers.Holdings, held => held.Kind == HoldingKind.Absent ? new Holding(HoldingKind.Elsewhere) : held);
+        return answers with { Holdings = holdings };
+    };
 
     private static ReplicaGapKind? GapOf(NodeRow sample, NodeStatus? status, bool? isMember)
     {

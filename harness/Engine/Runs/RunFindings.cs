@@ -80,6 +80,9 @@ internal sealed record RunFindings
     /// <summary>Bytes the clients sent during the measured time; null when it never ended.</summary>
     public long? ClientSentBytes { get; init; }
 
+    /// <summary>The workload used the store as a cache.</summary>
+    public bool FillsMisses { get; init; }
+
     /// <summary>Null where syncs were not watched.</summary>
     public SyncMetrics? Syncs { get; init; }
 

@@ -30,6 +30,6 @@ internal static class RunHistory
             WorkloadFile.Shipped("a")!, [.. naming.Select(property => $"{property.Key}={property.Value}")], _ => null);
         var keys = workload.Spec is { } spec && prefix.Length <= KeyFormat.MaxPrefixBytes
             ? (spec with { KeyPrefix = prefix }).CreateKeyFormat() : null;
-        return history.InRun(keys, summary.Phases, run.ReadFaults());
+        return history.InRun(keys, summary.Phases, run.ReadFaults()) with { AllowsMisses = summary.Check.AllowsMisses };
     }
 }

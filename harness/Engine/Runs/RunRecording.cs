@@ -14,7 +14,7 @@ internal sealed class RunRecording : IDisposable
         RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, RunClock clock, DiskGuard disk)
     {
         (DirectoryPath, Clock, _disk) = (directory, clock, disk);
-        FailFast = options.FailFast ? new FailFast(workload.CreateWatch()) : null;
+        FailFast = options.FailFast ? new FailFast(workload.CreateWatch(options.Promises.AllowsMisses)) : null;
         Recorder = new RunRecorder(directory, clock.StartedUtc, () => clock.NowNanos)
         {
             KeepsOperations = plan.Faults.Count > 0 || options.UpgradeTo is not null,

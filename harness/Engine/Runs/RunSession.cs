@@ -32,6 +32,7 @@ internal sealed class RunSession(
         {
             History = history,
             Metrics = metrics,
+            FillsMisses = workload.Spec.FillsMisses,
             Schedule = plan.Faults,
             Interrupted = cancel.IsCancellationRequested,
             StoppedBy = recording.FailFast?.Found,
@@ -82,6 +83,7 @@ internal sealed class RunSession(
         if (history is not null)
         {
             history = history.InRun(workload.Spec.CreateKeyFormat(), found.Metrics!.Phases, found.FaultRows ?? []);
+            history = history with { AllowsMisses = options.Promises.AllowsMisses };
             check = _disk.Try(() => ClockDoubt.Settle(
                 workload.Check(history) with { CorruptReads = corruptReads }, found.ClockErrorNanos,
                 options.Generators, history, workload)) ?? check;

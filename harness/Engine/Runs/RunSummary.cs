@@ -49,6 +49,7 @@ internal static class RunSummary
             ScheduleLagP99Ns = options.RatePerSecond is null ? null : metrics.ScheduleLagP99Ns,
             AttemptedShare = options.RatePerSecond is null || metrics.Offered == 0
                 ? null : (double)metrics.Attempted / metrics.Offered,
+            Cache = found.FillsMisses || check.AllowsMisses ? Cache(directory, disk, found, metrics) : null,
             Check = check.ToMetrics() with { Counterexample = promises.Example },
             Promises = promises.Findings,
             Staleness = check.Staleness,
@@ -87,6 +88,18 @@ internal static class RunSummary
 
         bool TakesAway(FaultRow row) => !options.System.Actions.ContainsKey(row.Kind)
             && options.System.FaultCommands.GetValueOrDefault(row.Kind)?.Away != false;
+    }
+
+    private static CacheMetrics Cache(RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
+    {
+        var cache = CacheMetrics.Of(metrics.Operations);
+        if (found is not { FaultRows: [_, ..] faults, MeasuredFromNanos: { } from })
+        {
+            return cache;
+        }
+
+        var ratios = new HitRatios(disk.Try(directory.ReadWindows) ?? []);
+        return cache with { Recoveries = ratios.Recoveries(faults, from, from + metrics.MeasuredNs) };
     }
 
     /// <summary>Only the history has keys; it is gone through again where there is something to find.</summary>

@@ -88,7 +88,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// <summary>Why wrong answers break no promise in this run; null: the promises count.</summary>
     private static string? Excuse(RunOptions options, RunFindings found)
     {
-        if (found.WrongBeforeLoss || BeyondLevel(options, found) is not { } beyond)
+        // A cache needs no durability to keep its promise: it may come back empty.
+        if (options.Promises.AllowsMisses || found.WrongBeforeLoss || BeyondLevel(options, found) is not { } beyond)
         {
             return null;
         }

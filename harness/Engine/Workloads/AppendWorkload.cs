@@ -23,7 +23,7 @@ internal sealed class AppendWorkload(WorkloadSpec spec) : IWorkload
 
     public HistoryCheck Check(History history) => HistoryCheck.Run(history);
 
-    public Func<HistoryEvent, StreamingViolation?> CreateWatch() =>
+    public Func<HistoryEvent, StreamingViolation?> CreateWatch(bool allowsMisses) =>
         throw new NotSupportedException("transactions are checked at the end of a run");
 
     private sealed class Shape(KeyFormat keys) : IOperationShape

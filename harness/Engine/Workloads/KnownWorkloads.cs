@@ -15,6 +15,14 @@ internal static class KnownWorkloads
         new("set", "recordcount=100 valuesize=128 insertproportion=0.8 readproportion=0.2 requestdistribution=latest",
             [OperationType.Read, OperationType.Insert], spec => new YcsbWorkload(spec)),
         new("append", AppendWorkload.Defaults, AppendWorkload.Types, spec => new AppendWorkload(spec)),
+
+        // YCSB's zipfian distribution spreads over half of its draws evenly, which no eviction policy could use.
+        new("cache", "recordcount=10000 valuesize=1024 writeallfields=true requestdistribution=zipf-exact "
+            + "readproportion=0.95 updateproportion=0.04 deleteproportion=0.01",
+            [OperationType.Read, OperationType.Update, OperationType.Delete], spec => new YcsbWorkload(spec))
+        {
+            FillsMisses = true,
+        },
     ];
 
     public static Known? Find(string? name) =>

@@ -21,9 +21,9 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
 
     public HistoryCheck Check(History history) => HistoryCheck.Run(history);
 
-    public Func<HistoryEvent, StreamingViolation?> CreateWatch()
+    public Func<HistoryEvent, StreamingViolation?> CreateWatch(bool allowsMisses)
     {
-        var checker = new StreamingChecker();
+        var checker = new StreamingChecker { AllowsMisses = allowsMisses };
         return e =>
         {
             if (e.Type != HistoryEventType.Invoke)
@@ -36,7 +36,7 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
         };
     }
 
-    /// <summary>A read-modify-write, and an update of one field, are a get and then a put.</summary>
+    /// <summary>A read-modify-write, an update of one field and a filled miss are a get and then a put.</summary>
     private sealed class Shape(KeyFormat keys, int fieldCount, uint writer) : IOperationShape
     {
         private long _writes;
@@ -82,9 +82,12 @@ internal class YcsbWorkload(WorkloadSpec spec) : IWorkload
         public bool TryContinue(LoadSlot slot)
         {
             // A read-modify-write needs the record; an update writes a whole one if there is none.
-            var goesOn = slot.Kind == RequestKind.Get && slot.Work.Type != OperationType.Read
-                && (slot.Outcome == Outcome.Ok ? slot.Check == RecordCheck.Whole
-                    : slot.Outcome == Outcome.NotFound && slot.Work.Type == OperationType.Update);
+            var goesOn = slot.Kind == RequestKind.Get && slot.Outcome switch
+            {
+                Outcome.Ok => slot.Work.Type != OperationType.Read && slot.Check == RecordCheck.Whole,
+                Outcome.NotFound => slot.Work.Type == OperationType.Update || slot.Work.FillsMiss,
+                _ => false,
+            };
             if (goesOn)
             {
                 Put(slot, slot.Work.IsPartial && slot.Outcome == Outcome.Ok);

@@ -119,9 +119,10 @@ internal static class Flags
         new KubePlace().MachineWaitNanos);
 
     public static readonly Flag<string> Workload = Add(OfWorkload, new Flag<string>(
-        "--workload", Forms.Text("a..f|cas|set|append|FILE") with { Words = WorkloadChoice.Names },
+        "--workload", Forms.Text("a..f|cas|set|append|cache|FILE") with { Words = WorkloadChoice.Names },
         "YCSB workload a to f; cas: reads, writes, compare-and-sets and deletes on few keys; set: each key is "
-        + "written once, so every lost write shows; append: transactions on lists; or a property file.")
+        + "written once, so every lost write shows; append: transactions on lists; cache: a read that misses "
+        + "writes its key; or a property file.")
     { Alias = "-P", Default = "b" });
 
     public static readonly Flag<IReadOnlyDictionary<string, string>> Properties = Add(

@@ -222,7 +222,7 @@ internal sealed class HuntOptions
             : _spec.Has(Flags.Connections) ? [Run.Connections > 1 ? ClientMode.Independent : ClientMode.Shared]
             : _spec.Has(Flags.PinClients) ? [ClientMode.Shared, ClientMode.Independent] : Enum.GetValues<ClientMode>();
         var tried = (
-            from name in _spec.Has(Flags.Workload) ? [Run.Workload] : WorkloadChoice.Names
+            from name in _spec.Has(Flags.Workload) ? [Run.Workload] : WorkloadChoice.Names.Where(IsUseful)
             from mode in modes
             orderby KnownWorkloads.Find(name) is null
             let trial = new Trial(cluster, new HuntLoad(name), mode, 0) { DurationNanos = Run.DurationNanos }
@@ -236,5 +236,9 @@ internal sealed class HuntOptions
             .. tried.Where(each => each.Why is null).GroupBy(each => each.Name, each => each.Mode)
                 .Select(fit => new HuntWorkload(fit.Key, [.. fit])),
         ];
+
+        // A store that evicts nothing has hardly any misses to fill.
+        bool IsUseful(string name) =>
+            Run.Promises.AllowsMisses || KnownWorkloads.Find(name) is not { FillsMisses: true };
     }
 }

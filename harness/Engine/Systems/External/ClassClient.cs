@@ -18,13 +18,13 @@ internal sealed class ClassClient : ExternalClient
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<string, string> _reasons = new(StringComparer.Ordinal);
 
-    private ClassClient(ExternalClientOptions options, Func<IReadOnlyList<string>, IStoreClient> connect)
+    private ClassClient(ExternalClientOptions options, Func<ExternalClientOptions, IStoreClient> connect)
         : base(options)
     {
         _redact = options.Redact;
         try
         {
-            _store = connect(options.OwnNodes) ?? throw new InvalidOperationException("it is null");
+            _store = connect(options) ?? throw new InvalidOperationException("it is null");
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -33,7 +33,7 @@ internal sealed class ClassClient : ExternalClient
     }
 
     /// <summary>The kind of the clients that a function makes from the addresses of the nodes.</summary>
-    public static ClientKind KindOf(Func<IReadOnlyList<string>, IStoreClient> connect) =>
+    public static ClientKind KindOf(Func<ExternalClientOptions, IStoreClient> connect) =>
         new("class", options => new ClassClient(options, connect)) { IsInProcess = true };
 
     public override IReadOnlyDictionary<string, long> Counters() => new Dictionary<string, long>();

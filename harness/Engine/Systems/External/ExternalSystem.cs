@@ -233,14 +233,15 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             values.NarrowNodesTo(options.Nodes[node]);
         }
 
-        foreach (var port in MorePorts)
+        var ports = MorePorts.ToDictionary(port => port, port => further?.GetValueOrDefault(port) ?? []);
+        foreach (var (port, addresses) in ports)
         {
-            values[Placeholders.All + port] = string.Join(',', further?.GetValueOrDefault(port) ?? []);
+            values[Placeholders.All + port] = string.Join(',', addresses);
         }
 
         return AsUsage(() => file.Client.Kind.Connect(new ExternalClientOptions
         {
-            Nodes = options.Nodes, MaxInFlight = options.MaxInFlight, Seed = options.Seed,
+            Nodes = options.Nodes, Ports = ports, MaxInFlight = options.MaxInFlight, Seed = options.Seed,
             PinnedNode = options.PinnedNode, Peers = further?.GetValueOrDefault(NodePlace.ReachName) ?? [],
             Program = file.Client.Program is { } name ? file.Find(values.Expand(name)) ?? values.Expand(name) : null,
             Arguments = values.Expand(file.Client.Arguments), Settings = file.Client.Expand(values),

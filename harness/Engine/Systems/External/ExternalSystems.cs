@@ -1,3 +1,5 @@
+using Testbed.Clients;
+
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
@@ -23,7 +25,7 @@ internal static class ExternalSystems
     /// <summary>The one that a file describes; throws <see cref="UsageException"/> with one line.</summary>
     /// <param name="connect">Makes a client from the addresses of the nodes; null: the file names one.</param>
     public static ExternalSystem Load(
-        string path, Func<IReadOnlyList<string>, IStoreClient>? connect = null) =>
+        string path, Func<ExternalClientOptions, IStoreClient>? connect = null) =>
         new(SystemFile.Load(path, connect is null ? null : ClassClient.KindOf(connect)));
 
     /// <summary>The one that a file described when it had this text.</summary>
@@ -31,7 +33,7 @@ internal static class ExternalSystems
         new(SystemFile.Read(Path.GetFileName(path), text) with { Path = path });
 
     /// <summary>A store without nodes to start: its client is all there is, or reaches it by itself.</summary>
-    public static ExternalSystem OfClient(string name, Func<IReadOnlyList<string>, IStoreClient> connect) =>
+    public static ExternalSystem OfClient(string name, Func<ExternalClientOptions, IStoreClient> connect) =>
         new(SystemFile.Read(name + ".json", """{ "promises": "linearizable" }""", ClassClient.KindOf(connect)));
 
     /// <summary>The file of a name; null when there is none.</summary>

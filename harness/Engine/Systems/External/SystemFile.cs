@@ -27,7 +27,7 @@ internal sealed record SystemFile : JsonSection
     public string? Install { get; init; }
 
     [Key("One or a list of: linearizable, read-your-writes, monotonic-reads, staleness <= 500ms, no-lost-writes, "
-        + "converges, nothing; for transactions read-committed, snapshot-isolation, serializable, "
+        + "converges, cache, nothing; for transactions read-committed, snapshot-isolation, serializable, "
         + "strict-serializable. A broken promise is INVALID; other wrong answers are FOUND.", TakesLines = true)]
     public string? Promises { get; init; }
 

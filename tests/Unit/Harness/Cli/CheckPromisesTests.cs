@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Testbed.Harness;
 
 namespace Testbed.Tests.Unit.Cli;
 
@@ -17,6 +18,18 @@ public sealed class CheckPromisesTests : IDisposable
     private readonly CliRun _cli = new();
 
     public void Dispose() => _cli.Dispose();
+
+    [Theory]
+    [InlineData("cache", "write", 0)]
+    [InlineData("cache", "append", ExitCodes.Usage)]
+    [InlineData("cache, linearizable", "write", ExitCodes.Usage)]
+    [InlineData("no-lost-writes, cache", "write", ExitCodes.Usage)]
+    public async Task A_cache_may_miss_and_what_contradicts_that_is_refused(string promises, string write, int exitCode)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_cli.DirectoryPath, "h.jsonl"),
+            Late.Replace("write", write, StringComparison.Ordinal), TestContext.Current.CancellationToken);
+        Assert.Equal(exitCode, await _cli.Run("check", "h.jsonl", "--model", "kv", "--promises", promises));
+    }
 
     [Theory]
     [InlineData("linearizable", 2, "invalid")]

@@ -223,7 +223,7 @@ public sealed class RunOptionTests
         { "--fault kill@5s",
             "--fault \"kill@5s\": write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"" },
         { "--workload z",
-            "--workload: 'z' is neither a shipped workload (a, b, c, d, e, f, cas, set, append) nor a file that can be read" },
+            "--workload: 'z' is neither a shipped workload (a, b, c, d, e, f, cas, set, append, cache) nor a file that can be read" },
         { "-p recordcont=5", "-p recordcont=5: unknown property recordcont; did you mean recordcount?" },
         { "-p records", "--property: 'records' is not name=value, such as recordcount=5000" },
         { "--records 5 -p recordcount=6", "--records 5 and -p recordcount=6 contradict each other" },

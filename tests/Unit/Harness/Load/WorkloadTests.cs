@@ -56,7 +56,7 @@ public sealed class WorkloadTests
         Run(bench);
 
         Assert.Equal(VerdictKind.Invalid, Check(bench).Verdict);
-        var watch = KnownWorkloads.Of(bench.Spec).CreateWatch();
+        var watch = KnownWorkloads.Of(bench.Spec).CreateWatch(allowsMisses: false);
         Assert.Contains(bench.Sink.Events, e => watch(e) is not null);
     }
 

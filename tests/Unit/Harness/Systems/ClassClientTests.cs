@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Testbed.Client;
+using Testbed.Clients;
 using Testbed.Harness;
 using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
@@ -67,7 +68,7 @@ public sealed class ClassClientTests
     [Fact]
     public async Task A_client_that_cannot_be_created_is_named_with_the_nodes_it_got()
     {
-        await using var client = Connect(nodes => throw new FormatException(nodes[0]));
+        await using var client = Connect(given => throw new FormatException(given.Nodes[0]));
         Assert.EndsWith("FormatException: 127.0.0.1:1", client.Fault, StringComparison.Ordinal);
         Assert.Equal(Outcome.Failed, (await client.PutAsync(Key, Key, Timeout)).Outcome);
     }
@@ -91,7 +92,7 @@ public sealed class ClassClientTests
             (true, false, true), (system.HasInProcessClient, system.CanScan, system.Facts.HasLeader));
     }
 
-    private static IKvClient Connect(Func<IReadOnlyList<string>, IStoreClient> connect) =>
+    private static IKvClient Connect(Func<ExternalClientOptions, IStoreClient> connect) =>
         ExternalSystems.OfClient("mine", connect).Connect(
             new KvClientOptions { Strategy = "mine", Nodes = ["127.0.0.1:1"], Seed = 1 }, SystemSettings.None);
 

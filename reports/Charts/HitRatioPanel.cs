@@ -1,0 +1,40 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The share of the answered reads that found a value, and when the cache was warm again.</summary>
+internal static class HitRatioPanel
+{
+    private const string Windows = "100 ms windows";
+    private const string Warm = "warm again";
+
+    public static Panel Of(CacheMetrics cache, Findings findings, TimeFrame frame)
+    {
+        Dictionary<double, double> known = new HitRatios(findings.Run.Windows).Windows
+            .DistinctBy(window => findings.Clock.Seconds(window.FromNs))
+            .ToDictionary(window => findings.Clock.Seconds(window.FromNs), window => 100 * window.Ratio);
+
+        // The line has a gap where no read was answered.
+        double[] seconds = findings.Reads.Seconds;
+        double[] percent = Array.ConvertAll(seconds, second => known.GetValueOrDefault(second, double.NaN));
+        List<Mark> warm =
+        [
+            .. from recovery in cache.Recoveries
+               join fault in findings.Run.Faults on recovery.FaultId equals fault.Id
+               where recovery.WarmAfterNs > 0 && fault.AppliedNs is not null
+               let at = findings.Clock.Seconds(fault.AppliedNs!.Value + recovery.WarmAfterNs!.Value)
+               select new RuleMark(false, at, Tone.Green) { Width = 1.5, Name = Warm },
+        ];
+        LegendEntry line = new(Windows, Tone.Blue);
+        return new Panel
+        {
+            Title = "Hit ratio",
+            X = frame.X,
+            Y = AxisScales.FromZero("% of answered reads", 100),
+            Height = 120,
+            Marks = [.. frame.Background(), new LineMark(seconds, percent, Tone.Blue) { Name = Windows }, .. warm],
+            Legend = warm.Count == 0 ? [line] : [line, new LegendEntry(Warm, Tone.Green, LegendShape.Dashed)],
+            Empty = known.Count == 0 ? "no read was answered" : null,
+        };
+    }
+}

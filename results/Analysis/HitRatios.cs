@@ -1,0 +1,117 @@
+using Testbed.Operations;
+
+namespace Testbed.Results;
+
+/// <summary>The answered reads that were due in a span of time.</summary>
+public readonly record struct HitSample(long FromNs, long UntilNs, long Hits, long Reads)
+{
+    public double Ratio => (double)Hits / Reads;
+
+    internal HitSample Join(HitSample next) =>
+        Reads == 0 ? next : new HitSample(FromNs, next.UntilNs, Hits + next.Hits, Reads + next.Reads);
+}
+
+/// <summary>The hit ratio of a run over time, and how long a cache takes to be warm again after a fault.</summary>
+public sealed class HitRatios
+{
+    /// <summary>So many reads give a hit ratio a standard error of about two points at most.</summary>
+    public const int SampleReads = 500;
+
+    /// <summary>A cache is warm at this share of its earlier hit ratio.</summary>
+    private const double WarmShare = 0.95;
+
+    /// <summary>The lowest of many samples is low by chance, so a drop must exceed this many standard errors.</summary>
+    private const double StandardErrors = 4;
+
+    private const long BaselineNanos = 5_000_000_000;
+
+    private readonly List<HitSample> _windows;
+    private readonly List<long> _starts;
+
+    public HitRatios(IEnumerable<WindowRow> rows)
+    {
+        _windows =
+        [
+            .. from row in rows
+               where PhaseNames.IsShown(row.Phase) && CacheMetrics.IsLookup(row.Operation)
+               where OutcomeNames.IsAnswer(row.Outcome)
+               group row by row.TNs into window
+               orderby window.Key
+               let hits = window.Where(row => OutcomeNames.Find(row.Outcome) == Outcome.Ok).Sum(row => row.Count)
+               select new HitSample(window.Key, window.Key + WindowRow.LengthNanos, hits, window.Sum(row => row.Count)),
+        ];
+        _starts = _windows.ConvertAll(window => window.FromNs);
+    }
+
+    /// <summary>The 100 ms windows in which reads were answered, in order.</summary>
+    public IReadOnlyList<HitSample> Windows => _windows;
+
+    /// <summary>What each fault did that began in the measured time.</summary>
+    public List<CacheRecovery> Recoveries(IEnumerable<FaultRow> faults, long measuredFromNs, long measuredUntilNs)
+    {
+        var measured = faults.Where(fault => fault.AppliedNs >= measuredFromNs && fault.AppliedNs < measuredUntilNs)
+            .OrderBy(fault => fault.AppliedNs).ToList();
+        if (measured is not [{ AppliedNs: { } first }, ..])
+        {
+            return [];
+        }
+
+        var before = Between(first - BaselineNanos, first).Aggregate(default(HitSample), (sum, next) => sum.Join(next));
+        return measured.ConvertAll(fault =>
+        {
+            // The effects of faults that overlap cannot be told apart, so only a later fault ends the search.
+            var next = measured.Find(other => other.AppliedNs > fault.HealedNs);
+            return Recovery(fault.Id, fault.AppliedNs!.Value, next?.AppliedNs ?? measuredUntilNs, before);
+        });
+    }
+
+    private static bool IsWarm(HitSample sample, HitSample before) => sample.Ratio >= WarmShare * before.Ratio;
+
+    private static bool MayBeChance(HitSample sample, HitSample before)
+    {
+        var pooled = before.Join(sample).Ratio;
+        var error = Math.Sqrt(pooled * (1 - pooled) * ((1.0 / sample.Reads) + (1.0 / before.Reads)));
+        return before.Ratio - sample.Ratio <= StandardErrors * error;
+    }
+
+    private CacheRecovery Recovery(int faultId, long fromNs, long untilNs, HitSample before)
+    {
+        var samples = Samples(fromNs, untilNs).ToList();
+        if (before.Reads < SampleReads || before.Hits == 0 || samples.Count == 0)
+        {
+            return new CacheRecovery(faultId, null, null, null);
+        }
+
+        var recovery = new CacheRecovery(faultId, before.Ratio, samples.Min(sample => sample.Ratio), WarmAfterNs: 0);
+
+        // A cache may go cold late or twice: at a failover, and when an empty node returns.
+        var lastCold = samples.FindLastIndex(sample => !IsWarm(sample, before) && !MayBeChance(sample, before));
+        if (lastCold < 0)
+        {
+            return recovery;
+        }
+
+        var warm = samples.FindIndex(lastCold, sample => IsWarm(sample, before));
+        return recovery with { WarmAfterNs = warm < 0 ? null : samples[warm].UntilNs - fromNs };
+    }
+
+    private IEnumerable<HitSample> Samples(long fromNs, long untilNs)
+    {
+        var sample = default(HitSample);
+        foreach (var window in Between(fromNs, untilNs))
+        {
+            sample = sample.Join(window);
+            if (sample.Reads >= SampleReads)
+            {
+                yield return sample;
+                sample = default;
+            }
+        }
+    }
+
+    private IEnumerable<HitSample> Between(long fromNs, long untilNs)
+    {
+        var found = _starts.BinarySearch(fromNs);
+        return _windows.Skip(found < 0 ? ~found : found).TakeWhile(window => window.UntilNs <= untilNs);
+    }
+}
