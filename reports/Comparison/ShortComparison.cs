@@ -21,9 +21,10 @@ internal static class ShortComparison
             notes.Add(model.IntervalNote);
         }
 
+        int pairs = (model.Sides.Count / 2) - model.Soaks.Count();
         notes.AddRange(model.Rules.Cautions);
         notes.AddRange(CompareText.Unequal([model]));
-        notes.Add($"ratio = {model.CandidateLabel} / {model.BaselineLabel}, of {Units.Count(model.Sides.Count / 2, "pair")} "
+        notes.Add($"ratio = {model.CandidateLabel} / {model.BaselineLabel}, of {Units.Count(pairs, "pair")} "
             + $"of runs. The page and --verbose have all {model.Outcomes.Count} metrics, and the method.");
         return whole with
         {

@@ -70,7 +70,6 @@ public static class SoakChecks
         },
         new("failed", "failed operations", SoakTopic.Failures, Margin: 0.5)
         {
-            // The kill at the end of a soak may take the few operations that are in flight.
             Value = run => run.FailedShare, Floor = (baseline, _) => Math.Max(0.0002, 5.0 / baseline.Offered),
             Format = Units.Percent, Curve = run => run.FailedShares,
         },

@@ -36,8 +36,8 @@ internal sealed class SoakOutcome
             }
         }
 
-        Values = values;
-        State = values.Count > 0 ? rule.Judge(values) : null;
+        Values = RepeatRule.WithNoise(values);
+        State = values.Count > 0 ? rule.Judge(Values) : null;
         bool isHasty = check.Topic == SoakTopic.Start && State == FailState.Failed && values.Count < MinStarts;
         if (isHasty || (isOneSided && State is null))
         {
@@ -77,8 +77,8 @@ internal sealed class SoakOutcome
     };
 
     public string Sentence => Values.Count == 0 ? $"{Check.Label} could not be measured"
-        : $"{Check.Label} {Check.Format(Candidate)} against {Check.Format(Baseline)} "
-            + $"(beyond its limit in {Beyond} of {Units.Count(Values.Count, "pair")})";
+        : $"{Check.Label} {Check.Format(Candidate)} against {Check.Format(Baseline)}"
+            + (State == FailState.Failed ? "" : $" (beyond its limit in {Beyond} of {Units.Count(Values.Count, "pair")})");
 
     private double? Median(Func<FlooredPair, double> value)
     {

@@ -79,7 +79,10 @@ internal sealed class SoakRun(Findings findings)
 
     public double? Goodput => Offered > 0 ? Operations.Sum(each => each.GoodputPerSecond) : null;
 
-    public double? FailedShare => Offered > 0 ? 1 - ((double)Operations.Sum(each => each.Answered) / Offered) : null;
+    /// <summary>Leaves out the second before a fault, since a kill takes the operations in flight.</summary>
+    public double? FailedShare => Run.Faults.Count > 0
+        ? FailedShares.Where(at => at.Seconds + 1.5 < Seconds).Average(at => Units.Finite(at.Value))
+        : Units.Finite(1 - ((double)Operations.Sum(each => each.Answered) / Offered));
 
     /// <summary>From the restart of a killed node until it had caught up; infinite if it never did.</summary>
     public double? RecoveryMicros => Run.Faults

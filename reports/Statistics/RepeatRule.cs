@@ -11,6 +11,19 @@ internal readonly record struct FlooredPair(double Baseline, double Candidate, d
 /// <param name="Margin">A share of the baseline.</param>
 internal sealed record RepeatRule(Direction Direction, double Margin)
 {
+    /// <summary>Raises the floors by what the baseline's own runs vary, once there are enough to tell.</summary>
+    public static IReadOnlyList<FlooredPair> WithNoise(IReadOnlyList<FlooredPair> pairs)
+    {
+        if (pairs.Count < PairedComparison.MinPairs)
+        {
+            return pairs;
+        }
+
+        double median = Quantiles.Median([.. pairs.Select(pair => pair.Baseline)]);
+        double deviation = Quantiles.Median([.. pairs.Select(pair => Math.Abs(pair.Baseline - median))]);
+        return [.. pairs.Select(pair => pair with { Floor = pair.Floor + (2 * deviation) })];
+    }
+
     /// <summary>The worst value that the candidate may have beside this one of the baseline.</summary>
     public double Limit(double baseline, double floor, int times = 1)
     {

@@ -23,6 +23,22 @@ public sealed class RepeatRuleTests
     }
 
     [Theory]
+    [InlineData(0, FailState.Kept)]
+    [InlineData(1500, FailState.Failed)]
+    public void Starts_that_wait_for_a_random_election_are_judged_right(double added, FailState right)
+    {
+        const int seed = 1;
+        Random random = new(seed);
+        RepeatRule rule = new(Direction.LowerIsBetter, Margin: 0.25);
+        FlooredPair Pair(int _) => new(random.Next(200, 1200), random.Next(200, 1200) + added, Floor: 250);
+
+        int count = Enumerable.Range(0, 1000)
+            .Count(_ => rule.Judge(RepeatRule.WithNoise([.. Enumerable.Range(0, 15).Select(Pair)])) == right);
+
+        Assert.True(count >= 970, $"seed {seed}: {count} of 1,000");
+    }
+
+    [Theory]
     [InlineData(50, FailState.Failed)]
     [InlineData(200, FailState.Kept)]
     public void Where_higher_is_better_a_fall_counts(double candidate, FailState expected) => Assert.Equal(
