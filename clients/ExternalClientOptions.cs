@@ -24,6 +24,9 @@ public sealed record ExternalClientOptions
     /// <summary>The requests of a client of kind http; null for other kinds.</summary>
     public HttpApi? Http { get; init; }
 
+    /// <summary>Tells a client of kind http where to send writes, and is disposed by it. Null: to any node.</summary>
+    public ILeaderProbe? Leader { get; init; }
+
     /// <summary>
     /// The node that the client stays with, also through faults. Only what that node refuses because of its role
     /// goes on to another. Null: the client chooses, and fails over.

@@ -24,6 +24,7 @@ internal sealed class HttpStoreClient : ExternalClient
     private readonly HttpTransport _transport;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lazy<Task> _tlsWatch;
+    private readonly LeaderSearch? _leader;
     private int _preferred;
     private uint _turn;
     private long _resends;
@@ -35,6 +36,7 @@ internal sealed class HttpStoreClient : ExternalClient
         _options = options;
         _api = options.Http ?? throw new ExternalClientException("a client of kind http needs its requests");
         _rules = new HttpRules(_api, options);
+        _leader = options.Leader is { } probe ? new LeaderSearch(probe, options.Nodes.Count) : null;
         _preferred = (int)(options.Seed % (ulong)options.Nodes.Count);
         var security = new ClientSecurity(options);
         var poolSize = RoutingClient.CountOf(options, PoolSetting) ?? DefaultPoolSize;
@@ -58,6 +60,7 @@ internal sealed class HttpStoreClient : ExternalClient
     protected override ValueTask ReleaseAsync()
     {
         _transport.Dispose();
+        _options.Leader?.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -108,8 +111,19 @@ internal sealed class HttpStoreClient : ExternalClient
         var ownTarget = call.Endpoint.Target.FillText(call.Arguments);
         var target = ownTarget;
         string? lastAnswer = null;
+        var search = call.IsRead ? null : _leader;
         for (var attempts = 1; ; attempts++)
         {
+            if (search is not null)
+            {
+                if (await search.FindAsync(deadline).ConfigureAwait(false) is not { } leader)
+                {
+                    return new ClientAnswer(Outcome.Failed, "no node passes the leader probe");
+                }
+
+                node = leader;
+            }
+
             var (step, isAnswered) = await AttemptAsync(node, target, call, deadline).ConfigureAwait(false);
             if (isAnswered)
             {
@@ -121,6 +135,8 @@ internal sealed class HttpStoreClient : ExternalClient
             {
                 return result;
             }
+
+            search?.Doubt(node);
 
             // A local read that went elsewhere would pass another node's state off as this one's.
             var redirect = isLocal ? null : step.Redirect;

@@ -173,7 +173,8 @@ internal sealed class ClusterNode(Cluster cluster, int index)
     public async Task LaunchAsync(CancellationToken cancel)
     {
         var options = cluster.Options with { System = cluster.Options.System.WithProgram(Program) };
-        var launch = NodeLaunch.Of(options, index, cluster.Site.Nodes[index], cluster.Launch, _joins);
+        var isInitial = _life is null && !_joins && !cluster.Site.IsFormed;
+        var launch = NodeLaunch.Of(options, index, cluster.Site.Nodes[index], cluster.Launch, _joins, isInitial);
         Recipe = launch.Recipe;
         var life = await cluster.Host.LaunchAsync(launch with { Program = Program }, cancel)
             .ConfigureAwait(false);

@@ -56,7 +56,8 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
     /// <summary>In place of the cluster's program, during an upgrade.</summary>
     public string? Program { get; init; }
 
-    public static NodeLaunch Of(ClusterOptions options, int node, NodeSite site, Launch launch, bool joins)
+    public static NodeLaunch Of(
+        ClusterOptions options, int node, NodeSite site, Launch launch, bool joins, bool isInitial = false)
     {
         var system = options.System;
         var start = new NodeStart
@@ -67,6 +68,7 @@ internal sealed record NodeLaunch(NodeStart Start, IReadOnlyList<string> Argumen
             Layout = new ClusterLayout(options.Nodes, options.DataElements, options.Settings),
             Founders = options.Founders,
             Joins = joins,
+            IsInitial = isInitial,
             Durability = options.Durability,
             DataDirectory = site.DataDirectory,
             Seed = options.Seed,

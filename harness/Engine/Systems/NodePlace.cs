@@ -14,6 +14,9 @@ internal sealed record NodePlace
     /// <summary>Among a cluster's further addresses: those by which its nodes reach each other.</summary>
     public const string ReachName = "{reach}";
 
+    /// <summary>Among them too, where clients dial the link proxy: those at which probes reach the nodes.</summary>
+    public const string DirectName = "{direct}";
+
     /// <summary>host:port for clients.</summary>
     public required string Address { get; init; }
 

@@ -20,6 +20,9 @@ internal sealed record NodeStart
     /// <summary>It was added, or lost its data: as a founder it would vote twice.</summary>
     public bool Joins { get; init; }
 
+    /// <summary>It starts with a new cluster: this is no restart and no replacement.</summary>
+    public bool IsInitial { get; init; }
+
     public required Durability Durability { get; init; }
     public required string DataDirectory { get; init; }
     public required ulong Seed { get; init; }

@@ -85,12 +85,10 @@ internal abstract class SystemDescription
     /// <summary>Each node can be asked what it holds, so that replicas can be compared.</summary>
     public virtual bool ReadsSingleNodes => false;
 
-    /// <summary>
-    /// Nodes reach each other at addresses that they are told, so that the link proxy can come between.
-    /// </summary>
+    /// <summary>The link proxy can tell which node a connection comes from.</summary>
     public virtual bool CanBeCutOff => true;
 
-    /// <summary>False: only the links of clients lead through the proxy.</summary>
+    /// <summary>False: nodes dial each other directly, unless their connections are redirected.</summary>
     public virtual bool PeersUseProxy => true;
 
     /// <summary>Nodes can be added and removed, and told to lead.</summary>

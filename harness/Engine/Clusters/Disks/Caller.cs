@@ -42,20 +42,10 @@ internal readonly struct Caller(int thread)
     }
 
     /// <summary>The signals that its process has handlers for, with signal 1 as the lowest bit.</summary>
-    public ulong CaughtSignals()
-    {
-        const string Field = "SigCgt:\t";
-        try
-        {
-            var line = File.ReadLines(Proc("status")).First(each => each.StartsWith(Field, StringComparison.Ordinal));
-            return Convert.ToUInt64(line[Field.Length..], 16);
-        }
-        catch (IOException)
-        {
-            // The thread has ended.
-            return 0;
-        }
-    }
+    public ulong CaughtSignals() => Convert.ToUInt64(Status("SigCgt:\t") ?? "0", 16);
+
+    /// <summary>Null once the thread has ended.</summary>
+    public int? ProcessId() => Status("Tgid:\t") is { } id ? int.Parse(id, CultureInfo.InvariantCulture) : null;
 
     public IEnumerable<Mapping> SharedMappings()
     {
@@ -119,6 +109,20 @@ internal readonly struct Caller(int thread)
         }
     }
 
+    private string? Status(string field)
+    {
+        try
+        {
+            var line = File.ReadLines(Proc("status")).First(each => each.StartsWith(field, StringComparison.Ordinal));
+            return line[field.Length..];
+        }
+        catch (IOException)
+        {
+            // The thread has ended.
+            return null;
+        }
+    }
+
     private string Proc(string name) => Invariant($"/proc/{thread}/{name}");
 
     private string Head(string name)
@@ -129,7 +133,7 @@ internal readonly struct Caller(int thread)
     }
 
     /// <summary>Empty where it cannot be read: Yama lets others than root read only their own descendants.</summary>
-    private Span<byte> Memory(long address, Span<byte> buffer)
+    public Span<byte> Memory(long address, Span<byte> buffer)
     {
         try
         {

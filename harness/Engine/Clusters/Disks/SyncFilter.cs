@@ -37,7 +37,8 @@ internal static class SyncFilter
     private static readonly FilterStep Notify = Step(Return, 0x7FC00000);
 
     private static readonly Dictionary<int, WatchedCall> CallsByNumber =
-        WatchedCall.SyncsAndChanges.Where(call => call.Number is not null).ToDictionary(call => call.Number!.Value);
+        WatchedCall.SyncsAndChanges.Append(WatchedCall.Connect)
+            .Where(call => call.Number is not null).ToDictionary(call => call.Number!.Value);
 
     private static readonly Lazy<string?> Probed = new(Probe);
 

@@ -91,11 +91,13 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     public WatchedLife Life { get; private set; } = new("", "");
 
     /// <summary>Starts a process under the filter. Throws <see cref="IOException"/>.</summary>
-    public Process? Start(ProcessStartInfo info, string directory)
+    /// <param name="redirect">A process can have only one listener, so this one also gets its connections.</param>
+    public Process? Start(ProcessStartInfo info, string directory, ConnectRedirect? redirect = null)
     {
-        var life = new WatchedLife(directory, Linux.RealPath(directory));
+        var life = new WatchedLife(directory, Linux.RealPath(directory)) { Redirect = redirect };
+        var calls = redirect is null ? Calls : Calls.Append(WatchedCall.Connect);
         disk?.Mount(directory);
-        return SyncFilter.Around(Calls, listener => Listen(listener, life), () => Process.Start(info));
+        return SyncFilter.Around(calls, listener => Listen(listener, life), () => Process.Start(info));
     }
 
     /// <summary>
@@ -209,6 +211,12 @@ internal sealed class SyncWatch(int node, SyncTally tally, Func<bool> serves, No
     /// <summary>Returns a call that makes data durable, and so is under the rule. Answers any other at once.</summary>
     private WaitingSync? Receive(SyncListener listener, WaitingCall call, WatchedLife life)
     {
+        if (call.Call.Kind == CallKind.Connect)
+        {
+            life.Redirect!.Answer(listener, call);
+            return null;
+        }
+
         if (call.Call.Kind == CallKind.Ring && disk is not null)
         {
             Errors.NoteRefusedRing();

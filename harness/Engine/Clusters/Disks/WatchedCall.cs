@@ -17,6 +17,9 @@ internal enum CallKind
     Rename,
     Removal,
 
+    /// <summary>Watched only for a <see cref="ConnectRedirect"/>.</summary>
+    Connect,
+
     /// <summary>Installs the handler of a signal, which decides whether an interrupted call fails.</summary>
     SignalAction,
 
@@ -85,6 +88,8 @@ internal sealed record WatchedCall(string Name, int? X64, int? Arm64, CallKind K
         new("rmdir", 84, null, CallKind.Removal, PathName),
         new("unlinkat", 263, 35, CallKind.Removal, At, PathName),
     ];
+
+    public static WatchedCall Connect { get; } = new("connect", 42, 203, CallKind.Connect, Descriptor, Address, Count);
 
     public static WatchedCall Foreign { get; } = new("32-bit system calls", null, null, CallKind.Bypass);
 

@@ -10,6 +10,8 @@ internal sealed class WatchedLife(string directory, string seenAs)
     /// <summary>Its means to make data durable unseen, such as <c>kernel AIO</c>; null: it has none.</summary>
     public string? Bypass { get; set; }
 
+    public ConnectRedirect? Redirect { get; init; }
+
     public bool MayWriteThrough { get; set; }
 
     /// <summary>A file outside its data directory that it synced while it served.</summary>

@@ -93,6 +93,9 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private IReadOnlyList<string> MorePorts => options.System.MorePorts;
 
+    private IReadOnlyList<string> ProxiedPorts =>
+        [.. options.System.ReachedPorts.Union([NodePlace.ClientPort, .. MorePorts])];
+
     private string DataDirectory => _movedData ?? Path.GetFullPath(options.DataDirectory);
 
     public bool WatchesSyncs => SyncFilter.Refusal is null;
@@ -134,7 +137,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             var listeners = Take(free.Count);
             plan = IsBuiltIn ? new LinkPlan(direct, i => listeners[i])
-                : LinkPlan.Shared(places, options.System.ReachedPorts, i => listeners[i]);
+                : LinkPlan.Shared(places, ProxiedPorts, i => listeners[i]);
             places = [.. plan.Places];
             await StartProxyAsync(plan, listeners[^1], cancel).ConfigureAwait(false);
         }
@@ -225,6 +228,21 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private SyncWatch? WatchOf(int node) => _cluster!.Launch.Watches.ElementAtOrDefault(node);
 
+    /// <summary>Null where the node's connections need not, or cannot, be led to the link proxy.</summary>
+    private ConnectRedirect? RedirectOf(int node)
+    {
+        if (_links is null || IsBuiltIn || options.Nodes == 1 || !WatchesSyncs)
+        {
+            return null;
+        }
+
+        var ports =
+            from place in _cluster!.Site.Places.Where((_, other) => other != node)
+            from door in place.Doors
+            select (Ports.Of(place.Listeners[door.Key]), Ports.Of(door.Value));
+        return new ConnectRedirect(ports.ToDictionary());
+    }
+
     private NodePlace PlaceOf(int node, string address, string[] further)
     {
         var ports = MorePorts.Zip(further.Select(Ports.Of)).ToDictionary();
@@ -245,7 +263,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var count = (nodes * ((options.Metrics ? 2 : 1) + MorePorts.Count))
             + (!launch.LinkProxy
                 ? 0 : 1 + (IsBuiltIn ? LinkPlan.CountFor(nodes)
-                    : LinkPlan.SharedCountFor(nodes, options.System.ReachedPorts.Count)));
+                    : LinkPlan.SharedCountFor(nodes, ProxiedPorts.Count)));
         return options.BasePort == 0 ? reservation.Take(count) : Ports.From(options.BasePort, count);
     }
 
@@ -364,11 +382,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             ProgramRun.Apply(node.Recipe.Environment, info.Environment);
         }
 
-        Func<ProcessStartInfo, Process?>? start = null;
+        var redirect = node is not null && sidecar == 0 ? RedirectOf(node.Node) : null;
+        Func<ProcessStartInfo, Process?>? start = redirect is null ? null : redirect.Start;
         FilterErrors? errors = null;
         if (node is not null && sidecar != Preparation && WatchOf(node.Node) is { } watch)
         {
-            start = sidecar > 0 ? watch.StartBeside : command => watch.Start(command, node.Start.DataDirectory);
+            start = sidecar > 0 ? watch.StartBeside
+                : command => watch.Start(command, node.Start.DataDirectory, redirect);
             errors = sidecar > 0 ? null : watch.Errors;
         }
 

@@ -34,6 +34,8 @@ internal static class FaultSupport
                 ? $"{kind} needs an engine that shares this machine's files; leave --cluster out"
             : MountsData(kind, run) && run.NodeDiskBytes is not null
                 ? $"{kind} needs the data on this machine's disk; leave --node-disk and disk-full out"
+            : NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process && SyncFilter.Refusal is not null
+                ? $"connections cannot be redirected here, so {kind} needs {{reach}} or {{peers}} in the description"
             : NeedsFilter(kind, run.System) ? SyncFilter.Refusal : null);
 
     /// <summary>True where containers keep their data in a directory of this machine for it, not in a volume.</summary>
@@ -80,6 +82,8 @@ internal static class FaultSupport
             _ when system.MaxNodes == 0 => $"the description of {system.Name} has no start, so there are no nodes for faults",
             _ when system.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
+            _ when system.IsEmbedded && (kind.IsMembership || kind == FaultKinds.Clock) =>
+                $"{kind} is supported only for the built-in stores; use kill, pause or power-off",
             _ when (kind.IsMembership && !system.UsesBundledNode)
                 || (kind == FaultKinds.Clock && !system.HasInProcessFaults) =>
                 $"{kind} is supported only for the built-in stores; for {system.Name} use kill, pause, starve, "
@@ -88,9 +92,10 @@ internal static class FaultSupport
                 $"the syncs of {system.Name} cannot be watched in a Pod; use --cluster process or docker",
             { IsMembership: true } when !system.ChangesMembers =>
                 $"the nodes of {system.Name} are fixed, and none leads; use replace",
-            { NeedsLinkProxy: true } when !system.CanBeCutOff || (!kind.Links!.Clients && !system.PeersUseProxy) =>
-                $"links can be cut on Linux, where the description of {system.Name} tells its nodes how to reach "
-                + "each other with {reach} or {peers}",
+            { NeedsLinkProxy: true } when !system.CanBeCutOff => $"the links of {system.Name} can be cut only on Linux",
+            _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
+                $"in containers, the nodes of {system.Name} must reach each other by {{reach}} or {{peers}}; "
+                + "put these into its description, or leave --cluster out",
             { NeedsLinkProxy: true } when !system.UsesBundledNode && cluster == ClusterKind.Kubernetes =>
                 $"links of {system.Name} can be cut between processes or containers; use --cluster docker",
             _ when cluster != ClusterKind.Simulated && Platforms.TryGetValue(kind, out var platforms)
@@ -125,6 +130,9 @@ internal static class FaultSupport
         : system.FaultCommands.Count > 0
             ? $"the description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
         : $"an attached cluster gets faults by commands of yours; add them to the description of {system.Name} as \"faults\"";
+
+    private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
+        kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.PeersUseProxy;
 
     private static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
         OnSyncs.Contains(kind) && !system.HasInProcessFaults;

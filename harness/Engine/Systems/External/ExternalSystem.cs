@@ -71,9 +71,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override bool ReadsSingleNodes => file.Client.Kind.ReadsSingleNodes;
 
-    public override bool CanBeCutOff => OperatingSystem.IsLinux() && file.Texts.Any(Placeholders.SaysReach);
+    public override bool CanBeCutOff => OperatingSystem.IsLinux();
 
-    public override bool PeersUseProxy => file.UsesReach;
+    public override bool PeersUseProxy => file.UsesReach && file.Texts.Any(Placeholders.SaysReach);
 
     public override string Program { get; } = program is not null ? file.Find(program) ?? program
         : new NodeValues(file, "", []).Command([file.Start.Program])[0];
@@ -166,7 +166,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override IEnumerable<string> Arguments(NodeStart node) => Values(node).Expand(
     [
-        .. SectionsOf(node).SelectMany(each => each.Arguments), .. file.Levels[node.Durability],
+        .. Start.Arguments,
+        .. node.IsInitial ? SectionsOf(node).SelectMany(each => each.InitialArguments) : [],
+        .. SectionsOf(node).Skip(1).SelectMany(role => role.Arguments),
+        .. file.Levels[node.Durability],
         .. node.Joins ? file.Members.Arguments : [],
     ]);
 
@@ -247,6 +250,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             Arguments = values.Expand(file.Client.Arguments), Settings = file.Client.Expand(values),
             Directory = file.Here, Redact = Redact, Isolation = options.Isolation,
             Http = file.Client.ToApi(file.Variables), Aliases = [.. further?.Values ?? []],
+            Leader = file.Client.WritesToLeader ? new ClientsLeaderProbe(this, options.Nodes, further) : null,
             MaxValueBytes = options.MaxValueBytes, IsIncomplete = value => RecordValue.IsIncomplete(value),
         }));
     }

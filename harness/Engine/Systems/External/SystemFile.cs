@@ -164,6 +164,7 @@ internal sealed record SystemFile : JsonSection
 
     public override void Check(JsonPart part)
     {
+        part["client"]?.Refuse(Client.WritesToLeader && Leader is null, "has writes_to_leader, which needs a leader probe");
         part["levels"]?.Refuse(
             Levels.Count == 0, "names none of " + string.Join(", ", ChoicesOf(typeof(Durability))!.Keys));
         try

@@ -29,6 +29,9 @@ internal abstract record HttpSection : JsonSection
     [Key("For http: answers which prove that a request had no effect and will have none. It is sent again.")]
     public IReadOnlyList<AnswerSection> NoEffect { get; init; } = [];
 
+    [Key("For http: writes go to a node that passes the leader probe.")]
+    public bool WritesToLeader { get; init; }
+
     [Key("For http: how the store gets keys. Default: raw.")]
     public ByteEncoding KeyEncoding { get; init; } = ByteEncoding.Raw;
 

@@ -6,6 +6,9 @@ internal abstract record NodeSection : JsonSection
     [Key("Arguments of the program; those of a role follow those of all nodes.")]
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
+    [Key("Arguments of a node's first start only, such as --join. They stand before the arguments of its role.")]
+    public IReadOnlyList<string> InitialArguments { get; init; } = [];
+
     [Key("Environment variables. null removes one, and NAME_* all with that prefix.", KeepsNull = true)]
     public IReadOnlyDictionary<string, string?> Environment { get; init; } = new Dictionary<string, string?>();
 
@@ -16,7 +19,10 @@ internal abstract record NodeSection : JsonSection
     public IReadOnlyList<IReadOnlyList<string>> Prepare { get; init; } = [];
 
     public IEnumerable<string> Texts =>
-        [.. Arguments, .. Environment.Values.OfType<string>(), .. Files.Values, .. Prepare.SelectMany(words => words)];
+    [
+        .. Arguments, .. InitialArguments, .. Environment.Values.OfType<string>(), .. Files.Values,
+        .. Prepare.SelectMany(words => words),
+    ];
 
     public override void Check(JsonPart part)
     {

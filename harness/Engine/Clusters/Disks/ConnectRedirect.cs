@@ -1,0 +1,125 @@
+using System.Buffers.Binary;
+using System.Diagnostics;
+using System.Net;
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Testbed.Harness.Clusters.Disks;
+
+/// <summary>
+/// Leads a node's TCP connections to other nodes through the link proxy, whatever address the store advertises. The
+/// harness connects the node's own socket in its place, so the node's memory and socket options stay as they are.
+/// </summary>
+/// <param name="proxyPorts">For each port of another node, the port at which the proxy stands in for it.</param>
+internal sealed class ConnectRedirect(IReadOnlyDictionary<int, int> proxyPorts)
+{
+    // struct sockaddr_in and sockaddr_in6 both begin with the family and the port.
+    private const int Inet = 2;
+    private const int Inet6 = 10;
+    private const int InetBytes = 16;
+    private const int Inet6Bytes = 28;
+    private const int PortOffset = 2;
+
+    /// <summary>Starts a node that has no <see cref="SyncWatch"/>. Throws <see cref="IOException"/>.</summary>
+    public Process? Start(ProcessStartInfo info) =>
+        SyncFilter.Around([WatchedCall.Connect], Listen, () => Process.Start(info));
+
+    /// <summary>A call that cannot be redirected goes on unchanged, and shows as a bypass at a link fault.</summary>
+    public void Answer(SyncListener listener, WaitingCall call)
+    {
+        if (call.Call.Kind == CallKind.Connect && ConnectInPlaceOf(listener, call) is { } error)
+        {
+            listener.Answer(call, error);
+        }
+        else
+        {
+            listener.Pass(call);
+        }
+    }
+
+    /// <summary>Puts the proxy's port into a socket address. False: it is not the address of another node.</summary>
+    internal bool TryRewrite(Span<byte> address)
+    {
+        if (address.Length < InetBytes)
+        {
+            return false;
+        }
+
+        var isLoopback = MemoryMarshal.Read<ushort>(address) switch
+        {
+            Inet => new IPAddress(address[4..8]).Equals(IPAddress.Loopback),
+            Inet6 when address.Length >= Inet6Bytes =>
+                new IPAddress(address[8..24]).Equals(IPAddress.Loopback.MapToIPv6()),
+            _ => false,
+        };
+        var port = address[PortOffset..];
+        if (!isLoopback || !proxyPorts.TryGetValue(BinaryPrimitives.ReadUInt16BigEndian(port), out var proxyPort))
+        {
+            return false;
+        }
+
+        BinaryPrimitives.WriteUInt16BigEndian(port, (ushort)proxyPort);
+        return true;
+    }
+
+    private void Listen(SyncListener listener) =>
+        new Thread(() => Serve(listener)) { IsBackground = true, Name = "testbed connects" }.Start();
+
+    private void Serve(SyncListener listener)
+    {
+        using var owned = listener;
+        while (listener.TryTake(Timeout.Infinite, out var call))
+        {
+            if (call is not null)
+            {
+                Answer(listener, call);
+            }
+        }
+    }
+
+    /// <summary>Returns the error number, or 0; null where the call is left to the kernel.</summary>
+    private int? ConnectInPlaceOf(SyncListener listener, WaitingCall call)
+    {
+        var caller = new Caller(call.Thread);
+        var length = Math.Clamp((int)call[Parameter.Count], 0, Inet6Bytes);
+        var address = caller.Memory(call[Parameter.Address], stackalloc byte[length]);
+        if (!TryRewrite(address) || caller.ProcessId() is not { } process || process == Environment.ProcessId)
+        {
+            return null;
+        }
+
+        // While the call still waits, no other process can have got the caller's number.
+        using var socket = Duplicate(process, call.Descriptor);
+        if (socket is null || !listener.StillWaits(call) || !IsStream(socket))
+        {
+            return null;
+        }
+
+        return Connect(socket, ref address[0], address.Length) == 0 ? 0 : Linux.LastError;
+    }
+
+    private static SafeFileHandle? Duplicate(int processId, int descriptor)
+    {
+        const int PidfdOpen = 434, PidfdGetfd = 438;
+        using var process = Owned(Syscall(PidfdOpen, processId, 0, 0));
+        return process is null ? null : Owned(Syscall(PidfdGetfd, process.DangerousGetHandle(), descriptor, 0));
+
+        static SafeFileHandle? Owned(nint result) => result < 0 ? null : new(result, ownsHandle: true);
+    }
+
+    private static bool IsStream(SafeFileHandle socket)
+    {
+        const int SocketLevel = 1, TypeOption = 3, Stream = 1;
+        var bytes = sizeof(int);
+        return GetOption(socket, SocketLevel, TypeOption, out var type, ref bytes) == 0 && type == Stream;
+    }
+
+    [DllImport("libc", EntryPoint = "syscall")]
+    private static extern nint Syscall(nint call, nint first, nint second, nint third);
+
+    [DllImport("libc", EntryPoint = "getsockopt")]
+    private static extern int GetOption(SafeFileHandle socket, int level, int option, out int value, ref int bytes);
+
+    [DllImport("libc", EntryPoint = "connect", SetLastError = true)]
+    private static extern int Connect(SafeFileHandle socket, ref byte address, int bytes);
+}

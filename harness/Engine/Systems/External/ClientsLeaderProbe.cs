@@ -1,0 +1,40 @@
+using System.Globalization;
+using Testbed.Clients.Http;
+
+namespace Testbed.Harness.Systems.External;
+
+/// <summary>The leader probe of a description, for a client that sends its writes to the leader.</summary>
+internal sealed class ClientsLeaderProbe : ILeaderProbe
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private readonly NodePlace[] _places;
+    private readonly INodeProbe _probe;
+
+    /// <param name="further">The cluster's further addresses, which are all that a load generator knows of it.</param>
+    public ClientsLeaderProbe(
+        ExternalSystem system, IReadOnlyList<string> nodes, IReadOnlyDictionary<string, IReadOnlyList<string>>? further)
+    {
+        _places = [.. NodePlace.Of(nodes).Select((place, node) => place with
+        {
+            Address = AddressOf(NodePlace.DirectName, node) ?? place.Address,
+            Reach = AddressOf(NodePlace.ReachName, node) ?? place.Reach,
+            Ports = system.MorePorts.Where(port => AddressOf(port, node) is not null).ToDictionary(
+                port => port,
+                port => int.Parse(NodePlace.PortOf(AddressOf(port, node)!), CultureInfo.InvariantCulture)),
+        })];
+        _probe = system.CreateProbe(_places);
+
+        string? AddressOf(string name, int node) => further?.GetValueOrDefault(name)?.ElementAtOrDefault(node);
+    }
+
+    public async Task<bool> LeadsAsync(int node)
+    {
+        var status = await TimeProvider.System
+            .WithinAsync(Timeout, token => _probe.StatusAsync(_places[node].Address, token), CancellationToken.None)
+            .ConfigureAwait(false);
+        return status?.GetValueOrDefault("role") == "leader";
+    }
+
+    public void Dispose() => (_probe as IDisposable)?.Dispose();
+}
