@@ -24,6 +24,8 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     /// <summary>A request is forgotten when so many have followed it without its answer.</summary>
     private const int MaxUnanswered = 1 << 20;
 
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Stream _input;
     private readonly Action<string> _log;
     private readonly StrayOutput _stray;
@@ -56,9 +58,10 @@ public sealed class EmbeddedRelay : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
-        await (_closingInput ?? Task.CompletedTask).ConfigureAwait(false);
+        // The next start of the node waits for this, so a pipe that does not close must not hold it up.
+        await Task.WhenAll(_stop.CancelAsync(), _running, _closingInput ?? Task.CompletedTask).WaitAsync(CloseTimeout)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _listener.Dispose();
     }
 
     private async Task CloseInputAsync()

@@ -9,7 +9,6 @@ public static class FindingReport
 {
     private const int LinesPerNode = 15;
     private const int BriefLinesPerNode = 4;
-    private const int MaxFaults = 20;
     private const double MarginSeconds = 1;
 
     /// <summary>Writes <c>index.html</c> with its charts, and <c>README.md</c>.</summary>
@@ -27,7 +26,8 @@ public static class FindingReport
                 .. finding.Example is { } example ? [new ChartBlock(new CounterexampleChart(example).Build("example"))]
                     : Array.Empty<Block>(),
                 new Section("What happened, on one clock",
-                    new Listing("seconds since the load began; of each log the rarest lines, at the time the harness saw them",
+                    new Listing("seconds since the load began; of each log the rarest lines, at the time the harness saw them; "
+                        + "a value such as 1.35 is the 35th that writer 1 wrote",
                         string.Join('\n', Events(finding, findings.Clock)))),
                 new ChartBlock(TimelineChart.Build(findings)),
                 new Section("Show it again",
@@ -48,8 +48,30 @@ public static class FindingReport
         Document.WriteFile(directory, "README.md", MarkdownWriter.Write(document));
     }
 
-    internal static string Sentence(Finding finding) => Titled(finding.Run.Manifest, ": ",
-        (finding.Example is { } example ? example.Violation.KindText + "; " : "") + finding.Run.Summary.VerdictReason);
+    internal static string Sentence(Finding finding) => Titled(finding.Run.Manifest, ": ", WhatFailed(finding));
+
+    /// <summary>The reason of the run's verdict may be about another failure in the same run.</summary>
+    internal static string WhatFailed(Finding finding)
+    {
+        Summary summary = finding.Run.Summary;
+        return (finding.Example is { } example ? example.Violation.KindText + "; " : "")
+            + (finding.Cause == summary.Causes[0] ? summary.VerdictReason : finding.Cause.Detail);
+    }
+
+    internal static string HowOften(Recurrence recurrence)
+    {
+        return recurrence.OfFewest is { } fewest
+            ? $"{Words(fewest)} with the fewest faults, and {Words(recurrence.OfFirst)} with all"
+            : Words(recurrence.OfFirst);
+
+        static string Words(Repeats repeats) => repeats switch
+        {
+            { Runs: 0, WereGivenUp: false } => "not repeated",
+            { Runs: 0 } => "repeated only in runs that proved nothing",
+            _ => $"again in {repeats.Shown} of {Units.Count(repeats.Runs, "repeat")}"
+                + (repeats.WereGivenUp ? " (further ones proved nothing)" : ""),
+        };
+    }
 
     /// <summary>What the screen shows of it, too.</summary>
     internal static Block[] Brief(Finding finding)
@@ -57,47 +79,66 @@ public static class FindingReport
         Manifest m = finding.Run.Manifest;
         Summary summary = finding.Run.Summary;
         Recurrence recurrence = finding.Recurrence;
+        ReportClock clock = new Findings(finding.Run).Clock;
         List<PromiseFinding> broken = [.. summary.Promises.Where(each => each is { IsPromised: true, Held: false })];
-        int faults = finding.Run.Faults.Count;
-        string repeats = recurrence.Runs == 0 ? "seen, but not repeated"
-            : $"{(recurrence.Shown == 0 ? "seen, and then " : "")}in {recurrence.Shown} of {Units.Count(recurrence.Runs, "repeat")} "
-                + $"of {Units.Seconds(summary.MeasuredNs / 1e9)}";
+        List<Reaction> reactions = [.. (summary.Reactions ?? []).Where(each => each.Kind != ReactionKind.Healed)];
+        if (finding.Example?.Violation.Kind is ViolationKind.LostAcknowledgedWrite or ViolationKind.LostDelete)
+        {
+            // Reads of lost data look stale and go back in time, which would only distract from the loss.
+            broken.RemoveAll(each => each.Promise != finding.Cause.Promise
+                && each.Promise is Promise.Staleness or Promise.ReadYourWrites or Promise.MonotonicReads);
+            reactions.RemoveAll(each => each is { Kind: ReactionKind.ServedWrongData, Nodes: [] });
+        }
+
         return
         [
             new LabelledList(
+                new Labelled("name", finding.Name),
                 new Labelled("store", Titled(m, ", ", Version(m))),
                 new Labelled("setting", RunWords.Setting(m)),
                 new Labelled("promise", [.. broken.Select(each => $"{PromiseText.Of(each)}, broken by: {each.Found}")]),
-                new Labelled("reaction", [.. (summary.Reactions ?? []).Where(each => each.Kind != ReactionKind.Healed)
-                    .Select(each => each.ToString())]),
-                new Labelled("how often", $"{repeats}; first after {HuntReport.Time(recurrence.FoundAfter)} of hunting"),
-                new Labelled("needs",
-                    (faults == 0 ? "no fault" : string.Join(", ", finding.Run.Faults.CountBy(fault => fault.Kind)
-                        .Select(kind => Units.Count(kind.Value, "fault") + " " + kind.Key)))
-                    + (faults < recurrence.FirstFaults ? $", of {recurrence.FirstFaults} at first" : "")
-                    + (recurrence.IsSmallest ? "" : "; fewer may do"))),
-            new Section("The smallest example",
-            [
-                .. broken.Count + summary.Check.CorruptReads == 0 ? []
-                    : summary.Isolation is { Anomalies: [var gravest, ..] } ? AnomalyBlocks.Of(gravest)
-                    : [new Listing("the smallest example", summary.Check.Counterexample ?? "")],
-                LastLines(finding),
-            ]),
+                new Labelled("reaction", [.. reactions.Select(each => each.ToString())]),
+                new Labelled("replicas", [.. finding.LastWrites.Select(last => Describe(last, clock))]),
+                new Labelled("how often", $"first after {HuntReport.Time(recurrence.FoundAfter)} of hunting; "
+                    + $"{HowOften(recurrence)}; a run has {Units.Seconds(summary.MeasuredNs / 1e9)} of load"),
+                new Labelled("needs", NeededFaults(finding))),
+            new Section("The smallest example", Evidence(finding)),
         ];
     }
 
-    /// <summary>Where no answer is wrong, only the logs can say why a node ended or the store serves no more.</summary>
-    private static Listing LastLines(Finding finding)
+    private static string Describe(LastWrite last, ReportClock clock) => last.Write is { } write
+        ? FormattableString.Invariant(
+            $"the last write that {last.Node} has is {ValueIdentity.Format(write.Value)}, sent at {clock.Seconds(write.InvokeNanos):F3} s")
+        : $"{last.Node} has no write at all";
+
+    private static string NeededFaults(Finding finding)
+    {
+        List<FaultRow> applied = [.. finding.Run.Faults.Where(fault => fault.AppliedNs is not null)];
+        IEnumerable<string> kinds = applied.CountBy(fault => fault.Kind)
+            .Select(kind => $"{Units.Count(kind.Value, "fault")} {kind.Key}");
+        return string.Join(", ", kinds.DefaultIfEmpty("no fault"))
+            + (applied.Count < finding.Recurrence.FirstFaults ? $", of {finding.Recurrence.FirstFaults} at first" : "")
+            + (finding.Recurrence.IsSmallest || finding.Run.Summary.Faults.Count == 0 ? "" : "; fewer may do");
+    }
+
+    /// <summary>Where no answer is wrong, only the logs can say why a node ended, lags or serves no more.</summary>
+    private static Block[] Evidence(Finding finding)
     {
         Summary summary = finding.Run.Summary;
-        if (summary.Reactions?.FirstOrDefault(each => each.IsUnfair) is { } stop)
+        if (finding.Stop is { } stop)
         {
-            return new Listing("the node's last lines", string.Join('\n', stop.LastLines));
+            return [new Listing("the node's last lines", string.Join('\n', stop.LastLines))];
         }
 
-        IEnumerable<LogLine> lines = summary.Verdict == VerdictKind.Invalid ? []
-            : LogFolding.Fold(finding.Logs, double.PositiveInfinity, BriefLinesPerNode);
-        return new Listing("from the logs", string.Join('\n', lines.Select(line => $"{line.Node}  {line.Text}")));
+        if (finding.Cause is { Kind: CauseKind.CorruptRead } or { Promise: not (null or Promise.Converges) })
+        {
+            string? text = finding.Example?.Violation.Explanation ?? summary.Check.Counterexample;
+            return summary.Isolation is { Anomalies: [var gravest, ..] }
+                ? [.. AnomalyBlocks.Of(gravest)] : [new Listing("the smallest example", text ?? "")];
+        }
+
+        IEnumerable<LogLine> lines = LogFolding.Fold(finding.Logs, double.PositiveInfinity, BriefLinesPerNode);
+        return [new Listing("from the logs", string.Join('\n', lines.Select(line => $"{line.Node}  {line.Text}")))];
     }
 
     private static string Titled(Manifest m, string between, string text) =>
@@ -126,12 +167,20 @@ public static class FindingReport
 
         // Without an example, what counts is how the run ended.
         double to = events.Count == 0 ? double.PositiveInfinity : events.Max(each => each.At) + MarginSeconds;
-        List<FaultRow> faults = [.. finding.Run.Faults
-            .Where(f => f.AppliedNs is long ns && clock.Seconds(ns) < to).TakeLast(MaxFaults)];
+        List<FaultRow> faults = [.. finding.Run.Faults.Where(f => f.AppliedNs is long ns && clock.Seconds(ns) < to)];
+        events.AddRange(
+            from last in finding.LastWrites
+            where last.Write is not null
+            select (clock.Seconds(last.Write!.Value.InvokeNanos), "REPLICA",
+                $"write {ValueIdentity.Format(last.Write!.Value.Value)} is sent, the last that {last.Node} has in the end"));
+        events.AddRange(
+            from sample in HuntRow.NewLeaders(finding.Run.Nodes)
+            where clock.Seconds(sample.TNs) < to
+            select (clock.Seconds(sample.TNs), "LEADER", $"{sample.Node} is seen to lead"));
         events.AddRange(faults.Select(f => (clock.Seconds(f.AppliedNs!.Value), "FAULT", $"{f.Kind} {f.Node}: {f.Evidence}")));
         events.AddRange(faults.Where(f => f.HealedNs is not null)
             .Select(f => (clock.Seconds(f.HealedNs!.Value), "HEALED", $"{f.Kind} {f.Node}: {f.HealEvidence}")));
-        events = events.ConvertAll(each => each with { What = LogFolding.Shorten(each.What) });
+        events = events.ConvertAll(each => each with { What = TableLayout.Printable(each.What) });
         events.AddRange(LogFolding.Fold(finding.Logs, to, LinesPerNode)
             .Select(line => (line.Seconds ?? double.NegativeInfinity, line.Node, line.Text)));
 

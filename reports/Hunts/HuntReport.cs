@@ -25,16 +25,19 @@ public static class HuntReport
         IReadOnlyList<HuntRow> counted = hunt.Counted;
         string runs = $"{Units.Count(counted.Count, "run")} of "
             + $"{Units.Count(counted.Sum(run => run.Operations), "operation")} in {Time(hunt.Took)}";
-        bool showsCoverage = hunt.Finding is null && counted.Count > 0;
+        bool showsCoverage = !hunt.EndedAtFinding && counted.Count > 0;
         return new Document("", Answer(hunt))
         {
             Word = WordOf(hunt.Outcome),
             NeedsWord = true,
             Blocks =
             [
-                .. hunt.Finding is null ? [] : FindingReport.Brief(hunt.Finding),
+                .. hunt.EndedAtFinding ? FindingReport.Brief(hunt.In(FindingState.New)[0].Finding) : [],
                 new LabelledList(
                 [
+                    new Labelled("findings", hunt.EndedAtFinding ? [] : Listed(hunt, FindingState.New)),
+                    new Labelled("known",
+                        [.. Listed(hunt, FindingState.Known), .. hunt.KnownButNotSeen.Select(name => name + " was not seen")]),
                     new Labelled("store", showsCoverage && counted[0].Version is { } version ? [version] : []),
                     new Labelled("tried", $"{runs}; seed {hunt.Seed}"),
                     Counts("clusters", counted.Select(run => run.Cluster)),
@@ -48,9 +51,12 @@ public static class HuntReport
                     WithCause("stops", "had a node that stopped, as it may", CauseKind.AllowedStop, counted),
                     WithCause("unjudged", "left a promise open", CauseKind.PartlyJudged, counted),
                     new Labelled("in logs", [.. Kept(hunt.Alarms)]),
-                    Runs("seen once", "failed, but no repeat confirmed it", hunt.Unconfirmed),
+                    WithCause("bypassed", "counted without link faults", CauseKind.FaultNotAsPlanned, counted),
+                    new Labelled("in doubt", Listed(hunt, FindingState.Unconfirmed)),
                     Runs("no proof", "proved nothing, and did not count", hunt.Uncounted),
                     new Labelled("not given", [.. NotGiven(hunt.Refused)]),
+                    new Labelled("go on", hunt.EndedAtFinding
+                        ? [$"to hunt past it, add --keep-going or --known {hunt.In(FindingState.New)[0].Finding.Name}"] : []),
                 ]),
             ],
         };
@@ -64,27 +70,61 @@ public static class HuntReport
         _ => "VOID",
     };
 
+    private static string[] Listed(HuntResult hunt, FindingState state) =>
+    [
+        .. hunt.In(state).Select(each => $"{each.Finding.Name} in {Units.Count(each.Runs, "run")}{RepeatsOf(each)}: "
+            + $"{FindingReport.WhatFailed(each.Finding)} ({each.DirectoryPath})"),
+    ];
+
+    private static string RepeatsOf(ListedFinding listed)
+    {
+        Recurrence recurrence = listed.Finding.Recurrence;
+        return listed.State switch
+        {
+            FindingState.Known => "",
+            FindingState.Unconfirmed when recurrence.OfFirst.Shown > 0 =>
+                $", {FindingReport.HowOften(recurrence)}, but other programs disturbed the machine",
+            _ => ", " + FindingReport.HowOften(recurrence),
+        };
+    }
+
     private static string Answer(HuntResult hunt) => hunt.Outcome switch
     {
-        HuntOutcome.Finding => FindingReport.Sentence(hunt.Finding!),
+        HuntOutcome.Finding when hunt.In(FindingState.New) is [var only] => FindingReport.Sentence(only.Finding),
+        HuntOutcome.Finding => $"{hunt.Store} has {hunt.In(FindingState.New).Count} distinct findings: "
+            + string.Join(", ", hunt.In(FindingState.New).Select(each => each.Finding.Name)),
         HuntOutcome.NoRunCounted => $"no run of {hunt.Store} proved anything",
-        HuntOutcome.NoFaultTested => $"{hunt.Store} was not tested under any fault; "
-            + (hunt.Uncounted.Count == 0 ? "give more time with --budget" : "see the runs that proved nothing"),
+        HuntOutcome.NoFaultTested => $"{hunt.Store} was not tested under any fault; " + hunt switch
+        {
+            { Choices.Faults: [] } => "none worked in the trial",
+            { Uncounted: [] } => "give more time with --budget",
+            _ => "see the runs that proved nothing",
+        },
         _ => Passed(hunt),
     };
 
     private static string Passed(HuntResult hunt)
     {
-        List<string> clauses =
-            [$"{hunt.Store} broke no promise and did not crash in {Units.Count(hunt.Counted.Count, "run")}"];
+        List<string> clauses = [];
+        int unconfirmed = hunt.In(FindingState.Unconfirmed).Count;
+        if (hunt.Uncounted.Count > hunt.Counted.Count)
+        {
+            int all = hunt.Counted.Count + hunt.Uncounted.Count;
+            clauses.Add($"little was tested, since {hunt.Uncounted.Count} of {all} runs proved nothing");
+        }
+
+        string runs = Units.Count(hunt.Counted.Count, "run");
+        clauses.Add(hunt.In(FindingState.Known) is [_, ..] known
+            ? $"{hunt.Store} showed only {Units.Count(known.Count, "known finding")} in {runs}"
+            : $"{hunt.Store} broke no promise and did not crash in {runs}");
         if (hunt.Choices.Faults.Count == 0)
         {
             clauses.Add("it could be given no fault");
         }
 
-        if (hunt.Unconfirmed.Count > 0)
+        if (unconfirmed > 0)
         {
-            clauses.Add($"{Units.Count(hunt.Unconfirmed.Count, "other run")} failed, but no repeat confirmed it");
+            clauses.Add($"no repeat confirmed {Units.Count(unconfirmed, "failure")} in other runs");
         }
 
         if (hunt.Alarms.Count > 0)

@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -20,7 +21,6 @@ public sealed record HuntResult
 
     public required ulong Seed { get; init; }
 
-    /// <summary>Until the first finding, if there is one.</summary>
     public required TimeSpan Took { get; init; }
 
     public required HuntChoices Choices { get; init; }
@@ -28,14 +28,11 @@ public sealed record HuntResult
     /// <summary>What the store could not be given, and why.</summary>
     public required IReadOnlyList<(string Name, string Why)> Refused { get; init; }
 
-    /// <summary>The runs that passed, and the one that first showed the finding.</summary>
+    /// <summary>The runs that passed, and those that showed a finding. Repeats are not among them.</summary>
     public required IReadOnlyList<HuntRow> Counted { get; init; }
 
     /// <summary>The runs that proved nothing.</summary>
     public required IReadOnlyList<KeptRun> Uncounted { get; init; }
-
-    /// <summary>Failures that a busy machine can cause, and that no repeat showed.</summary>
-    public required IReadOnlyList<KeptRun> Unconfirmed { get; init; }
 
     /// <summary>Panics and failed assertions in the logs of nodes that lived on.</summary>
     public required IReadOnlyList<KeptRun> Alarms { get; init; }
@@ -44,14 +41,24 @@ public sealed record HuntResult
 
     public bool IsInterrupted { get; init; }
 
-    public Finding? Finding { get; init; }
+    /// <summary>Before the trial, there were faults that the store could be given.</summary>
+    public bool ExpectsFaults { get; init; }
+
+    /// <summary>The search ended at its first new finding.</summary>
+    public bool EndedAtFinding { get; init; }
+
+    public IReadOnlyList<ListedFinding> Findings { get; init; } = [];
+
+    public IReadOnlyList<string> KnownButNotSeen { get; init; } = [];
+
+    public IReadOnlyList<ListedFinding> In(FindingState state) => [.. Findings.Where(each => each.State == state)];
 
     public HuntOutcome Outcome => this switch
     {
-        { Finding: not null } => HuntOutcome.Finding,
+        _ when In(FindingState.New).Count > 0 => HuntOutcome.Finding,
         { IsInterrupted: true } => HuntOutcome.Interrupted,
         { Counted: [] } => HuntOutcome.NoRunCounted,
-        { Choices.Faults.Count: > 0 } when Counted.All(run => run.Faults.Count == 0) => HuntOutcome.NoFaultTested,
+        { ExpectsFaults: true } when Counted.All(run => run.Faults.Count == 0) => HuntOutcome.NoFaultTested,
         _ => HuntOutcome.NoFinding,
     };
 }
@@ -77,10 +84,34 @@ public sealed record Learned(double? Goodput, long? FailoverNanos, long? Restart
 /// <param name="DirectoryPath">Null: its files were removed.</param>
 public sealed record KeptRun(string Text, string? DirectoryPath);
 
-/// <summary>How often repeats of a run showed the same again.</summary>
-/// <param name="FirstFaults">The faults of the run that showed it first.</param>
-public sealed record Recurrence(int Shown, int Runs, int FirstFaults, TimeSpan FoundAfter)
+public enum FindingState
 {
+    New,
+
+    /// <summary>The user has named it, so it does not fail the hunt.</summary>
+    Known,
+
+    /// <summary>A busy machine can cause it, and no repeat has confirmed it.</summary>
+    Unconfirmed,
+}
+
+/// <param name="Runs">The runs of the search that showed it.</param>
+public sealed record ListedFinding(Finding Finding, FindingState State, int Runs, string DirectoryPath);
+
+/// <summary>How many of the repeats that proved something showed the same again.</summary>
+/// <param name="WereGivenUp">Further repeats proved nothing.</param>
+public sealed record Repeats(int Shown, int Runs, bool WereGivenUp);
+
+/// <param name="Write">Null: the node holds no value.</param>
+public sealed record LastWrite(string Node, HistoryOperation? Write);
+
+/// <param name="OfFirst">The repeats of the run that showed the failure first.</param>
+/// <param name="FirstFaults">The faults that were applied in that run.</param>
+public sealed record Recurrence(Repeats OfFirst, int FirstFaults, TimeSpan FoundAfter)
+{
+    /// <summary>The repeats with the fewest faults; null: no fault could be left out.</summary>
+    public Repeats? OfFewest { get; init; }
+
     /// <summary>Leaving out any more faults was tried.</summary>
     public bool IsSmallest { get; init; }
 }
@@ -90,8 +121,14 @@ public sealed record LogLine(string Node, double? Seconds, string Text);
 
 /// <summary>A broken promise, a crash or a store that answers no more, as a maintainer is told of it.</summary>
 /// <param name="Command">Shows it again from the finding's directory.</param>
-public sealed record Finding(RunData Run, Recurrence Recurrence, string Command)
+public sealed record Finding(string Name, Cause Cause, RunData Run, Recurrence Recurrence, string Command)
 {
+    /// <summary>The crash or failed start that it is about; null: it is about answers.</summary>
+    public Reaction? Stop { get; init; }
+
+    /// <summary>Empty unless replicas differ.</summary>
+    public IReadOnlyList<LastWrite> LastWrites { get; init; } = [];
+
     /// <summary>Null where no operations show it, as for a crash.</summary>
     public Counterexample? Example { get; init; }
 

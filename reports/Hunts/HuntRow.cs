@@ -46,7 +46,7 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
         Summary summary = run.Summary;
         IReadOnlyList<PlannedFault> planned = run.PlannedFaults;
         HashSet<int> actions = [.. planned.Where(fault => fault.Kind.IsAction).Select(fault => fault.Id)];
-        List<FaultMetrics> done = [.. summary.Faults.Where(fault => fault.AppliedNs is not null)];
+        List<FaultMetrics> done = [.. WholeFaults(summary)];
         List<FaultMetrics> applied = done.FindAll(fault => !actions.Contains(fault.Id));
         return new HuntRow(cluster, workload, clients)
         {
@@ -65,19 +65,31 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
             LeaderChanges = summary.Nodes.Count > 1 ? CountLeaderChanges(run.Nodes) : null,
             SnapshotsInstalled = applied.Count(fault => fault.BySnapshot),
             UnknownWrites = summary.Check.IndefiniteWrites,
-            Causes = summary.Verdict.Counts() ? summary.Causes : [],
+            Causes = summary.Verdict == VerdictKind.Invalid ? [] : summary.Causes,
         };
     }
 
+    /// <summary>The faults that were applied. A connection that escaped one link fault may have escaped all.</summary>
+    public static IEnumerable<FaultMetrics> WholeFaults(Summary run)
+    {
+        ArgumentNullException.ThrowIfNull(run);
+        bool hasBypass = run.Causes.Any(cause => cause is { Kind: CauseKind.FaultNotAsPlanned, Fault: not null });
+        return run.Faults.Where(fault =>
+            fault.AppliedNs is not null && !(hasBypass && FaultKinds.Find(fault.Kind) is { NeedsLinkProxy: true }));
+    }
+
+    /// <summary>Nodes are sampled, so this is a lower bound.</summary>
+    internal static int? CountLeaderChanges(IEnumerable<NodeRow> samples) =>
+        NewLeaders(samples).Count() is > 0 and var leaders ? leaders - 1 : null;
+
     /// <summary>
-    /// Counts how often another node began to call itself leader. A deposed leader that still says so, also after a
-    /// pause, is no change. Nodes are sampled, so this is a lower bound.
+    /// The samples at which another node began to call itself leader. A deposed leader that still says so, also after a
+    /// pause, is no change.
     /// </summary>
-    internal static int? CountLeaderChanges(IEnumerable<NodeRow> samples)
+    internal static IEnumerable<NodeRow> NewLeaders(IEnumerable<NodeRow> samples)
     {
         HashSet<string> claiming = [];
         string? leader = null;
-        int leaders = 0;
         foreach (NodeRow sample in samples.Where(row => row.IsDown || row.Role.Length > 0).OrderBy(row => row.TNs))
         {
             if (sample.Role != "leader")
@@ -87,11 +99,9 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
             else if (claiming.Add(sample.Node) && sample.Node != leader)
             {
                 leader = sample.Node;
-                leaders++;
+                yield return sample;
             }
         }
-
-        return leaders == 0 ? null : leaders - 1;
     }
 
     private static bool BeganDuring(FaultMetrics fault, FaultMetrics other) => fault.Kind != other.Kind

@@ -8,12 +8,12 @@ public static partial class LogFolding
     /// <summary>A pattern that a node has written more often than this is routine.</summary>
     private const int MaxRareLines = 3;
 
-    private const int MaxLength = 200;
+    private const int MaxLength = 2_000;
 
     /// <summary>What lines of one kind share: their text without numbers, times and identifiers.</summary>
     public static string PatternOf(string line) => WordWithDigit().Replace(line.Trim(), "#");
 
-    /// <summary>A line as it fits a terminal.</summary>
+    /// <summary>A line that is safe for a terminal. Only a dump of data is so long that it is cut.</summary>
     public static string Shorten(string line)
     {
         string text = line.Trim();

@@ -92,6 +92,14 @@ public sealed record ReplicaComparison(ReplicaState State)
 
     public IReadOnlyList<ReplicaDifference> Differences { get => field ?? []; init; }
 
+    /// <summary>The replicas differ, and no answer changed during the whole time that they had to settle.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StoodStill { get; init; }
+
+    /// <summary>Where replicas differ: by node, the newest write whose value it holds, such as <c>1.35</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? LastWrites { get; init; }
+
     public static ReplicaComparison NotCompared(string why) => new(ReplicaState.NotCompared) { WhyNot = why };
 
     /// <summary>One sentence, to follow the word "replicas".</summary>
@@ -122,6 +130,9 @@ public sealed record ReplicaComparison(ReplicaState State)
             + string.Join(", ", Differences.Select(node => Invariant($"{node.Node} on {node.Keys:N0}")))
             + Invariant($" of {Keys:N0} keys")
             + string.Concat(Differences.Take(1).Select(node =>
-                $"; {node.Key} is {node.Holds} on {node.Node} and {node.OthersHold} elsewhere")),
+                $"; {node.Key} is {Named(node.Holds)} on {node.Node} and {Named(node.OthersHold)} elsewhere")),
     };
+
+    /// <summary>The bare name of a write would read like a decimal number.</summary>
+    private static string Named(string holding) => holding is [>= '0' and <= '9', ..] ? "from write " + holding : holding;
 }

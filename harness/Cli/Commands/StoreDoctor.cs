@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Testbed.Harness.Doctor;
 using Testbed.Harness.Runs.Planning;
@@ -21,21 +20,22 @@ internal static class StoreDoctor
             return ExitCodes.Missed;
         }
 
-        List("faults", Abilities.Faults(run).Select(each => (each.Kind.Name, each.WhyNot)), context.Out);
+        var faults = Abilities.Faults(run)
+            .Select(each => (each.Kind.Name, each.WhyNot ?? trial.Limits.Faults.GetValueOrDefault(each.Kind)));
+        List("faults", faults, context.Out);
         if (run.Nodes > 0)
         {
             context.Out.WriteLine($"  {run.ClusterName} tolerates {run.Tolerance} away at once; more need --allow-outage");
         }
 
-        List("workloads", Abilities.Workloads(run, trial.FailedOperations), context.Out);
+        List("workloads", Abilities.Workloads(run, [.. trial.Limits.Operations.Keys]), context.Out);
         return ExitCodes.Ok;
     }
 
     private static void Show(Diagnosis found, TextWriter screen)
     {
-        var step = JsonNamingPolicy.KebabCaseLower.ConvertName(found.Step.ToString()!);
         screen.WriteLine(
-            $"{found.Severity.ToString().ToUpperInvariant(),-4}  {step}".PadRight(Indent) + TableLayout.Printable(found.Text));
+            $"{found.Severity.ToString().ToUpperInvariant(),-4}  {found.StepName}".PadRight(Indent) + TableLayout.Printable(found.Text));
         foreach (var (log, lines) in found.Logs)
         {
             screen.WriteLine($"\nlast lines of {log}:");
@@ -55,7 +55,7 @@ internal static class StoreDoctor
         screen.WriteLine($"\n{title}: {string.Join(", ", groups[null].DefaultIfEmpty("none"))}");
         foreach (var refused in groups.Where(group => group.Key is not null))
         {
-            screen.WriteLine($"  not {string.Join(", ", refused)}: {refused.Key}");
+            screen.WriteLine($"  not {string.Join(", ", refused)}: {TableLayout.Printable(refused.Key!)}");
         }
     }
 }

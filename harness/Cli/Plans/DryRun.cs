@@ -72,7 +72,7 @@ internal static class DryRun
         var order = new HuntOrder(options.Scope, options.Run.Seed);
         var trials = Enumerable.Range(0, shown).Select(_ => order.Next(new StoreKnowledge())).ToList();
         var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel).ConfigureAwait(false);
-        Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; what the runs show of the store changes the later ones"),
+        Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; what a trial and the runs show of the store changes them"),
             .. HuntReport.NotGiven(options.Refused).Select(line => ("not given", line)),
             ("directory", Path.Combine(options.Run.ResultsRoot, "hunt-TIME"))]);
         return await JudgeAsync(first, context, cancel).ConfigureAwait(false);

@@ -56,7 +56,8 @@ internal sealed class AttachedCluster : ICluster
     /// <summary>There where faults are planned.</summary>
     public CommandFaults? Commands { get; init; }
 
-    public IReadOnlyList<string> Flaws => Commands?.Flaws ?? [];
+    public IReadOnlyList<Cause> Flaws =>
+        [.. (Commands?.Flaws ?? []).Select(flaw => new Cause(CauseKind.FaultNotAsPlanned, flaw))];
 
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         Commands!.InjectAsync(fault, node, cancel);

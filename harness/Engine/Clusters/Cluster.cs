@@ -98,7 +98,7 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyList<string> Losses => [.. _nodes.Select(node => node.Loss).OfType<string>()];
 
-    public IReadOnlyList<string> Flaws => Site.Links?.Bypasses?.Found ?? [];
+    public IReadOnlyList<Cause> Flaws => Site.Links?.Bypasses?.Found ?? [];
 
     public string? NodeBuild { get => Host.NodeBuild ?? field; private set; }
 

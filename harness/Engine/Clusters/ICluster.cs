@@ -35,7 +35,7 @@ internal interface ICluster : INodeControl, IAsyncDisposable
     IReadOnlyList<string> Losses => [];
 
     /// <summary>Why its faults were not what the run says of them, which makes the run void; one line each.</summary>
-    IReadOnlyList<string> Flaws => [];
+    IReadOnlyList<Cause> Flaws => [];
 
     /// <summary>More nodes have ended by themselves, and not served since, than the store can do without.</summary>
     bool HasTooFewLeft => false;

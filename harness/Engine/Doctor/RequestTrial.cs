@@ -7,6 +7,8 @@ namespace Testbed.Harness.Doctor;
 /// <summary>Sends each kind of request to a store, and looks at what it did. Null: it worked; else why not.</summary>
 internal sealed class RequestTrial(IKvClient client, TimeSpan patience, CancellationToken cancel)
 {
+    public const int Writers = 16;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -16,6 +18,26 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
 
     // The store may hold others' keys.
     private readonly byte[] _prefix = [.. "doctor-"u8, .. Guid.NewGuid().ToString("N")[..8].Select(c => (byte)c)];
+
+    /// <summary>The last request ended with an error, and not with a right or wrong answer.</summary>
+    public bool WasRefused { get; private set; }
+
+    /// <summary>The node that answered the last request; null: the client does not tell.</summary>
+    public int? LastNode { get; private set; }
+
+    /// <summary>The first round may meet an election, or connections that are still being made.</summary>
+    public async Task<string?> WriteConcurrentlyAsync() =>
+        await WriteAtOnceAsync().ConfigureAwait(false) is null ? null : await WriteAtOnceAsync().ConfigureAwait(false);
+
+    /// <summary>Gives a fault traffic and syncs to act on, until the task has ended.</summary>
+    public async Task WriteDuringAsync(Task task)
+    {
+        while (!task.IsCompleted)
+        {
+            _ = client.PutAsync(Key('w'), First, Timeout);
+            await Task.Delay(Pause, cancel).ConfigureAwait(false);
+        }
+    }
 
     public Task<string?> WriteAsync(char name) =>
         RetryAsync(() => client.PutAsync(Key(name), First, Timeout), patience);
@@ -69,6 +91,15 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         ?? await ExpectAsync(client.DeleteAsync(Key(name), Timeout), Outcome.Ok).ConfigureAwait(false)
         ?? await HoldsAsync(name, null).ConfigureAwait(false);
 
+    private async Task<string?> WriteAtOnceAsync()
+    {
+        var writes = Enumerable.Range('A', Writers).Select(name => client.PutAsync(Key((char)name), First, Timeout));
+        var answers = await Task.WhenAll(writes.Select(write => ExpectAsync(write, Outcome.Ok))).ConfigureAwait(false);
+        var errors = answers.OfType<string>().ToList();
+        return errors.Count <= Writers / 4 ? null
+            : FormattableString.Invariant($"{errors.Count} of {Writers} concurrent writes failed: {errors[0]}");
+    }
+
     /// <summary>A replica may lag for a moment; runs find out whether it may.</summary>
     private async Task<string?> HoldsAsync(char name, byte[]? value)
     {
@@ -88,6 +119,8 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     private async Task<string?> ExpectAsync(Task<KvResult> request, Outcome expected)
     {
         var result = await request.WaitAsync(cancel).ConfigureAwait(false);
+        LastNode = result.Node;
+        WasRefused = result.Outcome is Outcome.Failed or Outcome.Unknown;
         return result.Outcome == expected ? null : client.Fault ?? result.Reason
             ?? $"the answer is {OutcomeNames.Of(result.Outcome)}, and should be {OutcomeNames.Of(expected)}";
     }

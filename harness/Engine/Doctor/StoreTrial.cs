@@ -18,13 +18,21 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Stopwatch _watch = new();
-    private readonly List<OperationType> _failed = [];
     private TrialStep _step;
     private int? _node;
     private string? _crash;
 
-    /// <summary>The operations that only some workloads need, and that did not work.</summary>
-    public IReadOnlyList<OperationType> FailedOperations => _failed;
+    public StoreLimits Limits { get; } = new();
+
+    /// <summary>The kinds of faults that the caller may want to give.</summary>
+    public IReadOnlyList<FaultKind> Faults { get; init; } = FaultKinds.All;
+
+    /// <summary>
+    /// Only the limits are wanted. Reads, restarts and the clean-up are left to runs, which keep evidence of a failure.
+    /// </summary>
+    public bool IsForHunt { get; init; }
+
+    private bool IsStarted => run.Kind != ClusterKind.Attach && run.Nodes > 0;
 
     private SystemDescription Store => run.System;
 
@@ -40,6 +48,11 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         try
         {
             await TryAsync(options).ConfigureAwait(false);
+            if (IsStarted && !Store.UsesBundledNode)
+            {
+                await new FaultTrial(run, options, Limits, report, cancel).RunAsync(Faults).ConfigureAwait(false);
+            }
+
             return true;
         }
         catch (Exception e)
@@ -57,9 +70,8 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     private async Task TryAsync(ClusterOptions options)
     {
-        var isStarted = run.Kind != ClusterKind.Attach && run.Nodes > 0;
         await CheckProgramsAsync().ConfigureAwait(false);
-        await using var cluster = await StartAsync(options, isStarted).ConfigureAwait(false);
+        await using var cluster = await StartAsync(options).ConfigureAwait(false);
         cluster.UnexpectedExit += failure =>
             (_crash, _node) = (_crash ?? failure.What, failure.Node < 0 ? null : failure.Node);
         _step = TrialStep.Write;
@@ -68,18 +80,24 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         {
             var requests = new RequestTrial(client, Store.StartTimeout / 2, cancel);
             await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored").ConfigureAwait(false);
-            await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "it comes back, and another key is absent")
-                .ConfigureAwait(false);
-            await OfferAsync(TrialStep.CompareAndSet, () => requests.CompareAndSetAsync('b'),
+            if (!IsForHunt)
+            {
+                await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "it comes back, and another key is absent")
+                    .ConfigureAwait(false);
+            }
+
+            await OfferAsync(TrialStep.CompareAndSet, requests, () => requests.CompareAndSetAsync('b'),
                 "sets the expected value, and refuses another").ConfigureAwait(false);
-            await (Store.CanScan ? OfferAsync(TrialStep.Scan, () => requests.ScanAsync('a'), "finds the next key")
+            await (Store.CanScan
+                ? OfferAsync(TrialStep.Scan, requests, () => requests.ScanAsync('a'), "finds the next key")
                 : Skip(TrialStep.Scan, "this kind of client has none")).ConfigureAwait(false);
-            await OfferAsync(TrialStep.Delete, () => requests.DeleteAsync('c'), "the key is absent afterwards")
+            await OfferAsync(TrialStep.Delete, requests, () => requests.DeleteAsync('c'), "the key is absent afterwards")
                 .ConfigureAwait(false);
+            await WriteConcurrentlyAsync(requests).ConfigureAwait(false);
             await FindLeaderAsync(cluster).ConfigureAwait(false);
 
             // The first and the last are most likely to differ in their roles.
-            foreach (var node in isStarted ? new[] { cluster.Count - 1, 0 }.Distinct() : [])
+            foreach (var node in IsStarted && !IsForHunt ? new[] { cluster.Count - 1, 0 }.Distinct() : [])
             {
                 await RestartAsync((Cluster)cluster, node, requests).ConfigureAwait(false);
             }
@@ -87,12 +105,17 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             // Last, for a client program that has no transactions counts as broken from then on.
             if (Store.CanTransact && run.Promises.Isolation is not null)
             {
-                await OfferAsync(TrialStep.Transaction, () => requests.TransactAsync('e'), "an append is committed")
+                await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
                     .ConfigureAwait(false);
             }
         }
 
-        await (isStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "no node and no data are left")
+        if (IsForHunt)
+        {
+            return;
+        }
+
+        await (IsStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "no node and no data are left")
             : Skip(TrialStep.CleanUp, "no nodes were started; keys that begin with doctor- stay")).ConfigureAwait(false);
     }
 
@@ -114,13 +137,13 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             : program + (await Store.VersionAsync(cancel).ConfigureAwait(false) is { } version ? $" ({version})" : ""));
     }
 
-    private async Task<ICluster> StartAsync(ClusterOptions options, bool isStarted)
+    private async Task<ICluster> StartAsync(ClusterOptions options)
     {
         Begin(TrialStep.Start);
         try
         {
             var cluster = await ClusterFactory.StartAsync(run.Kind, options, cancel).ConfigureAwait(false);
-            SayUpTo(isStarted ? TrialStep.Write : TrialStep.Start);
+            SayUpTo(IsStarted ? TrialStep.Write : TrialStep.Start);
             return cluster;
         }
         catch (ClusterStartException e)
@@ -150,6 +173,21 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
     }
 
+    private async Task WriteConcurrentlyAsync(RequestTrial requests)
+    {
+        Begin(TrialStep.Concurrency);
+        var why = await requests.WriteConcurrentlyAsync().ConfigureAwait(false);
+        Require(_crash);
+        if (why is null)
+        {
+            Say(Severity.Ok, $"{RequestTrial.Writers} clients can write at once");
+            return;
+        }
+
+        Limits.WhyOneWriter = Store.Redact(why);
+        Say(Severity.Warn, why + "; runs need --clients 1");
+    }
+
     private async Task FindLeaderAsync(ICluster cluster)
     {
         Begin(TrialStep.Leader);
@@ -162,8 +200,15 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         int? leader;
         while ((leader = await cluster.LeaderAsync(cancel).ConfigureAwait(false)) is null)
         {
-            Require(_watch.Elapsed < ElectionTimeout ? null : $"no node passes the leader probe within {ElectionTimeout.Seconds} s"
-                + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
+            if (_watch.Elapsed >= ElectionTimeout)
+            {
+                Limits.WhyNoLeader = Store.Redact($"no node passes the leader probe within {ElectionTimeout.Seconds} s"
+                    + (cluster.WhyNoLeader is { } why ? ": " + why : ""));
+                Require(IsForHunt ? null : Limits.WhyNoLeader);
+                Say(Severity.Warn, Limits.WhyNoLeader);
+                return;
+            }
+
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
 
@@ -211,10 +256,16 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
     }
 
     /// <summary>A request that only some workloads need.</summary>
-    private async Task OfferAsync(TrialStep step, Func<Task<string?>> attempt, string success)
+    private async Task OfferAsync(TrialStep step, RequestTrial requests, Func<Task<string?>> attempt, string success)
     {
         Begin(step);
         var why = await attempt().ConfigureAwait(false);
+        if (why is not null && requests.WasRefused && step != TrialStep.Transaction)
+        {
+            // One error may come from an election.
+            why = await attempt().ConfigureAwait(false);
+        }
+
         Require(_crash);
         if (why is null)
         {
@@ -223,13 +274,17 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         Say(Severity.Warn, why + "; workloads that need it will fail");
-        _failed.Add(step switch
+        var type = step switch
         {
             TrialStep.CompareAndSet => OperationType.CompareAndSet,
             TrialStep.Scan => OperationType.Scan,
             TrialStep.Delete => OperationType.Delete,
             _ => OperationType.Append,
-        });
+        };
+        if (requests.WasRefused)
+        {
+            Limits.Operations[type] = Store.Redact(why);
+        }
     }
 
     private Task Skip(TrialStep step, string why)

@@ -34,6 +34,7 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
         var begun = clock.NowNanos;
         var askedAt = begun;
         var closerAt = begun;
+        var changesWhenCloser = 0L;
         while (differing.Count > 0 && askedAt - closerAt < settleNanos && askedAt - begun < MaxExtension * settleNanos)
         {
             // Asking takes at most half the time: the nodes need some to catch up.
@@ -45,12 +46,14 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
             if (left.Count < differing.Count)
             {
                 closerAt = clock.NowNanos;
+                changesWhenCloser = tally.Changes;
             }
 
             differing = left;
         }
 
-        return tally.Result(_keys.Text, askedAt - begun, isSettled: askedAt - closerAt >= settleNanos);
+        var result = tally.Result(_keys.Text, askedAt - begun, isSettled: askedAt - closerAt >= settleNanos);
+        return result with { StoodStill = result.State == ReplicaState.Differ && tally.Changes == changesWhenCloser };
     }
 
     private async Task AskAsync(ReplicaTally tally, IEnumerable<long> keys, bool isAgain, CancellationToken cancel)

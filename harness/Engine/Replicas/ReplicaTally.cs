@@ -1,3 +1,4 @@
+using Testbed.Checker;
 using Testbed.Results;
 
 namespace Testbed.Harness.Replicas;
@@ -15,11 +16,15 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
 
     /// <summary>For each node: its keys without an answer, other than those in <see cref="_unequal"/>.</summary>
     private readonly long[] _unanswered = new long[gaps.Count];
+    private readonly ulong[] _lastWrites = new ulong[gaps.Count];
     private long _equalKeys;
     private bool _isAnyHeld;
     private bool _isAnyOnAll;
 
     public int Count => gaps.Count;
+
+    /// <summary>How often a key that was asked for again got other answers.</summary>
+    public long Changes { get; private set; }
 
     /// <summary>The keys on which nodes disagree, by what they said last.</summary>
     public List<long> Differing => [.. _unequal.Keys.Where(key => Votes(key).Count > 1)];
@@ -48,6 +53,8 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
                 {
                     said[node] = before[node];
                 }
+
+                Changes += said.SequenceEqual(before) ? 0 : 1;
             }
 
             Add(key, said);
@@ -89,6 +96,8 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
             Keys = keys,
             WaitedNs = waitedNanos,
             Differences = differences,
+            LastWrites = differences.Count == 0 || _lastWrites.Max() == 0 ? null
+                : _nodes.ToDictionary(Name, node => ValueIdentity.Format(_lastWrites[node])),
         };
     }
 
@@ -96,6 +105,14 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
     {
         var holders = _nodes.Where(node => said[node].IsKnown).ToList();
         _corrupt.UnionWith(holders.Where(node => said[node].Kind == HoldingKind.Corrupt));
+        foreach (var node in holders)
+        {
+            if (ValueIdentity.Sequence(said[node].Identity) > ValueIdentity.Sequence(_lastWrites[node]))
+            {
+                _lastWrites[node] = said[node].Identity;
+            }
+        }
+
         if (holders.Exists(node => said[node].IsPresent))
         {
             _isAnyHeld = true;

@@ -31,6 +31,10 @@ internal sealed class RunPhases(
     /// <summary>What the phases so far have found, so that a run cut short has what came before.</summary>
     public RunFindings Found { get; private set; } = new();
 
+    /// <summary>Each step of a fault has its own timeout. This is for a hang that escapes them all.</summary>
+    private TimeSpan FaultDeadline =>
+        TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.StartTimeout);
+
     private long MeasuredUntil => _measuredFrom + options.DurationNanos;
 
     /// <summary>
@@ -61,7 +65,7 @@ internal sealed class RunPhases(
         }
         finally
         {
-            Found = Found.With(CauseKind.FaultNotAsPlanned, cluster.Flaws);
+            Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
             Found = watch.Cpu.AddTo(load.Report(await watch.StopAsync(Found).ConfigureAwait(false)), options) with
             {
                 Traffic = _traffic.Phases, ClusterNotes = cluster.Notes, Losses = cluster.Losses,
@@ -226,6 +230,9 @@ internal sealed class RunPhases(
         var room = new RoomWatch(options, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         await Task.WhenAll(EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
+
+        // After Ctrl-C what is still in force ends with the cluster, unless that stays.
+        var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
         LoadReport? report = null;
         try
         {
@@ -236,7 +243,12 @@ internal sealed class RunPhases(
             // Every planned time is within the measured time, so this ends as soon as the last node answers
             // again.
             restarts.CancelAfter(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
-            await faults.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _clock.Time.EndsWithinAsync(FaultDeadline, faults, healing).ConfigureAwait(false);
+        }
+
+        if (!faults.IsCompleted)
+        {
+            return Void(CauseKind.FaultNotAsPlanned, "a fault hung, and the run gave up waiting for it");
         }
 
         if (!faults.IsCanceled)
@@ -275,10 +287,14 @@ internal sealed class RunPhases(
 
         await (options.Context.SideBySide?.LeaveAsync() ?? Task.CompletedTask).ConfigureAwait(false);
 
-        // After Ctrl-C what is still in force ends with the cluster, unless that stays.
-        var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
         healing.ThrowIfCancellationRequested();
-        await executor.HealAllAsync(healing).ConfigureAwait(false);
+        var healed = executor.HealAllAsync(healing);
+        if (!await _clock.Time.EndsWithinAsync(FaultDeadline, healed, healing).ConfigureAwait(false))
+        {
+            return Void(CauseKind.FaultNotAsPlanned, "healing the faults hung, and the run gave up waiting for it");
+        }
+
+        await healed.ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
 
         // A cluster that has ended without any fault is void, and would only let the final read time out.

@@ -68,15 +68,6 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         _budget = TimeSpan.FromTicks(nanos / TimeSpan.NanosecondsPerTick);
     }
 
-    /// <summary>Extends the budget if less than this is left of it.</summary>
-    public void Reserve(TimeSpan time)
-    {
-        if (!HasTimeFor(time))
-        {
-            _budget = Elapsed + time;
-        }
-    }
-
     public bool HasTimeFor(TimeSpan time) =>
         !Cancel.IsCancellationRequested && (_budget is null || Elapsed + time < _budget);
 

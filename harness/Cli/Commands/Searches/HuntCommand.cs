@@ -19,7 +19,11 @@ internal static class HuntCommand
         {
             OptionsAsOf = "run",
         };
-        Flag[] own = [HuntOptions.Budget, HuntOptions.Jobs, HuntOptions.Tries, HuntOptions.Only, HuntOptions.Skip];
+        Flag[] own =
+        [
+            HuntOptions.Budget, HuntOptions.ShrinkTime, HuntOptions.KeepGoing, HuntOptions.Known, HuntOptions.Jobs,
+            HuntOptions.Tries, HuntOptions.Only, HuntOptions.Skip,
+        ];
         command.With([
             .. own.Select(flag => flag with { Section = "Hunt" }),
             .. Flags.In(Flags.OfCluster, Flags.OfContainers, Flags.OfKubernetes, Flags.OfWorkload),

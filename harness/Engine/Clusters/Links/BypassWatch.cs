@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using Testbed.Faults;
 using Testbed.Harness.Systems;
+using Testbed.Results;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Links;
@@ -40,10 +41,10 @@ internal sealed class BypassWatch(
     private const int RestPerLook = 9;
 
     private readonly ConcurrentDictionary<int, (CancellationTokenSource End, Task Watching)> _watches = new();
-    private readonly ConcurrentDictionary<string, string> _found = new();
+    private readonly ConcurrentDictionary<string, Cause> _found = new();
 
-    /// <summary>A sentence for each port.</summary>
-    public IReadOnlyList<string> Found => [.. _found.Values.Order(StringComparer.Ordinal)];
+    /// <summary>For each port, the first fault that it escaped.</summary>
+    public IReadOnlyList<Cause> Found => [.. _found.Values.OrderBy(cause => cause.Detail, StringComparer.Ordinal)];
 
     public static IEnumerable<Bypass> Find(
         IReadOnlyList<NodePlace> places, IReadOnlyList<OpenSocket>[] sockets, LinkSet links)
@@ -104,7 +105,8 @@ internal sealed class BypassWatch(
             var begun = Stopwatch.GetTimestamp();
             foreach (var bypass in Find(places, await look().ConfigureAwait(false), links))
             {
-                _found.TryAdd(bypass.Name ?? "", Invariant($"fault {fault.Id} ({fault.Kind}) was not whole: {bypass}"));
+                var detail = Invariant($"fault {fault.Id} ({fault.Kind}) was not whole: {bypass}");
+                _found.TryAdd(bypass.Name ?? "", new Cause(CauseKind.FaultNotAsPlanned, detail) { Fault = fault.Id });
             }
 
             await Task.Delay(Interval + (Stopwatch.GetElapsedTime(begun) * RestPerLook), end)

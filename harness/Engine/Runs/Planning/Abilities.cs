@@ -9,8 +9,11 @@ internal static class Abilities
 {
     /// <summary>Faults count even where the cluster does not tolerate them: an outage can be allowed.</summary>
     public static IEnumerable<(FaultKind Kind, string? WhyNot)> Faults(RunOptions run) =>
-        FaultKinds.All.Select(kind => (kind, FaultSupport.WhyNot(kind, run) ?? WhyNot(() =>
-            run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompilePlan())));
+        FaultKinds.All.Select(kind => (kind, FaultSupport.WhyNot(kind, run) ?? WhyNot(() => PlanOf(kind, run))));
+
+    /// <summary>One fault of a kind, with its default arguments.</summary>
+    public static FaultPlan PlanOf(FaultKind kind, RunOptions run) =>
+        run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompilePlan();
 
     /// <param name="failed">Operations that were tried on the store, and did not work.</param>
     public static IEnumerable<(string Name, string? WhyNot)> Workloads(

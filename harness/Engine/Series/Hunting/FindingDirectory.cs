@@ -13,7 +13,8 @@ namespace Testbed.Harness.Series.Hunting;
 internal static partial class FindingDirectory
 {
     /// <summary>Returns what the summary of the hunt says of it.</summary>
-    public static Finding Write(string directory, HuntedRun found, Recurrence recurrence, ChartPainter? painter)
+    public static Finding Write(
+        string directory, HuntedRun found, FindingName name, Examination examination, ChartPainter? painter)
     {
         var description = (found.Options.System as ExternalSystem)?.File;
         var files = new StoreFiles(Path.Combine(directory, StoreFiles.Name), description);
@@ -34,10 +35,20 @@ internal static partial class FindingDirectory
         };
         var promises = new PromiseCheck(
             check, found.Options.Promises, data.Summary.Replicas, PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
-        var finding = new Finding(data, recurrence, string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness")))
+
+        // The copy's cause and reaction have no paths in them.
+        var cause = data.Summary.Causes[found.Result.Summary.Causes.ToList().IndexOf(examination.Cause)];
+        var example = FindingEvidence.ExampleOf(cause, promises);
+        var command = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness"));
+        var finding = new Finding(name.ToString(), cause, data, examination.Recurrence, command)
         {
-            Example = promises.Counterexamples.FirstOrDefault(each =>
-                each.Violation.Explanation == promises.Example && promises.Broken.Count > 0),
+            Example = example is null ? null : example with
+            {
+                Violation = FindingEvidence.AsLossIfGone(
+                    example.Violation, history.Operations, data.Faults, found.Options.Nodes),
+            },
+            Stop = Suspects.StopOf(cause, data.Summary),
+            LastWrites = FindingEvidence.LastWrites(data.Summary.Replicas, history.Operations),
             Needs =
             [
                 .. Variables().Matches(description?.Text ?? "").Select(use => "the environment variable " + use.Groups[1].Value)

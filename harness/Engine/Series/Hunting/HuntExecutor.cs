@@ -1,16 +1,11 @@
-using System.Collections.Concurrent;
 using Testbed.Faults;
+using Testbed.Harness.Doctor;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Series.Shrinking;
-using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Hunting;
-
-/// <summary>A finished run with what a finding needs besides its files.</summary>
-internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View);
 
 /// <summary>Carries out <c>harness hunt</c>.</summary>
 internal sealed class HuntExecutor : IDisposable
@@ -18,81 +13,114 @@ internal sealed class HuntExecutor : IDisposable
     /// <summary>So many different alarms in logs are reported, and their runs kept.</summary>
     private const int MaxAlarms = 5;
 
-    private static readonly TimeSpan MinShrinking = TimeSpan.FromMinutes(2);
+    /// <summary>About the longest time that a timer takes.</summary>
+    private static readonly TimeSpan MaxDeadline = TimeSpan.FromDays(49);
 
-    private readonly HuntOptions _options;
     private readonly SeriesHost _host;
     private readonly RunSeries _series;
-    private readonly HuntOrder _order;
+    private readonly HuntFindings _findings;
+    private readonly bool _expectsFaults;
     private readonly List<HuntRow> _counted = [];
-    private readonly List<KeptRun> _unconfirmed = [];
+    private readonly List<KeptRun> _uncounted = [];
     private readonly Dictionary<string, KeptRun> _alarmsByPattern = [];
-    private readonly ConcurrentDictionary<string, HuntedRun> _suspectsByPath = [];
     private readonly Queue<BegunTrial> _begun = [];
     private readonly Lock _learning = new();
+    private HuntOptions _options;
+    private HuntOrder _order;
     private StoreKnowledge _known = new();
     private int _steps;
 
-    private HuntExecutor(HuntOptions options, SeriesHost host)
+    /// <param name="end">Is cancelled by the user, and at the hunt's deadline.</param>
+    private HuntExecutor(HuntOptions options, SeriesHost host, CancellationToken end)
     {
         _options = options;
         _host = host;
         _order = new HuntOrder(options.Scope, options.Run.Seed);
-        _series = new RunSeries(
-            "hunt", options.Run.ResultsRoot, SeriesPurpose.FindingFailures, host with { MakeRun = MakeWatchedAsync })
+        _expectsFaults = options.Scope.Choices.Faults.Count > 0;
+        var watched = host with { MakeRun = MakeWatchedAsync, Cancel = end };
+        _series = new RunSeries("hunt", options.Run.ResultsRoot, SeriesPurpose.FindingFailures, watched)
         {
             DirectorySuffix = Invariant($"-{Environment.ProcessId}"),
         };
-    }
 
-    private string FindingPath => Path.Combine(_series.DirectoryPath, "finding");
+        // If the harness is killed, this summary stays.
+        _findings = new HuntFindings(_series, options.Run.Spec, () => Write(Result() with { IsInterrupted = true }));
+    }
 
     /// <summary>Hunts; returns the exit code.</summary>
     public static async Task<int> ExecuteAsync(HuntOptions options, SeriesHost host)
     {
-        using var executor = new HuntExecutor(options, host);
-        var finding = await executor.HuntAsync().ConfigureAwait(false);
-        return executor.Report(finding);
+        var time = HuntOptions.DeadlineOf(options.Run.Spec);
+        using var deadline = new CancellationTokenSource(time < MaxDeadline ? time : MaxDeadline, host.Time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(host.Cancel, deadline.Token);
+        using var executor = new HuntExecutor(options, host, end.Token);
+        try
+        {
+            await executor.HuntAsync().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // What was found until then is reported.
+        }
+
+        return executor.Report();
     }
 
     public void Dispose() => _series.Dispose();
 
-    /// <summary>
-    /// No description says whether a client program knows compare-and-set or delete: only a run does. One in which no
-    /// write succeeded says nothing, for the store may have been too slow.
-    /// </summary>
-    internal static IEnumerable<OperationType> Unsupported(IEnumerable<OperationSummary> operations)
-    {
-        var writes = operations
-            .Where(each => each.Phase == PhaseNames.Measured && OperationNames.IsWrite(each.Operation))
-            .ToList();
-        return writes.Exists(each => each.Ok > 0)
-            ? writes.Where(each => each is { Offered: > 0, Ok: 0 })
-                .Select(each => OperationNames.Find(each.Operation)!.Value)
-            : [];
-    }
-
-    private async Task<Finding?> HuntAsync()
+    private async Task HuntAsync()
     {
         _series.View.Note(Invariant($"hunt in {_options.Run.System.Facts.Title}, seed {_options.Run.Seed}"));
         _series.StartBudget(_options.Run.Spec.Get(HuntOptions.Budget));
-        Finding? finding;
+        if (!_options.Run.System.UsesBundledNode)
+        {
+            await LearnLimitsAsync().ConfigureAwait(false);
+        }
+
         bool isUnusable;
         do
         {
-            finding = await TryAsync(Next()).ConfigureAwait(false);
+            await TryAsync(Next()).ConfigureAwait(false);
 
             // A store that cannot even do the first run, which has no faults, would waste the whole budget.
-            isUnusable = _counted.Count == 0 && _unconfirmed.Count == 0;
+            isUnusable = _counted.Count == 0 && _findings.All.Count == 0;
         }
-        while (finding is null && !isUnusable && (!_series.IsOver || _begun.Count > 0));
+        while (!_findings.AreEnough && !isUnusable && (!_series.IsOver || _begun.Count > 0));
 
         foreach (var unjudged in _begun)
         {
             _series.Release(await unjudged.Run!.ConfigureAwait(false));
         }
+    }
 
-        return finding;
+    /// <summary>If the trial itself fails, the first run meets the same failure, and keeps its evidence.</summary>
+    private async Task LearnLimitsAsync()
+    {
+        const string Label = "trial of requests and faults";
+        List<Diagnosis> problems = [];
+        var trial = new StoreTrial(_options.TrialRun, problems.Add, _series.Cancel)
+        {
+            IsForHunt = true, Faults = [.. _options.Scope.Clusters.SelectMany(cluster => cluster.Kinds)],
+        };
+        _host.View.StepBegins(Label);
+        await UnlessHungAsync(trial.RunAsync()).ConfigureAwait(false);
+        problems.RemoveAll(found => found.Severity < Severity.Warn);
+        var steps = string.Join(", ", problems.Select(found => found.StepName));
+        _host.View.StepEnds(Label, problems.Count == 0 ? "all work" : "these do not work: " + steps);
+        _options = _options.Within(trial.Limits);
+        _order = new HuntOrder(_options.Scope, _options.Run.Seed);
+    }
+
+    /// <summary>Work that ignores the hunt's end is left behind. Its nodes end with the harness.</summary>
+    private async Task<T> UnlessHungAsync<T>(Task<T> work)
+    {
+        if (!await _host.Time.EndsWithinAsync(Timeout.InfiniteTimeSpan, work, _series.Cancel).ConfigureAwait(false))
+        {
+            _series.View.Note("a run did not end when it was told to, and is left out");
+            throw new OperationCanceledException(_series.Cancel);
+        }
+
+        return await work.ConfigureAwait(false);
     }
 
     /// <summary>With several jobs, runs begin ahead of their turn. They are judged in that order.</summary>
@@ -109,7 +137,7 @@ internal sealed class HuntExecutor : IDisposable
         return _begun.TryDequeue(out var oldest) ? oldest : new BegunTrial(_order.Next(_known), null);
     }
 
-    private async Task<Finding?> TryAsync(BegunTrial begun)
+    private async Task TryAsync(BegunTrial begun)
     {
         var trial = begun.Trial;
         var ahead = begun.Run;
@@ -122,44 +150,33 @@ internal sealed class HuntExecutor : IDisposable
                 ahead = null;
                 return [await run.ConfigureAwait(false)];
             },
-            IsConclusive = run => HasPassed(run) || Suspects.In(run).Any() || NewlyUnsupported(trial, run).Count > 0,
+            IsConclusive = run => HasPassed(run) || Suspects.In(run).Any(),
 
             // Another schedule is as good as this one again. Only the first run must succeed.
             MaxAttempts = trial.Faults.Count > 0 ? 1 : SeriesStep.DefaultAttempts,
             EndsWithBudget = true,
         };
+        var uncountedBefore = _series.Uncounted.Count;
         var made = (await _series.MakeAsync(step).ConfigureAwait(false)).Run;
-        if (Suspects.In(made.Summary).FirstOrDefault() is { } suspect)
+        _uncounted.AddRange(
+            _series.Uncounted.Skip(uncountedBefore).Select(run => new KeptRun(run.Verdict, run.DirectoryPath)));
+        if (Suspects.In(made.Summary).Any())
         {
-            var finding = await ExamineAsync(made, suspect).ConfigureAwait(false);
-            if (finding is null)
+            _counted.Add(RowOf(trial, made));
+            if (!await _findings.AddAsync(made, Task.WhenAll(_begun.Select(each => each.Run!))).ConfigureAwait(false))
             {
-                _unconfirmed.Add(new KeptRun(RunSeries.Describe(made.Summary), made.DirectoryPath));
+                _counted.RemoveAt(_counted.Count - 1);
             }
-            else
-            {
-                _counted.Add(RowOf(trial, made));
-            }
-
-            return finding;
         }
-
-        if (HasPassed(made.Summary))
+        else if (HasPassed(made.Summary))
         {
             _counted.Add(RowOf(trial, made));
             KeepIfAlarming(made);
-        }
-        else if (NewlyUnsupported(trial, made.Summary) is [_, ..] types && !_series.Cancel.IsCancellationRequested)
-        {
-            types.ForEach(type => _options.LeaveOut(type, "none succeeded in a run without faults"));
-            return await TryAsync(begun with { Run = null }).ConfigureAwait(false);
         }
         else if (made.Summary.Causes.FirstOrDefault(cause => cause.Kind == CauseKind.ClusterDidNotStart) is { } failure)
         {
             LeaveOutWhatIsNew(trial, failure.Detail);
         }
-
-        return null;
     }
 
     /// <summary>An older build may not know a level or a setting. What has started before is not to blame.</summary>
@@ -179,12 +196,17 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>A run in which an operation never succeeded has not tested it, even if an outage was allowed.</summary>
-    private static bool HasPassed(Summary run) =>
-        run.ExitCode == ExitCodes.Ok && run.Causes.All(cause => cause.Kind != CauseKind.AllowedOutage);
-
-    private List<OperationType> NewlyUnsupported(Trial trial, Summary run) =>
-        trial.Faults.Count > 0 ? [] : [.. Unsupported(run.Operations).Where(_options.CanLeaveOut)];
+    /// <summary>
+    /// A fault that failed does not discard what the run showed under its others. But a run in which an operation
+    /// never succeeded has not tested it, even if an outage was allowed.
+    /// </summary>
+    private static bool HasPassed(Summary run)
+    {
+        var hasOtherFaults = HuntRow.WholeFaults(run).Any();
+        var causes = run.Causes.Where(cause => cause.Fault is null || !hasOtherFaults).ToList();
+        return VerdictTable.ExitCodeOf(causes) == ExitCodes.Ok
+            && causes.TrueForAll(cause => cause.Kind != CauseKind.AllowedOutage);
+    }
 
     private static HuntRow RowOf(Trial trial, FinishedRun run) =>
         HuntRow.Of(trial.Cluster.Name, trial.Load.Workload, trial.Clients, run.Run);
@@ -201,63 +223,17 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>Repeats the run, shrinks it, and counts anew. Null: it may have been the machine.</summary>
-    private async Task<Finding?> ExamineAsync(FinishedRun first, Cause suspect)
-    {
-        var tries = _options.Run.Spec.Get(HuntOptions.Tries);
-        var foundAfter = _series.Elapsed;
-        _series.Keep(first);
-
-        // Repeats get the machine to themselves.
-        await Task.WhenAll(_begun.Select(each => each.Run!)).ConfigureAwait(false);
-        var repeater = new Repeater(_series, _suspectsByPath[first.DirectoryPath].Options, Shows, first);
-        var counter = new PlanShrinker(tries, repeater.TryAsync);
-        var best = await counter.ConfirmAsync(new TriedPlan(repeater.Whole, 0, 0)).ConfigureAwait(false);
-        if (best.Shown == 0 && !Suspects.IsCertain(suspect))
-        {
-            return null;
-        }
-
-        var isSmallest = false;
-        if (best.Shown > 0)
-        {
-            // A symptom that shows every time is ruled out sooner.
-            var triesPerPlan = best.Shown == best.Runs ? Math.Min(2, tries) : tries;
-            var shrinker = new PlanShrinker(triesPerPlan, repeater.TryWithinBudgetAsync);
-            _series.Reserve(MinShrinking);
-            var fewer = await shrinker.FewerAsync(best, repeater.Suspected).ConfigureAwait(false);
-            isSmallest = !shrinker.WasStopped && !shrinker.HasUntestedPlans;
-            if (fewer.Faults.Count < best.Faults.Count)
-            {
-                // The runs that chose these faults would flatter them, and count only if there are no others.
-                var anew = await counter.ConfirmAsync(new TriedPlan(fewer.Faults, 0, 0)).ConfigureAwait(false);
-                best = anew.Runs > 0 ? anew : fewer;
-            }
-        }
-
-        var recurrence = new Recurrence(best.Shown, best.Runs, repeater.Whole.Count, foundAfter)
-        {
-            IsSmallest = isSmallest || best.Faults.Count == 0,
-        };
-        var shown = _suspectsByPath[repeater.Shown!.DirectoryPath];
-        _series.View.Phase("report");
-        var finding = FindingDirectory.Write(FindingPath, shown, recurrence, _series.View.Painter);
-        _series.Release(shown.Result);
-        return finding;
-
-        bool Shows(Summary run) => Suspects.Confirming(run).Any(cause => Symptom.AreSame(cause, suspect));
-    }
-
     /// <summary>Makes a run, notes when the lines of its logs appear, and learns from it.</summary>
     private async Task<FinishedRun> MakeWatchedAsync(RunOptions run, IRunView? view, CancellationToken cancel)
     {
-        var watch = new HuntView(view);
+        await using var watch = new HuntView(view);
         var directory = Path.Combine(_series.DirectoryPath, "runs");
         var placed = run.With(run.Spec.WithNotes([])).KeptIn(directory).WithoutReport();
-        var result = await _host.MakeRun(placed, watch, cancel).ConfigureAwait(false);
+        var result = await UnlessHungAsync(_host.MakeRun(placed, watch, cancel)).ConfigureAwait(false);
+        watch.Stop();
         if (Suspects.In(result.Summary).Any())
         {
-            _suspectsByPath[result.DirectoryPath] = new HuntedRun(run, result, watch);
+            _findings.Remember(new HuntedRun(run, result, watch));
         }
 
         var logs = RunDirectory.Open(result.DirectoryPath).LogDirectory;
@@ -269,28 +245,34 @@ internal sealed class HuntExecutor : IDisposable
         return result;
     }
 
-    private int Report(Finding? finding)
+    private HuntResult Result() => new()
     {
-        var hunt = new HuntResult
-        {
-            Store = _options.Run.System.Facts.Title,
-            Seed = _options.Run.Seed,
-            Took = finding?.Recurrence.FoundAfter ?? _series.Elapsed,
-            Choices = _options.Scope.Choices,
-            Refused = [.. _options.Refused, .. _known.Futile.Select(each => (each.Kind, "it had no effect: " + each.Why))],
-            Learned = new Learned(
-                _known.Goodput, _known.Failovers.MedianNanos, _known.RestartNanos,
-                _known.Events.Keys.Count(each => each.Kind == EventKind.LogLine),
-                _known.Events.Keys.Count(each => each.Kind.IsOnFile())),
-            Counted = _counted,
-            Uncounted = [.. _series.Uncounted.Select(run => new KeptRun(run.Verdict, run.DirectoryPath))],
-            Unconfirmed = _unconfirmed,
-            Alarms = [.. _alarmsByPattern.Values],
-            IsInterrupted = _series.Cancel.IsCancellationRequested,
-            Finding = finding,
-        };
-        var text = HuntReport.Write(hunt, _series.DirectoryPath, _series.View.Width);
-        _series.View.Done(text, finding is null ? _series.DirectoryPath : FindingPath);
+        Store = _options.Run.System.Facts.Title,
+        Seed = _options.Run.Seed,
+        Took = _series.Elapsed,
+        Choices = _options.Scope.Choices,
+        ExpectsFaults = _expectsFaults,
+        Refused = [.. _options.Refused, .. _known.Futile.Select(each => (each.Kind, "it had no effect: " + each.Why))],
+        Learned = new Learned(
+            _known.Goodput, _known.Failovers.MedianNanos, _known.RestartNanos,
+            _known.Events.Keys.Count(each => each.Kind == EventKind.LogLine),
+            _known.Events.Keys.Count(each => each.Kind.IsOnFile())),
+        Counted = _counted,
+        Uncounted = _uncounted,
+        Alarms = [.. _alarmsByPattern.Values],
+        IsInterrupted = _host.Cancel.IsCancellationRequested,
+        Findings = _findings.All,
+        KnownButNotSeen = [.. _findings.KnownButNotSeen.Select(name => name.ToString())],
+        EndedAtFinding = _findings.AreEnough,
+    };
+
+    private string Write(HuntResult hunt) => HuntReport.Write(hunt, _series.DirectoryPath, _series.View.Width);
+
+    private int Report()
+    {
+        var hunt = Result();
+        var path = hunt.In(FindingState.New) is [var only] ? only.DirectoryPath : _series.DirectoryPath;
+        _series.View.Done(Write(hunt), path);
         return hunt.Outcome switch
         {
             HuntOutcome.Finding => ExitCodes.Invalid,

@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Harness.Doctor;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Runs.Specs;
@@ -19,8 +20,22 @@ internal sealed class HuntOptions
     private const int Connections = 8;
 
     public static readonly Flag<long> Budget = new(
-        "--budget", Forms.Duration(), "Time after which no new run begins; a finding is still repeated and shrunk.")
+        "--budget", Forms.Duration(), "Time after which the search begins no new run.")
     { Default = 600_000_000_000 };
+
+    public static readonly Flag<long> ShrinkTime = new(
+        "--shrink-time", Forms.Duration(),
+        "Time beyond the budget to end the last run, and to repeat and shrink a finding. With --keep-going, also the "
+        + "time for each finding.")
+    { Default = 180_000_000_000 };
+
+    public static readonly Flag<bool> KeepGoing = new(
+        "--keep-going", Forms.Switch, "Goes on after a finding, and lists each distinct one with its count.");
+
+    public static readonly Flag<IReadOnlyList<FindingName>> Known = new(
+        "--known", Forms.Of("NAME", FindingName.Parse, name => name.ToString()).Many(),
+        "A finding that is reported, but neither ends nor fails the hunt, such as lost-writes/power-off.")
+    { Default = [] };
 
     public static readonly Flag<int> Tries = new(
         "--tries", Forms.Number(1, 100), "How often a finding is repeated, to say how often it shows.")
@@ -35,18 +50,20 @@ internal sealed class HuntOptions
     { Default = FaultKinds.All, DefaultText = "all that the store promises to survive" };
 
     public static readonly Flag<IReadOnlyList<FaultKind>> Skip = new(
-        "--skip", Kinds, "Kinds of faults to leave out, such as those of a known finding.")
+        "--skip", Kinds, "Kinds of faults to leave out.")
     { Default = [] };
 
     private readonly RunSpec _spec;
     private readonly RunContext _context;
+    private readonly StoreLimits _limits;
     private readonly List<(string Name, string Why)> _refused = [];
     private readonly List<OperationType> _lacked = [];
     private readonly HashSet<KeyValuePair<string, string>> _badSettings = [];
 
     /// <summary>Throws <see cref="UsageException"/> where the store can have no run at all.</summary>
-    public HuntOptions(RunSpec spec, RunContext context)
+    public HuntOptions(RunSpec spec, RunContext context, StoreLimits? limits = null)
     {
+        _limits = limits ?? new StoreLimits();
         _spec = spec.Over(Defaults);
         _context = context with { QuietNanos = QuietNanos };
 
@@ -58,12 +75,9 @@ internal sealed class HuntOptions
             "a hunt starts a new cluster for each run; leave --cluster attach out", Flags.Cluster);
         UsageException.ThrowIf(_spec.Get(Jobs) > 1 && Run.BasePort > 0,
             "--base-port gives all clusters the same ports; leave it or --jobs out", Flags.BasePort, Jobs);
-        if (!Run.System.CanCompareAndSet)
-        {
-            LeaveOut(OperationType.CompareAndSet, $"{Run.Strategy} has none");
-        }
-
+        NoteLimits();
         var clusters = Clusters(any);
+        TrialRun = RunResolver.Resolve(any.Over(SpecOf(clusters[0].Limits.Nodes, clusters[0].Level)), context);
         var actions = Run.System.Actions.Keys.Select(FaultKinds.Action);
         Scope = new HuntScope(clusters, Workloads(clusters[0]))
         {
@@ -76,7 +90,8 @@ internal sealed class HuntOptions
         foreach (var kind in FaultKinds.All.Where(kind => clusters.TrueForAll(each => each.WhyNot(kind) is not null)))
         {
             var why = clusters[0].WhyNot(kind)!;
-            UsageException.ThrowIf(_spec.Has(Only) && _spec.Get(Only).Contains(kind), $"--only {kind}: {why}", Only);
+            var isAskedFor = _spec.Has(Only) && _spec.Get(Only).Contains(kind);
+            UsageException.ThrowIf(isAskedFor && limits is null, $"--only {kind}: {why}", Only);
             _refused.Add((kind.Name, why));
         }
     }
@@ -88,6 +103,9 @@ internal sealed class HuntOptions
     /// <summary>A run without any choice of the hunt.</summary>
     public RunOptions Run { get; }
 
+    /// <summary>The same on the cluster that gets most runs.</summary>
+    public RunOptions TrialRun { get; }
+
     public HuntScope Scope { get; }
 
     /// <summary>What the store cannot be given, and why.</summary>
@@ -96,16 +114,14 @@ internal sealed class HuntOptions
     private static ValueForm<IReadOnlyList<FaultKind>> Kinds =>
         Forms.Choice(FaultKinds.All, kind => kind.Name).List("KIND,...");
 
-    /// <summary>False where the operation is left out already, or no workload can do without it.</summary>
-    public bool CanLeaveOut(OperationType type) =>
-        type is OperationType.CompareAndSet or OperationType.Delete && !_lacked.Contains(type);
+    public static TimeSpan TimeOf(RunSpec spec, Flag<long> flag) =>
+        TimeSpan.FromTicks(spec.Get(flag) / TimeSpan.NanosecondsPerTick);
 
-    /// <summary>Leaves a kind of operation out of all further runs.</summary>
-    public void LeaveOut(OperationType type, string why)
-    {
-        _lacked.Add(type);
-        _refused.Add((OperationNames.Of(type), why));
-    }
+    /// <summary>When a hunt ends at the latest, from its beginning.</summary>
+    public static TimeSpan DeadlineOf(RunSpec spec) => TimeOf(spec, Budget) + TimeOf(spec, ShrinkTime);
+
+    /// <summary>The same hunt without what did not work in the trial.</summary>
+    public HuntOptions Within(StoreLimits limits) => new(_spec, _context, limits);
 
     /// <summary>Leaves this value of a setting out of all further runs.</summary>
     public void LeaveOut(KeyValuePair<string, string> setting, string why)
@@ -139,6 +155,7 @@ internal sealed class HuntOptions
             .With(Flags.ValueSize, isShipped && known is null ? 128L : null)
             .With(Flags.PinClients, trial.Mode == ClientMode.Pinned ? true : null)
             .With(Flags.Connections, trial.Mode == ClientMode.Independent ? Connections : null)
+            .With(Flags.Clients, _limits.WhyOneWriter is null ? null : 1)
             .With(Flags.Duration, trial.DurationNanos, null)
             .With(Flags.Fault, trial.Faults.Count > 0 ? trial.Faults : null)
             .With(Flags.AllowOutage, trial.AllowsOutage ? true : null);
@@ -151,6 +168,31 @@ internal sealed class HuntOptions
             _spec.Where(value => _spec.IsSaid(value.Flag)).Over(chosen).Over(defaults)
                 .With(Flags.Seed, trial.Seed, null),
             _context);
+    }
+
+    private void NoteLimits()
+    {
+        LeaveOutIfLacked(OperationType.CompareAndSet, Run.System.CanCompareAndSet);
+        LeaveOutIfLacked(OperationType.Delete, Run.System.CanDelete);
+        if (_limits.WhyOneWriter is { } oneWriter && !_spec.IsSaid(Flags.Clients))
+        {
+            NoteRefusal("more than one client", oneWriter);
+        }
+
+        if (_limits.WhyNoLeader is { } noLeader)
+        {
+            NoteRefusal("faults that aim at the leader", noLeader);
+        }
+
+        // Workloads can do with updates in place of these two.
+        void LeaveOutIfLacked(OperationType type, bool isDescribed)
+        {
+            if ((isDescribed ? _limits.Operations.GetValueOrDefault(type) : $"{Run.Strategy} has none") is { } why)
+            {
+                _lacked.Add(type);
+                NoteRefusal(OperationNames.Of(type), why);
+            }
+        }
     }
 
     private RunSpec SpecOf(int nodes, Durability level) => RunSpec.Empty
@@ -168,8 +210,12 @@ internal sealed class HuntOptions
                from nodes in level == levels[0] ? sizes : sizes[..1]
                let run = RunResolver.Resolve(any.Over(SpecOf(nodes, level)), _context)
                let whyNot = Abilities.Faults(run).ToDictionary()
-               select new HuntCluster(
-                   level, run.FaultLimits with { WhyNot = kind => WhyNot(kind, whyNot) }, system.CanRejoin),
+               let limits = run.FaultLimits with
+               {
+                   WhyNot = kind => WhyNot(kind, whyNot),
+                   HasLeader = run.FaultLimits.HasLeader && _limits.WhyNoLeader is null,
+               }
+               select new HuntCluster(level, limits, system.CanRejoin),
         ];
     }
 
@@ -192,7 +238,7 @@ internal sealed class HuntOptions
         }
 
         var cannotTakeBack = kind.Empties && Run.System is ExternalSystem { File.Members: { Add: null, Join: null } };
-        return ofRun[kind]
+        return ofRun[kind] ?? _limits.Faults.GetValueOrDefault(kind)
             ?? (cannotTakeBack ? $"the description of {Run.Strategy} has no members that take an empty node back" : null);
     }
 
@@ -216,6 +262,15 @@ internal sealed class HuntOptions
         bool Tolerates(int nodes) => Run.With(Run.Spec.With(Flags.Nodes, new NodeChoice(nodes, []))).Tolerance > 0;
     }
 
+    private void RequireOperations(RunOptions run)
+    {
+        foreach (var (type, why) in _limits.Operations.ExceptBy(_lacked, each => each.Key))
+        {
+            var workload = WorkloadChoice.Resolve(run, _context.DirectoryPath).Spec;
+            UsageException.ThrowIf(workload.Weights[(int)type] > 0, $"{OperationNames.Of(type)} failed in the trial: {why}");
+        }
+    }
+
     private List<HuntWorkload> Workloads(HuntCluster cluster)
     {
         ClientMode[] modes = _spec.Get(Flags.PinClients) ? [ClientMode.Pinned]
@@ -226,7 +281,7 @@ internal sealed class HuntOptions
             from mode in modes
             orderby KnownWorkloads.Find(name) is null
             let trial = new Trial(cluster, new HuntLoad(name), mode, 0) { DurationNanos = Run.DurationNanos }
-            select (Name: name, Mode: mode, Why: Abilities.WhyNot(() => RunOf(trial))))
+            select (Name: name, Mode: mode, Why: Abilities.WhyNot(() => RequireOperations(RunOf(trial)))))
             .ToList();
         _refused.AddRange(tried.GroupBy(each => "workload " + each.Name, each => each.Why)
             .Concat(tried.GroupBy(each => $"{each.Mode} clients".ToLowerInvariant(), each => each.Why))

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Testbed.Harness.Runs;
 using Testbed.Results;
 
@@ -10,12 +11,22 @@ namespace Testbed.Harness.Series.Hunting;
 /// <param name="screen">Null for a run beside others, which shows nothing.</param>
 internal sealed class HuntView(IRunView? screen) : IRunView
 {
-    private readonly Dictionary<string, (long Bytes, List<double?> Seconds)> _logs = [];
-    private string? _directory;
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
+
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly ManualResetEventSlim _stop = new();
+
+    // Times are seconds on the clock above. Only the thread uses the logs, until it is stopped.
+    private readonly Dictionary<string, (long Bytes, List<double> Times)> _logs = [];
+    private double _measuredFrom = double.PositiveInfinity;
+    private double _lastStatus;
+    private Thread? _following;
 
     public void RunBegins(RunDirectory directory, ulong seed)
     {
-        _directory = directory.LogDirectory;
+        // On a busy machine, the pool that generates the load would look seconds too late.
+        _following = new Thread(() => Follow(directory.LogDirectory)) { IsBackground = true, Name = "testbed logs" };
+        _following.Start();
         screen?.RunBegins(directory, seed);
     }
 
@@ -23,28 +34,28 @@ internal sealed class HuntView(IRunView? screen) : IRunView
 
     public void Status(LiveStatus status)
     {
+        _lastStatus = _clock.Elapsed.TotalSeconds;
+        _measuredFrom = Math.Min(_measuredFrom, _lastStatus - status.Seconds ?? double.PositiveInfinity);
         screen?.Status(status);
-        var files = Directory.Exists(_directory) ? new DirectoryInfo(_directory).GetFiles("n*.log") : [];
-        foreach (var file in files)
-        {
-            var (bytes, seconds) = _logs.GetValueOrDefault(file.Name, (0, []));
-            using var log = new FileStream(file.FullName, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            log.Position = bytes;
-            for (int next; log.Position < file.Length && (next = log.ReadByte()) >= 0;)
-            {
-                if (next == '\n')
-                {
-                    seconds.Add(status.Seconds);
-                }
-            }
+    }
 
-            _logs[file.Name] = (log.Position, seconds);
-        }
+    /// <summary>To be called when the run has ended, before its lines are asked for.</summary>
+    public void Stop()
+    {
+        _stop.Set();
+        _following?.Join();
     }
 
     /// <summary>When a line was there; null: before the measured time; infinite: only after the run.</summary>
-    public double? SecondsOf(string file, int line) =>
-        _logs.TryGetValue(file, out var log) && line < log.Seconds.Count ? log.Seconds[line] : double.PositiveInfinity;
+    public double? SecondsOf(string file, int line)
+    {
+        if (!_logs.TryGetValue(file, out var log) || line >= log.Times.Count || log.Times[line] > _lastStatus)
+        {
+            return double.PositiveInfinity;
+        }
+
+        return log.Times[line] < _measuredFrom ? null : log.Times[line] - _measuredFrom;
+    }
 
     /// <summary>What the nodes logged from the beginning of the measured time on, in a finished run's logs.</summary>
     public IEnumerable<string> LinesUnderLoad(string directory, double untilSeconds) =>
@@ -63,5 +74,46 @@ internal sealed class HuntView(IRunView? screen) : IRunView
     {
     }
 
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        Stop();
+        return ValueTask.CompletedTask;
+    }
+
+    private void Follow(string directory)
+    {
+        while (!_stop.Wait(Poll))
+        {
+            try
+            {
+                Array.ForEach(Directory.Exists(directory) ? new DirectoryInfo(directory).GetFiles("n*.log") : [], Read);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // At the end of a run, logs are replaced by copies without secrets.
+            }
+        }
+    }
+
+    private void Read(FileInfo file)
+    {
+        var (bytes, times) = _logs.GetValueOrDefault(file.Name, (0, []));
+        if (file.Length <= bytes)
+        {
+            return;
+        }
+
+        var now = _clock.Elapsed.TotalSeconds;
+        using var log = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        log.Position = bytes;
+        for (int next; log.Position < file.Length && (next = log.ReadByte()) >= 0;)
+        {
+            if (next == '\n')
+            {
+                times.Add(now);
+            }
+        }
+
+        _logs[file.Name] = (log.Position, times);
+    }
 }

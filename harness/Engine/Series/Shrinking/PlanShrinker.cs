@@ -102,9 +102,9 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
         return plan;
     }
 
-    private bool HasTriesLeft(TriedPlan plan) => plan.Runs < tries && !plan.IsAbandoned && !WasStopped;
+    public bool HasTriesLeft(TriedPlan plan) => plan.Runs < tries && !plan.IsAbandoned && !WasStopped;
 
-    private async Task<TriedPlan> OnceMoreAsync(TriedPlan plan)
+    public async Task<TriedPlan> OnceMoreAsync(TriedPlan plan)
     {
         var outcome = await tryOnce(plan.Faults).ConfigureAwait(false);
         WasStopped = outcome == TryOutcome.Stopped;

@@ -6,15 +6,16 @@ using static System.FormattableString;
 namespace Testbed.Harness.Series.Shrinking;
 
 /// <summary>Asks a series for a run again with some of its faults, and remembers the newest with a symptom.</summary>
-/// <param name="shown">A kept run that has shown the symptom already; null: none.</param>
+/// <param name="shown">A run that has shown the symptom already, and whose files stay the caller's.</param>
 internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, bool> shows, FinishedRun? shown = null)
 {
+    private FinishedRun? _repeat;
     private int _repeats;
 
     public IReadOnlyList<PlannedFault> Whole { get; } = run.CompilePlan().Faults;
 
     /// <summary>The newest run that showed the symptom. Those before it had as many faults or more.</summary>
-    public FinishedRun? Shown { get; private set; } = shown;
+    public FinishedRun? Shown => _repeat ?? shown;
 
     /// <summary>The faults that took effect in <see cref="Shown"/>, while that run had the whole plan.</summary>
     public IReadOnlyList<PlannedFault> Suspected =>
@@ -49,14 +50,19 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
             return result.IsConclusive ? TryOutcome.NotShown : TryOutcome.Inconclusive;
         }
 
-        if (Shown is not null)
-        {
-            series.Release(Shown);
-        }
-
-        Shown = result.Run;
-        series.Keep(Shown);
+        Release();
+        _repeat = result.Run;
+        series.Keep(_repeat);
         return TryOutcome.Shown;
+    }
+
+    /// <summary>Lets the files of the newest repeat with the symptom go.</summary>
+    public void Release()
+    {
+        if (_repeat is not null)
+        {
+            series.Release(_repeat);
+        }
     }
 
     /// <summary>A fault's event may have been the work of a fault that was left out, which is needed then.</summary>

@@ -66,7 +66,7 @@ public sealed class BypassTests
 
         Assert.Contains(
             "fault 1 (partition) was not whole: n0 dials the client port {port} of n1 directly; in the description, have "
-            + "other nodes dial {reach_client}, or {reach_host} and {reach_client_port}", watch.Found);
+            + "other nodes dial {reach_client}, or {reach_host} and {reach_client_port}", watch.Found.Select(cause => cause.Detail));
     }
 
     private static NodePlace[] Places =>

@@ -1,0 +1,118 @@
+using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Runs.Planning;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Doctor;
+
+/// <summary>
+/// Tries the faults whose effect depends on how a store uses its network and its disk. It learns whether they can be
+/// injected, and leaves the store's reaction to runs. Both families change how nodes start, so each gets a new cluster.
+/// </summary>
+internal sealed class FaultTrial(
+    RunOptions run, ClusterOptions options, StoreLimits limits, Action<Diagnosis> report, CancellationToken cancel)
+{
+    private static readonly FaultKind[] OnLinks = [.. FaultKinds.All.Where(kind => kind.NeedsLinkProxy)];
+
+    public async Task RunAsync(IReadOnlyList<FaultKind> wanted)
+    {
+        var canPartition = run.Nodes > 1 && FaultSupport.WhyNot(FaultKinds.Partition, run) is null;
+        Sample link = canPartition
+            ? new(TrialStep.LinkFault, FaultKinds.Partition, [.. OnLinks.Where(kind => !kind.Links!.Clients)])
+            : new(TrialStep.LinkFault, FaultKinds.Isolate, OnLinks);
+        await TryAsync(wanted.Any(OnLinks.Contains) ? [link] : []).ConfigureAwait(false);
+
+        Sample[] disk =
+        [
+            new(TrialStep.SlowDisk, FaultKinds.SlowDisk, [FaultKinds.SlowDisk, FaultKinds.DiskError]),
+            new(TrialStep.PowerOff, FaultKinds.PowerOff, [FaultKinds.PowerOff]),
+        ];
+        await TryAsync([.. disk.Where(sample => wanted.Any(sample.StandsFor.Contains))]).ConfigureAwait(false);
+    }
+
+    private async Task TryAsync(List<Sample> samples)
+    {
+        samples.RemoveAll(sample => FaultSupport.WhyNot(sample.Kind, run) is not null);
+        if (samples.Count == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            var prepared = options with { Faults = [.. samples.Select(sample => sample.Kind)] };
+            await using var cluster = await ClusterFactory.StartAsync(run.Kind, prepared, cancel).ConfigureAwait(false);
+            await using var client = run.System.Connect(
+                LoadSource.ClientOptionsOf(run, cluster, run.Certificates), run.Settings, cluster.FurtherAddresses);
+            var requests = new RequestTrial(client, run.System.StartTimeout / 2, cancel);
+            if (await requests.WriteAsync('a').ConfigureAwait(false) is { } why)
+            {
+                throw new ClusterStartException("no write succeeds: " + why);
+            }
+
+            foreach (var sample in samples)
+            {
+                var injection = InjectAsync(sample, cluster, requests.LastNode ?? 0);
+                await Task.WhenAll(injection, requests.WriteDuringAsync(injection)).ConfigureAwait(false);
+            }
+        }
+        catch (ClusterStartException e)
+        {
+            samples.ForEach(sample => RuleOut(
+                sample.WithAllLinks, $"the cluster does not work once it is prepared for {sample.Kind}: {e.Message}"));
+        }
+    }
+
+    private async Task InjectAsync(Sample sample, ICluster cluster, int writtenNode)
+    {
+        // The leader is sure to have traffic and syncs.
+        var node = await cluster.LeaderAsync(cancel).ConfigureAwait(false) ?? writtenNode;
+        var fault = Abilities.PlanOf(sample.Kind, run).Faults[0];
+        string? failure = null;
+        FaultEvidence? evidence = null;
+        try
+        {
+            evidence = await cluster.InjectAsync(fault, node, cancel).ConfigureAwait(false);
+            if (!sample.Kind.EndsNode)
+            {
+                Task healing = cluster.HealAsync(fault, node, cancel);
+                await healing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+        catch (NodeControlException e)
+        {
+            failure = e.Message;
+        }
+
+        if (cluster.Flaws is [var bypass, ..])
+        {
+            RuleOut(sample.WithAllLinks, bypass.Detail);
+        }
+        else if (failure is not null)
+        {
+            RuleOut(sample, failure);
+        }
+        else
+        {
+            report(new(Severity.Ok, run.System.Redact($"{sample.Kind} n{node}: {evidence}")) { Step = sample.Step });
+        }
+    }
+
+    private void RuleOut(Sample sample, string why)
+    {
+        why = run.System.Redact(why);
+        report(new(Severity.Warn, why) { Step = sample.Step });
+        foreach (var kind in sample.StandsFor)
+        {
+            limits.Faults[kind] = "in the trial, " + why;
+        }
+    }
+
+    /// <param name="StandsFor">The kinds that have no effect if this one has none.</param>
+    private sealed record Sample(TrialStep Step, FaultKind Kind, IReadOnlyList<FaultKind> StandsFor)
+    {
+        /// <summary>Nodes that send each other nothing still have clients. A bypass spoils every link fault.</summary>
+        public Sample WithAllLinks => Kind.NeedsLinkProxy ? this with { StandsFor = OnLinks } : this;
+    }
+}

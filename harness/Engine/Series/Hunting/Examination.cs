@@ -1,0 +1,101 @@
+using Testbed.Faults;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Series.Shrinking;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>Repeats a run that failed, leaves out faults, and counts how often the fewest show the failure.</summary>
+internal sealed class Examination
+{
+    /// <summary>The rest of the time is for counting.</summary>
+    private const double ShrinkingShare = 0.7;
+
+    private readonly RunSeries _series;
+    private readonly Repeater _repeater;
+    private readonly Cause _suspect;
+    private readonly TimeSpan _foundAfter;
+    private readonly Func<FindingName, bool> _isWanted;
+    private readonly int _firstFaults;
+    private TriedPlan _whole;
+    private TriedPlan? _fewest;
+    private bool _isSmallest;
+
+    /// <param name="isWanted">False for a failure of the same kind that must not pass for this one.</param>
+    public Examination(RunSeries series, HuntedRun first, Cause suspect, Func<FindingName, bool> isWanted)
+    {
+        _series = series;
+        _suspect = suspect;
+        _foundAfter = series.Elapsed;
+        _isWanted = isWanted;
+        _repeater = new Repeater(series, first.Options, run => CauseIn(run) is not null, first.Result);
+        _whole = new TriedPlan(_repeater.Whole, 0, 0);
+        _firstFaults = _repeater.Suspected.Count;
+        IsConfirmed = Suspects.IsCertain(suspect);
+    }
+
+    /// <summary>False: it may have been the machine.</summary>
+    public bool IsConfirmed { get; private set; }
+
+    /// <summary>The run with the fewest faults that has shown the failure.</summary>
+    public FinishedRun Shown => _repeater.Shown!;
+
+    public Cause Cause => CauseIn(Shown.Summary) ?? _suspect;
+
+    public Recurrence Recurrence => new(RepeatsOf(_whole), _firstFaults, _foundAfter)
+    {
+        OfFewest = _fewest is null ? null : RepeatsOf(_fewest),
+        IsSmallest = _isSmallest,
+    };
+
+    /// <summary>Repeats the whole run until it confirms the failure.</summary>
+    /// <param name="until">On the clock of the series: no repeat begins later.</param>
+    public async Task RepeatAsync(int tries, TimeSpan until)
+    {
+        var counter = ShrinkerUntil(until, tries);
+        while (counter.HasTriesLeft(_whole) && !(IsConfirmed && _whole.Shown > 0))
+        {
+            _whole = await counter.OnceMoreAsync(_whole).ConfigureAwait(false);
+            IsConfirmed |= _whole.Shown > 0 && Suspects.Confirms(Shown.Summary, _suspect);
+        }
+    }
+
+    public async Task ShrinkAsync(int tries, TimeSpan until)
+    {
+        if (_whole.Shown == 0)
+        {
+            return;
+        }
+
+        // A symptom that showed at once is ruled out sooner.
+        var triesPerPlan = _whole.Shown == _whole.Runs ? Math.Min(2, tries) : tries;
+        var shrinker = ShrinkerUntil(_series.Elapsed + ((until - _series.Elapsed) * ShrinkingShare), triesPerPlan);
+        var fewer = await shrinker.FewerAsync(_whole, _repeater.Suspected).ConfigureAwait(false);
+        _isSmallest = !shrinker.WasStopped && !shrinker.HasUntestedPlans;
+        var counter = ShrinkerUntil(until, tries);
+        if (fewer.Faults.Count == _whole.Faults.Count)
+        {
+            _whole = await counter.ConfirmAsync(_whole).ConfigureAwait(false);
+            return;
+        }
+
+        // The runs that chose these faults would flatter them, so they do not count.
+        _fewest = await counter.ConfirmAsync(new TriedPlan(fewer.Faults, 0, 0)).ConfigureAwait(false);
+    }
+
+    public void Release() => _repeater.Release();
+
+    private static Repeats RepeatsOf(TriedPlan plan) => new(plan.Shown, plan.Runs, plan.IsAbandoned);
+
+    private Cause? CauseIn(Summary run) => Suspects.In(run)
+        .FirstOrDefault(cause => Symptom.AreSame(cause, _suspect) && _isWanted(FindingName.Of(cause, run)));
+
+    private PlanShrinker ShrinkerUntil(TimeSpan until, int tries)
+    {
+        return new PlanShrinker(tries, TryAsync);
+
+        Task<TryOutcome> TryAsync(IReadOnlyList<PlannedFault> faults) =>
+            _series.Elapsed < until ? _repeater.TryAsync(faults) : Task.FromResult(TryOutcome.Stopped);
+    }
+}

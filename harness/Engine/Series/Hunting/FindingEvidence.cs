@@ -1,0 +1,76 @@
+using Testbed.Checker;
+using Testbed.Faults;
+using Testbed.Operations;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>Chooses the operations of a history that explain a finding. Pure.</summary>
+internal static class FindingEvidence
+{
+    /// <summary>Null where no wrong answer shows the cause.</summary>
+    public static Counterexample? ExampleOf(Cause cause, PromiseCheck promises)
+    {
+        // The smallest example of a store that has lost data is often a read that merely looks stale.
+        var text = cause switch
+        {
+            { Kind: CauseKind.CorruptRead } => promises.Example,
+            { Promise: Promise.Linearizable } => TextOf(Promise.NoLostWrites) ?? TextOf(Promise.Linearizable),
+            { Promise: { } broken } => TextOf(broken),
+            _ => null,
+        };
+        return promises.Counterexamples.FirstOrDefault(each => each.Violation.Explanation == text);
+
+        string? TextOf(Promise promise) => promises.Findings.FirstOrDefault(each => each.Promise == promise)?.Example;
+    }
+
+    /// <summary>
+    /// The checker calls a write lost only if nothing can have overwritten it since. But a stale read also shows a loss
+    /// if all nodes went down between the write and the read, and nobody saw the write again.
+    /// </summary>
+    public static Violation AsLossIfGone(
+        Violation violation, IEnumerable<HistoryOperation> history, IEnumerable<FaultRow> faults, int nodes)
+    {
+        if (violation is not { Kind: ViolationKind.StaleRead, Offending: { } read, StalenessNanos: { } age })
+        {
+            return violation;
+        }
+
+        var answer = read.Kind == HistoryKind.Cas ? read.Expected : read.Value;
+        var newer = violation.Operations
+            .Where(each => each.CompleteNanos == read.InvokeNanos - age && each.Value != answer).ToList();
+        if (newer is not [var missed, ..])
+        {
+            return violation;
+        }
+
+        var ended = faults.Where(fault => FaultKinds.Find(fault.Kind) is { EndsNode: true }
+            && fault.ObservedNs > missed.InvokeNanos && fault.AppliedNs < read.CompleteNanos);
+        var isSeenAgain = missed.Value != 0 && history.Any(each => each.Key == read.Key && each.Outcome == Outcome.Ok
+            && each.InvokeNanos >= read.InvokeNanos && (each.Value == missed.Value || each.Expected == missed.Value));
+        if (isSeenAgain || ended.DistinctBy(fault => fault.Node).Count() < Math.Max(1, nodes))
+        {
+            return violation;
+        }
+
+        var kind = missed.Value == 0 ? ViolationKind.LostDelete : ViolationKind.LostAcknowledgedWrite;
+        var text = violation.Explanation
+            .Replace(violation.KindText, Violation.Describe(kind), StringComparison.Ordinal);
+        return violation with { Kind = kind, Explanation = text + " Every node went down in between." };
+    }
+
+    /// <summary>For each replica, the newest write whose value it holds.</summary>
+    public static List<LastWrite> LastWrites(ReplicaComparison? replicas, IEnumerable<HistoryOperation> history)
+    {
+        if (replicas?.LastWrites is not { } names)
+        {
+            return [];
+        }
+
+        var writes = history.Where(each => each.Kind != HistoryKind.Read && each.Value != 0)
+            .Where(each => names.Values.Contains(ValueIdentity.Format(each.Value)))
+            .ToLookup(each => ValueIdentity.Format(each.Value), each => (HistoryOperation?)each);
+        return [.. names.Select(each => new LastWrite(each.Key, writes[each.Value].FirstOrDefault()))];
+    }
+}

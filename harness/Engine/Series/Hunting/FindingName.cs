@@ -1,0 +1,71 @@
+using Testbed.Checker;
+using Testbed.Faults;
+using Testbed.Harness.Runs.Specs;
+using Testbed.Reports;
+using Testbed.Results;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>
+/// What tells findings apart, such as <c>lost-writes/power-off</c>. It leaves out nodes, keys and times, so that the
+/// same failure has the same name in the next hunt. Pure.
+/// </summary>
+/// <param name="Symptom">What the store did. The words of a panic follow a colon.</param>
+/// <param name="Harm">The kind of fault that took data away in the run; null: none did.</param>
+internal sealed record FindingName(string Symptom, FaultKind? Harm)
+{
+    private static readonly Dictionary<CauseKind, string> Symptoms = new()
+    {
+        [CauseKind.CorruptRead] = "corrupt-values",
+        [CauseKind.Crashed] = "crash",
+        [CauseKind.NodeEnded] = "crash",
+        [CauseKind.RefusedToStart] = "does-not-start",
+        [CauseKind.AllowedStop] = "does-not-start",
+        [CauseKind.OutOfMemory] = "out-of-memory",
+        [CauseKind.KeysUnanswered] = "no-answer",
+    };
+
+    /// <param name="suspect">One of the run's <see cref="Suspects"/>.</param>
+    public static FindingName Of(Cause suspect, Summary run)
+    {
+        var symptom = Symptoms.GetValueOrDefault(suspect.Kind) ?? SymptomOf(suspect.Promise ?? Promise.Linearizable);
+        var panic = Suspects.StopOf(suspect, run)?.LastLines.FirstOrDefault(LogAlarms.IsAlarm);
+        if (panic is not null && StoreKnowledge.PhraseOf(panic) is { } phrase)
+        {
+            symptom += ":" + phrase.ToLowerInvariant().Replace(' ', '-');
+        }
+
+        var applied = run.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind).ToHashSet();
+        return new FindingName(symptom, Harms.FirstOrDefault(kind => applied.Contains(kind.Name)));
+    }
+
+    /// <summary>Throws <see cref="FormatException"/>.</summary>
+    public static FindingName Parse(string text)
+    {
+        var parts = text.Trim().ToLowerInvariant().Split('/', 2);
+        var harm = Harms.FirstOrDefault(kind => kind.Name == parts[^1]);
+        var symptoms = Symptoms.Values.Concat(Enum.GetValues<Promise>().Select(SymptomOf));
+        if (!symptoms.Contains(parts[0].Split(':')[0]) || (parts.Length > 1 && harm is null))
+        {
+            throw Forms.Wrong(text, "is not the name of a finding; give the one that a hunt printed, such as lost-writes/power-off");
+        }
+
+        return new FindingName(parts[0], harm);
+    }
+
+    /// <summary>A failure that needs no loss of data also shows in runs that happen to have one.</summary>
+    public bool Covers(FindingName other) => Symptom == other.Symptom && (Harm is null || Harm == other.Harm);
+
+    public override string ToString() => Harm is null ? Symptom : $"{Symptom}/{Harm}";
+
+    private static IEnumerable<FaultKind> Harms =>
+        FaultKinds.All.Where(kind => kind.Harm != DataHarm.None || !DenseSchedules.KeepsData(kind));
+
+    private static string SymptomOf(Promise broken) => broken switch
+    {
+        Promise.NoLostWrites => "lost-writes",
+        Promise.Converges => "replicas-differ",
+        Promise.Staleness => "too-stale",
+        _ => "not-" + PromiseText.Of(broken),
+    };
+}

@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using Testbed.Harness.Runs;
+using Testbed.Reports;
+using Testbed.Results;
+using static System.FormattableString;
+
+namespace Testbed.Harness.Series.Hunting;
+
+/// <summary>A finished run with what a finding needs besides its files.</summary>
+internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View);
+
+/// <summary>
+/// The failures that a hunt has seen, each once. A failure is on the disk before anything else is done about it.
+/// </summary>
+/// <param name="changed">Is called whenever a finding has been written.</param>
+internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action changed)
+{
+    private readonly ConcurrentDictionary<string, HuntedRun> _runsByPath = [];
+    private readonly List<Entry> _entries = [];
+
+    public IReadOnlyList<ListedFinding> All =>
+    [
+        .. _entries.Where(entry => entry.Written is not null)
+            .Select(entry => new ListedFinding(entry.Written!, entry.State, entry.Runs, entry.DirectoryPath!)),
+    ];
+
+    public IEnumerable<FindingName> KnownButNotSeen => Known.Except(_entries.Select(entry => entry.Name));
+
+    /// <summary>The search ends here.</summary>
+    public bool AreEnough => !KeepsGoing && _entries.Exists(entry => entry.State == FindingState.New);
+
+    private bool KeepsGoing => spec.Get(HuntOptions.KeepGoing);
+
+    private IReadOnlyList<FindingName> Known => spec.Get(HuntOptions.Known);
+
+    /// <summary>To be told of every run with a suspect, repeats included. From any thread.</summary>
+    public void Remember(HuntedRun run) => _runsByPath[run.Result.DirectoryPath] = run;
+
+    /// <summary>Takes in a run of the search that failed. False: it may have been the machine.</summary>
+    /// <param name="otherRuns">Repeats wait for these, so that they have the machine to themselves.</param>
+    public async Task<bool> AddAsync(FinishedRun run, Task otherRuns)
+    {
+        series.Keep(run);
+        List<Entry> seen = [];
+        foreach (var suspect in Suspects.Distinct(run.Summary).TakeWhile(_ => !AreEnough))
+        {
+            seen.Add(Record(run, suspect));
+        }
+
+        foreach (var entry in seen.Where(entry => entry.Runs == 1 && entry.State != FindingState.Known))
+        {
+            if (entry.State == FindingState.New || !AreEnough)
+            {
+                await otherRuns.ConfigureAwait(false);
+                await ExamineAsync(entry).ConfigureAwait(false);
+            }
+        }
+
+        series.Release(run);
+        foreach (var gone in _runsByPath.Keys.Where(path => !Directory.Exists(path)))
+        {
+            _runsByPath.TryRemove(gone, out _);
+        }
+
+        return seen.Exists(entry => entry.State != FindingState.Unconfirmed);
+    }
+
+    private Entry Record(FinishedRun run, Cause suspect)
+    {
+        var name = FindingName.Of(suspect, run.Summary);
+        if (Covering(name) is { } earlier)
+        {
+            earlier.Runs++;
+            return earlier;
+        }
+
+        var known = Known.FirstOrDefault(each => each.Covers(name));
+        var examination = new Examination(
+            series, _runsByPath[run.DirectoryPath], suspect, other => other.Symptom == name.Symptom && !IsKnown(other));
+        var entry = new Entry(examination, isKnown: known is not null) { Name = known ?? name };
+        _entries.Add(entry);
+        Write(entry);
+        return entry;
+    }
+
+    private async Task ExamineAsync(Entry entry)
+    {
+        var examination = entry.Examination;
+        var tries = spec.Get(HuntOptions.Tries);
+        var until = HuntOptions.DeadlineOf(spec);
+        if (KeepsGoing && !series.IsOver)
+        {
+            until = series.Elapsed + HuntOptions.TimeOf(spec, HuntOptions.ShrinkTime);
+        }
+
+        await examination.RepeatAsync(tries, until).ConfigureAwait(false);
+        Write(entry);
+        if (examination.IsConfirmed)
+        {
+            await examination.ShrinkAsync(tries, until).ConfigureAwait(false);
+
+            // The fault that took data away may have proved needless.
+            var name = FindingName.Of(examination.Cause, examination.Shown.Summary);
+            entry.Name = name.Covers(entry.Name) ? name : entry.Name;
+            series.View.Phase("report");
+            Write(entry, series.View.Painter);
+        }
+
+        examination.Release();
+    }
+
+    private bool IsKnown(FindingName name) => Known.Any(known => known.Covers(name));
+
+    private Entry? Covering(FindingName name) =>
+        _entries.Find(entry => entry.State != FindingState.Unconfirmed && entry.Name.Covers(name));
+
+    /// <summary>The former version stays until the new one is whole.</summary>
+    private void Write(Entry entry, ChartPainter? painter = null)
+    {
+        var examination = entry.Examination;
+        var draft = Path.Combine(series.DirectoryPath, "draft");
+        entry.Written = FindingDirectory.Write(
+            draft, _runsByPath[examination.Shown.DirectoryPath], entry.Name, examination, painter);
+        if (entry.DirectoryPath is { } former)
+        {
+            Directory.Delete(former, recursive: true);
+        }
+
+        var word = entry.State == FindingState.New ? "finding" : entry.State.ToString().ToLowerInvariant();
+        var first = Path.Combine(series.DirectoryPath, word);
+        entry.DirectoryPath = first;
+        for (var number = 2; Directory.Exists(entry.DirectoryPath); number++)
+        {
+            entry.DirectoryPath = Invariant($"{first}-{number}");
+        }
+
+        Directory.Move(draft, entry.DirectoryPath);
+        series.View.Note($"the failure is saved in {entry.DirectoryPath}");
+        changed();
+    }
+
+    private sealed class Entry(Examination examination, bool isKnown)
+    {
+        public Examination Examination => examination;
+
+        public required FindingName Name { get; set; }
+
+        /// <summary>The runs of the search that showed it; repeats do not count.</summary>
+        public int Runs { get; set; } = 1;
+
+        public Finding? Written { get; set; }
+
+        public string? DirectoryPath { get; set; }
+
+        public FindingState State => examination switch
+        {
+            _ when isKnown => FindingState.Known,
+            { IsConfirmed: true } => FindingState.New,
+            _ => FindingState.Unconfirmed,
+        };
+    }
+}
