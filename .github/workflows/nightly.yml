@@ -71,7 +71,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends etcd-server jq nats-server postgresql redis-server
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends etcd-server jq nats-server npm postgresql python3-pysyncobj redis-server
       - name: Show every finding, and skip none
         shell: bash
         env:

@@ -12,9 +12,9 @@ internal sealed class LinkOptionsException(string message) : Exception(message);
 internal sealed record LinkOptions
 {
     /// <summary>
-    /// Maximum links one proxy carries: 32 nodes with each other and their clients, at seven ports each.
+    /// Maximum links one proxy carries: 32 nodes with each other and their clients, twice at each of seven ports.
     /// </summary>
-    public const int MaxLinks = 8192;
+    public const int MaxLinks = 16384;
 
     public const string Help = """
         testbed-linkd: carries the TCP links of a cluster, so that they can be cut, reset and mended
@@ -115,7 +115,8 @@ internal sealed record LinkOptions
                 CultureInfo.InvariantCulture, $"--link: between 1 and {MaxLinks} links are needed"));
         }
 
-        var twice = links.GroupBy(l => (l.Name, l.Listen)).FirstOrDefault(g => g.Count() > 1);
+        var twice = links.GroupBy(l => (l.Name, l.Listen, l.Listen.Port == 0 ? l.Target : null))
+            .FirstOrDefault(g => g.Count() > 1);
         return twice is null ? links
             : throw new LinkOptionsException($"--link: {twice.Key.Name} is given twice");
     }

@@ -12,7 +12,8 @@
 #
 # Each directory has run.options for `harness run`, and finding.sh. That sets `symptom`, a jq condition on summary.json, and
 # calls `shows` or `passes` with a store and further options. A store is an installed program, conda:PACKAGE=VERSION
-# from conda-forge, or nuget:TOOL=VERSION. Where the installed version does not suit, it calls `skip` with the reason.
+# from conda-forge, nuget:TOOL=VERSION or npm:PACKAGE=VERSION. Where the installed version does not suit, it calls
+# `skip` with the reason.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=${here%/examples/findings}
@@ -46,10 +47,11 @@ trap 'exit 130' INT
 # provide STORE: prints the PATH on which it comes first, or fails and prints why it cannot be had.
 provide() {
   local package=${1#*:} install
-  local home=$stores/${package/=/-}
+  local home=$stores/${package//[=\/]/-}
   case $1 in
     conda:*) install=(micromamba create -y -q -p "$home" --override-channels -c conda-forge "$package") ;;
     nuget:*) install=(dotnet tool install "${package%=*}" --version "${package#*=}" --tool-path "$home/bin") ;;
+    npm:*) install=(npm install --prefix "$home" --ignore-scripts "${package/=/@}") ;;
     *)
       # Debian keeps PostgreSQL off the PATH, where the harness finds it too.
       command -v "$1" >/dev/null || compgen -G "/usr/lib/postgresql/*/bin/$1" >/dev/null \
@@ -96,7 +98,8 @@ try() {
   mkdir -p "$place"
   while ((seed < most)) && { [ -n "$runs" ] || ((hits == 0)); }; do
     seed=$((seed + 1))
-    (cd "$here/$name" && PATH=$path exec "$harness" run --options run.options --seed "$seed" --results "$place" "$@") \
+    (cd "$here/$name" && PATH=$path NODE_PATH=${path%%/bin:*}/node_modules \
+      exec "$harness" run --options run.options --seed "$seed" --results "$place" "$@") \
       >"$place/seed-$seed.txt" 2>&1
     code=$?
     ((code != 130)) || exit 130

@@ -116,7 +116,7 @@ internal static class DocsCommand
 
             Each cell names the kinds of cluster in which the fault works. An attached cluster needs
             [commands of yours](../guides/running-clusters.md). Faults on the
-            links of an external store need Linux, and `{reach}` or `{peers}` in its [description](description.md).
+            links of an external store need Linux, and in Docker `{reach}` or `{peers}` in its [description](description.md).
 
             """;
         yield return Row(["fault", .. KnownSystems.All.Select(system => system.Facts.Title), "external stores"]);

@@ -21,7 +21,7 @@ public sealed class LinkOptionsTests
 
     [Theory]
     [InlineData("--control is missing: see --help", "--link", Link)]
-    [InlineData("--link: between 1 and 8192 links are needed", "--control", "127.0.0.1:1")]
+    [InlineData("--link: between 1 and 16384 links are needed", "--control", "127.0.0.1:1")]
     [InlineData("--link: n0>n1 is given twice", "--control", "127.0.0.1:1", "--link", Link, "--link", Link)]
     [InlineData("--control is given twice", "--control", "127.0.0.1:1", "--control", "127.0.0.1:2")]
     [InlineData("--control localhost:1: must be IP:PORT", "--control", "localhost:1")]

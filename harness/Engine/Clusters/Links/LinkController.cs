@@ -48,7 +48,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         }
     }
 
-    /// <summary>Returns once bytes flow in each direction.</summary>
+    /// <summary>Returns once bytes flow in each direction, or in one while nobody sends in the other.</summary>
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var links = LinkSet.Of(fault, node, nodes);
@@ -63,8 +63,11 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
             async (took, _) =>
             {
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
-                return links.Directions.All(pairs => now.Sum(pairs).Bytes > before.Sum(pairs).Bytes)
-                    ? new LinksMended(links, took, waited, delays) : null;
+                var silent = links.Directions.Where(pairs => now.Sum(pairs).Bytes == before.Sum(pairs).Bytes)
+                    .SelectMany(pairs => pairs).ToList();
+                var isOneWay = took > Timeout && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
+                return silent.Count == 0 || isOneWay
+                    ? new LinksMended(links.Without(silent), took, waited, delays) : null;
             },
             within => $"no bytes flowed over the links of {links.Name} for {within} after they were mended",
             cancel).ConfigureAwait(false);

@@ -73,8 +73,9 @@ internal sealed class LinkPlan
     /// <param name="listenAt">
     /// IP:port of the proxy's listener with a number from 0 to <see cref="SharedCountFor"/> - 1.
     /// </param>
+    /// <param name="redirects">Adds the <see cref="RedirectedLinks"/>.</param>
     public static LinkPlan Shared(
-        IReadOnlyList<NodePlace> nodes, IReadOnlyList<string> ports, Func<int, string> listenAt)
+        IReadOnlyList<NodePlace> nodes, IReadOnlyList<string> ports, Func<int, string> listenAt, bool redirects = false)
     {
         string[] names = [.. nodes.Select((_, node) => NodeName(node))];
         NodePlace[] places =
@@ -91,6 +92,7 @@ internal sealed class LinkPlan
             from party in names.Where(name => name != names[to]).Append(Others).Append(Client)
             select new PlannedLink(party, names[to], place.Doors[port], place.Listeners[port]))
             .Prepend(new PlannedLink(Client, names[to], listenAt(to), place.Address)));
+        links = redirects ? links.Concat(RedirectedLinks.Between(nodes)) : links;
         return new LinkPlan([.. links], [.. names.Select((_, to) => listenAt(to))], [.. nodes.Select(n => n.Address)])
         {
             Places = places,

@@ -46,6 +46,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private string? _movedData;
     private Cluster? _cluster;
     private LinkController? _links;
+    private Dictionary<string, ConnectRedirect> _redirects = [];
     private EmbeddedRelay? _relay;
     private Reaper? _reaper;
     private string? _version;
@@ -93,9 +94,6 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private IReadOnlyList<string> MorePorts => options.System.MorePorts;
 
-    private IReadOnlyList<string> ProxiedPorts =>
-        [.. options.System.ReachedPorts.Union([NodePlace.ClientPort, .. MorePorts])];
-
     private string DataDirectory => _movedData ?? Path.GetFullPath(options.DataDirectory);
 
     public bool WatchesSyncs => SyncFilter.Refusal is null;
@@ -137,7 +135,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         {
             var listeners = Take(free.Count);
             plan = IsBuiltIn ? new LinkPlan(direct, i => listeners[i])
-                : LinkPlan.Shared(places, ProxiedPorts, i => listeners[i]);
+                : LinkPlan.Shared(places, options.System.ReachedPorts, i => listeners[i], redirects: WatchesSyncs);
             places = [.. plan.Places];
             await StartProxyAsync(plan, listeners[^1], cancel).ConfigureAwait(false);
         }
@@ -228,21 +226,6 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private SyncWatch? WatchOf(int node) => _cluster!.Launch.Watches.ElementAtOrDefault(node);
 
-    /// <summary>Null where the node's connections need not, or cannot, be led to the link proxy.</summary>
-    private ConnectRedirect? RedirectOf(int node)
-    {
-        if (_links is null || IsBuiltIn || options.Nodes == 1 || !WatchesSyncs)
-        {
-            return null;
-        }
-
-        var ports =
-            from place in _cluster!.Site.Places.Where((_, other) => other != node)
-            from door in place.Doors
-            select (Ports.Of(place.Listeners[door.Key]), Ports.Of(door.Value));
-        return new ConnectRedirect(ports.ToDictionary());
-    }
-
     private NodePlace PlaceOf(int node, string address, string[] further)
     {
         var ports = MorePorts.Zip(further.Select(Ports.Of)).ToDictionary();
@@ -263,7 +246,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         var count = (nodes * ((options.Metrics ? 2 : 1) + MorePorts.Count))
             + (!launch.LinkProxy
                 ? 0 : 1 + (IsBuiltIn ? LinkPlan.CountFor(nodes)
-                    : LinkPlan.SharedCountFor(nodes, ProxiedPorts.Count)));
+                    : LinkPlan.SharedCountFor(nodes, options.System.ReachedPorts.Count)));
         return options.BasePort == 0 ? reservation.Take(count) : Ports.From(options.BasePort, count);
     }
 
@@ -341,6 +324,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 {
                     Bypasses = IsBuiltIn ? null : new BypassWatch(plan.Places, () => Task.FromResult(Sockets())),
                 };
+                _redirects = await RedirectedLinks.AskAsync(connection, plan, cancel).ConfigureAwait(false);
                 _ = ReportExitAsync(proxy, isProxy: true);
                 return;
             }
@@ -382,7 +366,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             ProgramRun.Apply(node.Recipe.Environment, info.Environment);
         }
 
-        var redirect = node is not null && sidecar == 0 ? RedirectOf(node.Node) : null;
+        var redirect = node is not null && sidecar == 0 ? _redirects.GetValueOrDefault(node.Name) : null;
         Func<ProcessStartInfo, Process?>? start = redirect is null ? null : redirect.Start;
         FilterErrors? errors = null;
         if (node is not null && sidecar != Preparation && WatchOf(node.Node) is { } watch)

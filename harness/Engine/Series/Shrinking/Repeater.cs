@@ -40,7 +40,9 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
                 || (faults.Count < Whole.Count && HasWaitedInVain(summary, options.CompilePlan())),
         };
         var result = await series.MakeAsync(step).ConfigureAwait(false);
-        if (series.Cancel.IsCancellationRequested)
+
+        // A run that was cut short can show the symptom, but cannot rule it out.
+        if (series.Cancel.IsCancellationRequested && !shows(result.Run.Summary))
         {
             return TryOutcome.Stopped;
         }

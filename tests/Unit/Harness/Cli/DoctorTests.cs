@@ -35,8 +35,8 @@ public sealed partial class DoctorTests : IDisposable
             }
             """, "--nodes", "2"));
         Assert.Equal(
-            "OK programs,OK start,OK ready,OK setup,OK write,OK read,OK compare-and-set,INFO scan,OK delete,INFO leader,"
-                + "OK restart,OK restart,OK clean-up",
+            "OK programs,OK start,OK ready,OK setup,OK write,OK read,OK compare-and-set,INFO scan,OK delete,"
+                + "OK concurrency,INFO leader,OK restart,OK restart,OK clean-up,OK link-fault",
             string.Join(',', Step().Matches(_cli.Out).Select(step => $"{step.Groups[1]} {step.Groups[2]}")));
         Assert.Contains("\nfaults: kill, ", _cli.Out, StringComparison.Ordinal);
         Assert.Contains("\nworkloads: a, b, c, d, f", _cli.Out, StringComparison.Ordinal);

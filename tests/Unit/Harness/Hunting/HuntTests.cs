@@ -3,6 +3,7 @@ using Testbed.Checker;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
+using Testbed.Harness.Doctor;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Planning;
 using Testbed.Harness.Series;
@@ -24,6 +25,10 @@ public sealed class HuntTests : IDisposable
     private readonly CancellationTokenSource _ctrlC = new();
     private readonly StringWriter _out = new();
     private readonly List<RunOptions> _runs = [];
+    private readonly FakeTimeProvider _time = new();
+    private RunSpec _spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null);
+    private int? _hangingRun;
+    private int? _failedFault;
     private string _log = "ready";
     private bool _hasCrashed;
 
@@ -91,32 +96,99 @@ public sealed class HuntTests : IDisposable
     }
 
     [Theory]
-    [InlineData(5, new[] { OperationType.CompareAndSet })]
-    [InlineData(0, new OperationType[0])]
-    public void An_operation_is_taken_for_unknown_to_the_client_only_if_another_write_succeeded(
-        long updates, OperationType[] lacked)
-    {
-        Assert.Equal(lacked, HuntExecutor.Unsupported(
-            [Of("read", 5), Of("update", updates), Of("compare-and-set", 0)]));
-
-        static OperationSummary Of(string name, long ok) =>
-            new(PhaseNames.Measured, name, ok, 0, 5 - ok, 0, 0, 0, ok, null, null, null, null, null, null, null, 0);
-    }
-
-    [Theory]
-    [InlineData(Promise.Converges, true, false)]
-    [InlineData(Promise.Converges, false, true)]
-    [InlineData(Promise.NoLostWrites, true, true)]
-    public void Replicas_that_differ_confirm_no_finding_while_the_machine_is_disturbed(
-        Promise broken, bool isDisturbed, bool isSuspect)
+    [InlineData(Promise.Converges, true, false, false)]
+    [InlineData(Promise.Converges, true, true, true)]
+    [InlineData(Promise.Converges, false, false, true)]
+    [InlineData(Promise.NoLostWrites, true, false, true)]
+    public void On_a_disturbed_machine_only_replicas_that_stand_still_confirm_that_they_differ(
+        Promise broken, bool isDisturbed, bool stoodStill, bool confirms)
     {
         var run = Sample.Summary("r", complete: true) with
         {
-            Causes = [new Cause(CauseKind.PromiseBroken, "") { Promise = broken }],
+            Replicas = new(ReplicaState.Differ) { StoodStill = stoodStill },
             Disturbance = new(2, 0, 0, isDisturbed ? [new(0, 1_000_000_000, 1.6, 0)] : []),
         };
 
-        Assert.Equal(isSuspect, Suspects.Confirming(run).Any());
+        Assert.Equal(confirms, Suspects.Confirms(run, new Cause(CauseKind.PromiseBroken, "") { Promise = broken }));
+    }
+
+    [Fact]
+    public void A_finding_is_on_disk_before_its_repeat_and_a_repeat_that_hangs_ends_at_the_deadline()
+    {
+        _hangingRun = 2;
+
+        var hunt = HuntAsync(_ => CauseKind.Crashed);
+
+        Assert.True(File.Exists(Path.Combine(Hunt, "finding", "README.md")));
+        Assert.StartsWith("FINDING", File.ReadAllText(Path.Combine(Hunt, "summary.txt")), StringComparison.Ordinal);
+        _time.SetUtcNow(_time.Start + TimeSpan.FromMinutes(12.9));
+        Assert.False(hunt.IsCompleted);
+        Assert.Equal(ExitCodes.Invalid, _time.Run(() => hunt));
+        Assert.InRange((_time.GetUtcNow() - _time.Start).TotalMinutes, 13, 14);
+    }
+
+    [Fact]
+    public async Task Keep_going_lists_each_distinct_finding_once_with_its_count()
+    {
+        _spec = _spec.With(HuntOptions.KeepGoing, true).With(HuntOptions.ShrinkTime, 150_000_000_000, null);
+
+        var exitCode = await HuntAsync(run => HasFaults(run) ? CauseKind.KeysUnanswered : CauseKind.CorruptRead, minutes: 15);
+
+        Assert.Equal(ExitCodes.Invalid, exitCode);
+        Assert.Matches("(?s)findings +corrupt-values in 1 run, again in 2 of 2.*no-answer in 4 runs", _out.ToString());
+        Assert.Equal(["finding", "finding-2"], Directory.GetDirectories(Hunt, "find*").Select(Path.GetFileName).Order());
+    }
+
+    [Theory]
+    [InlineData(null, ExitCodes.Ok)]
+    [InlineData(CauseKind.Crashed, ExitCodes.Invalid)]
+    public async Task A_known_finding_is_reported_and_only_a_new_one_fails_the_hunt(CauseKind? later, int exitCode)
+    {
+        _spec = _spec.With(HuntOptions.Known, [FindingName.Parse("corrupt-values"), FindingName.Parse("lost-writes")], null);
+
+        Assert.Equal(exitCode, await HuntAsync(_ => _runs.Count <= 2 ? CauseKind.CorruptRead : later, minutes: 5));
+
+        Assert.Matches("(?s)known +corrupt-values in 2 runs.*lost-writes was not seen", _out.ToString());
+        Assert.True(File.Exists(Path.Combine(Hunt, "known", "README.md")));
+    }
+
+    [Fact]
+    public async Task The_headline_says_if_most_runs_proved_nothing()
+    {
+        await HuntAsync(_ => _runs.Count <= 2 ? null : CauseKind.LoadLate);
+
+        Assert.Contains("NO FINDING  little was tested, since 4 of 6 runs", _out.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_run_whose_link_faults_were_bypassed_counts_with_its_other_faults()
+    {
+        _spec = _spec.With(HuntOptions.Only, [FaultKinds.Kill, FaultKinds.Partition], null);
+        _failedFault = 1;
+
+        Assert.Equal(ExitCodes.Ok, await HuntAsync(run => HasFaults(run) ? CauseKind.FaultNotAsPlanned : null, minutes: 3));
+
+        Assert.Matches(@"(?s)faults +kill \(1\).*untested +faults: partition", _out.ToString());
+    }
+
+    [Fact]
+    public void Nothing_is_planned_that_failed_in_the_trial()
+    {
+        var limits = new StoreLimits
+        {
+            Faults = { [FaultKinds.Partition] = "no", [FaultKinds.PowerOff] = "no" },
+            Operations = { [OperationType.Delete] = "no", [OperationType.Scan] = "no" },
+            WhyNoLeader = "no", WhyOneWriter = "no",
+        };
+        var options = new HuntOptions(RunSpec.Empty, new RunContext("/", _results.FullPath, 7)).Within(limits);
+        var order = new HuntOrder(options.Scope, 7);
+
+        var trials = Enumerable.Range(0, 12).Select(_ => order.Next(new StoreKnowledge())).ToList();
+
+        Assert.DoesNotMatch("partition:|power-off|leader|follower", string.Concat(trials.SelectMany(trial => trial.Faults)));
+        Assert.DoesNotContain("e", options.Scope.Choices.Workloads);
+        Assert.Equal(1, options.RunOf(trials[0]).Clients);
+        Assert.Equal("0", options.RunOf(trials[0]).Properties["deleteproportion"]);
     }
 
     [Theory]
@@ -156,8 +228,8 @@ public sealed class HuntTests : IDisposable
         var exitCode = await HuntAsync(_ => _runs.Count(HasFaults) == 1 ? CauseKind.KeysUnanswered : null);
 
         Assert.Equal(ExitCodes.Ok, exitCode);
-        Assert.Matches("seen once +1 run", _out.ToString());
-        Assert.Single(RunDirectory.List(Path.Combine(Hunt, "runs")));
+        Assert.Matches("in doubt +no-answer in 1 run, again in 0 of 2 repeats", _out.ToString());
+        Assert.True(File.Exists(Path.Combine(Hunt, "unconfirmed", "README.md")));
     }
 
     [Fact]
@@ -255,26 +327,31 @@ public sealed class HuntTests : IDisposable
     private async Task<int> HuntAsync(
         Func<RunOptions, CauseKind?> causeOf, int jobs = 1, int minutes = 10, int? nodes = null)
     {
-        var spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null).With(HuntOptions.Tries, 2, null)
+        var spec = _spec.With(HuntOptions.Tries, 2, null)
             .With(HuntOptions.Jobs, jobs, null).With(HuntOptions.Budget, minutes * 60_000_000_000, null);
         if (nodes is { } size)
         {
             spec = spec with { Nodes = size, Durability = DurabilityLevel.Fsync };
         }
 
-        var time = new FakeTimeProvider();
         await using var view = new PlainView(_out, TextWriter.Null);
-        var host = new SeriesHost(view, _ctrlC.Token) { MakeRun = Make, Time = time };
-        return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, new RunContext("/", _results.FullPath, 7)), host);
+        var host = new SeriesHost(view, _ctrlC.Token) { MakeRun = Make, Time = _time };
+        return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, new RunContext("/", _results.FullPath, 7)), host)
+            .ConfigureAwait(false);
 
         Task<FinishedRun> Make(RunOptions run, IRunView seen, CancellationToken cancel)
         {
             _runs.Add(run);
+            if (_runs.Count == _hangingRun)
+            {
+                return new TaskCompletionSource<FinishedRun>().Task;
+            }
+
             var cause = causeOf(run);
-            time.Advance(TimeSpan.FromSeconds(_hasCrashed ? 1 : 100));
+            _time.Advance(TimeSpan.FromSeconds(_hasCrashed ? 1 : 100));
             _hasCrashed |= cause == CauseKind.Crashed;
             var made = TinyRun(run.ResultsRoot, seen);
-            var summary = made.Summary.WithCauses(cause is { } kind ? [new Cause(kind, "")] : []) with
+            var summary = made.Summary.WithCauses(cause is { } kind ? [new Cause(kind, "") { Fault = _failedFault }] : []) with
             {
                 Faults = [.. run.CompilePlan().Faults.Select(Applied)],
             };

@@ -59,6 +59,19 @@ public sealed class ReplicaTests
         Assert.InRange(result.WaitedNs, 5 * Second, 6 * Second);
     }
 
+    [Theory]
+    [InlineData(0, true, "1.1")]
+    [InlineData(1, false, "1.6")]
+    public void A_replica_that_lags_is_told_from_one_that_stands_still_and_each_names_its_last_write(
+        int writesPerSecond, bool stoodStill, string last)
+    {
+        var result = Compare((node, _, now) => new Holding(
+            HoldingKind.Value, Old.Identity + (node == 1 ? (ulong)(now * writesPerSecond) : 99)));
+
+        Assert.Equal((ReplicaState.Differ, stoodStill), (result.State, result.StoodStill));
+        Assert.Equal(["1.100", last, "1.100"], result.LastWrites!.Values);
+    }
+
     [Fact]
     public void An_empty_replica_is_no_shard() =>
         Assert.Equal(

@@ -1,0 +1,62 @@
+using Testbed.Checker;
+using Testbed.Harness.Series.Hunting;
+using Testbed.Operations;
+using Testbed.Results;
+using Testbed.Tests.Unit.Results;
+
+namespace Testbed.Tests.Unit.Hunting;
+
+public sealed class FindingNameTests
+{
+    [Theory]
+    [InlineData("kill", "bye", "crash")]
+    [InlineData("power-off", "bye", "crash/power-off")]
+    [InlineData("kill", "panic: runtime error: index out of range [7]", "crash:index-out-of-range")]
+    public void A_name_has_the_symptom_the_words_of_a_panic_and_the_fault_that_took_data(
+        string fault, string lastLine, string name)
+    {
+        var stop = new Reaction(ReactionKind.Crashed, ["n1"], fault) { IsUnfair = true, LastLines = [lastLine] };
+        var run = Sample.Summary("r", complete: true) with
+        {
+            Causes = [stop.ToCause(), new Cause(CauseKind.KeysUnanswered, "")], Reactions = [stop],
+            Faults = [new(1, fault, "n1", 0, 1, null, null, null, null, null, null, 0)],
+        };
+
+        Assert.Equal(FindingName.Parse(name), FindingName.Of(Assert.Single(Suspects.Distinct(run)), run));
+    }
+
+    [Theory]
+    [InlineData("lost-writes", "lost-writes/power-off", true)]
+    [InlineData("lost-writes/power-off", "lost-writes", false)]
+    [InlineData("crash", "crash:index-out-of-range", false)]
+    public void A_known_finding_excuses_nothing_worse_and_nothing_else(string known, string seen, bool covers) =>
+        Assert.Equal(covers, FindingName.Parse(known).Covers(FindingName.Parse(seen)));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("power-off")]
+    [InlineData("crash/pause")]
+    public void A_name_that_no_finding_can_have_is_refused(string name) =>
+        Assert.Throws<FormatException>(() => FindingName.Parse(name));
+
+    [Theory]
+    [InlineData(1, 3, ViolationKind.LostAcknowledgedWrite)]
+    [InlineData(1, 2, ViolationKind.StaleRead)]
+    [InlineData(3, 3, ViolationKind.StaleRead)]
+    public void A_write_that_is_never_seen_after_all_nodes_went_down_is_called_lost(
+        int nodes, ulong readLast, ViolationKind kind)
+    {
+        HistoryOperation[] history =
+        [
+            At(10, HistoryKind.Write, 1), At(20, HistoryKind.Write, 2), At(40, HistoryKind.Read, 1),
+            At(50, HistoryKind.Write, 3), At(60, HistoryKind.Read, readLast),
+        ];
+        var stale = new Violation(0, ViolationKind.StaleRead, history[..3], 19, 1, "") { Offending = history[2] };
+        var fault = new FaultRow(1, "power-off", "n0", 30, 30, 31, 32, 33, "", "");
+
+        Assert.Equal(kind, FindingEvidence.AsLossIfGone(stale, history, [fault], nodes).Kind);
+
+        static HistoryOperation At(long nanos, HistoryKind kind, ulong value) =>
+            new(0, kind, 0, value, nanos, nanos + 1, Outcome.Ok);
+    }
+}
