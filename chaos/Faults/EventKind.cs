@@ -24,7 +24,7 @@ public enum EventKind : byte
 /// <param name="Subject">The kind of the fault, the line of the log, or the path within the data directory.</param>
 public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
 {
-    private const int MaxSubjectLength = 120;
+    private const int MaxSubjectLength = 2_000;
     private const long NotableDelayNanos = 100_000_000;
 
     /// <summary>How long ago it may have happened when it was noticed.</summary>

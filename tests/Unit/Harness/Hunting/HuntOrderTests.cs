@@ -130,7 +130,7 @@ public sealed class HuntOrderTests
     public void A_store_that_lacks_operations_gets_no_warning_about_the_mix_that_the_hunt_chose()
     {
         var options = Options(KnownSystems.Of("ecc"));
-        options.LeaveOut(OperationType.Delete, "it has none");
+        options = options.Within(new() { Operations = { [OperationType.Delete] = "it has none" } });
 
         Assert.All(Trials(options.Scope, 12), trial =>
             Assert.Empty(WorkloadChoice.Resolve(options.RunOf(trial), "/nowhere").Warnings));

@@ -132,7 +132,8 @@ public sealed class HuntTests : IDisposable
     {
         _spec = _spec.With(HuntOptions.KeepGoing, true).With(HuntOptions.ShrinkTime, 150_000_000_000, null);
 
-        var exitCode = await HuntAsync(run => HasFaults(run) ? CauseKind.KeysUnanswered : CauseKind.CorruptRead, minutes: 15);
+        var exitCode = await HuntAsync(
+            run => HasFaults(run) ? CauseKind.KeysUnanswered : CauseKind.CorruptRead, minutes: 15);
 
         Assert.Equal(ExitCodes.Invalid, exitCode);
         Assert.Matches("(?s)findings +corrupt-values in 1 run, again in 2 of 2.*no-answer in 4 runs", _out.ToString());
@@ -166,7 +167,8 @@ public sealed class HuntTests : IDisposable
         _spec = _spec.With(HuntOptions.Only, [FaultKinds.Kill, FaultKinds.Partition], null);
         _failedFault = 1;
 
-        Assert.Equal(ExitCodes.Ok, await HuntAsync(run => HasFaults(run) ? CauseKind.FaultNotAsPlanned : null, minutes: 3));
+        Assert.Equal(
+            ExitCodes.Ok, await HuntAsync(run => HasFaults(run) ? CauseKind.FaultNotAsPlanned : null, minutes: 3));
 
         Assert.Matches(@"(?s)faults +kill \(1\).*untested +faults: partition", _out.ToString());
     }
