@@ -106,7 +106,7 @@ public sealed class RoleTests
     [InlineData(""" "arguments": "--cluster {nodes}" """, false)]
     [InlineData(""" "arguments": "--join={others...}" """, true)]
     [InlineData(""" "setup": { "send": "follow {first_reach}" } """, true)]
-    public void Nodes_can_be_parted_only_where_they_are_told_of_the_proxy_and_clients_always(string start, bool isTold)
+    public void Containers_can_be_parted_only_where_they_are_told_of_the_proxy_and_clients_always(string start, bool isTold)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the proxy knows a node by its processes");
         var faults = Abilities.Faults(new TestRun { Described = Read(start) }).ToDictionary();
