@@ -5,7 +5,6 @@ using Testbed.Harness.Systems;
 using Testbed.Harness.Systems.External;
 using Testbed.Operations;
 using Testbed.Tests.Unit.Results;
-using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Systems;
 
@@ -109,11 +108,9 @@ public sealed class RoleTests
     public void Containers_can_be_parted_only_where_they_are_told_of_the_proxy_and_clients_always(string start, bool isTold)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the proxy knows a node by its processes");
-        var faults = Abilities.Faults(new TestRun { Described = Read(start) }).ToDictionary();
-        Assert.Equal(
-            (isTold, true, true),
-            (faults[FaultKinds.Partition] is null, faults[FaultKinds.Isolate] is null,
-                faults[FaultKinds.Kill] is null));
+        Assert.Equal(isTold, FaultSupport.WhyNot(FaultKinds.Partition, Read(start), ClusterKind.Docker) is null);
+        Assert.Null(FaultSupport.WhyNot(FaultKinds.Isolate, Read(start), ClusterKind.Docker));
+        Assert.Null(FaultSupport.WhyNot(FaultKinds.Partition, Read(start), ClusterKind.Process));
     }
 
     [Fact]
