@@ -84,6 +84,46 @@ jobs:
         with:
           name: findings-runs
           path: artifacts/findings/results
+  wine:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v6
+        with:
+          global-json-file: global.json
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq --no-install-recommends iproute2 wine wine64
+      - name: Allow user namespaces
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: tests/wine.sh
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: wine-runs
+          path: artifacts/wine/runs
+  windows-and-macos:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: windows-latest, harness: ./harness.cmd }
+          - { os: macos-latest, harness: ./harness.sh }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    env:
+      TESTBED_TESTS: quick
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v6
+        with:
+          global-json-file: global.json
+      - run: tests/smoke.sh harness/bin/Release/net10.0/node ${{ matrix.harness }}
+      # With CI set, a test would fail instead of being skipped where it lacks a program of Linux.
+      - run: env -u CI dotnet test -c Release --max-parallel-test-modules 1
+        if: ${{ !cancelled() }}
   advisories:
     runs-on: ubuntu-latest
     timeout-minutes: 10

@@ -20,6 +20,9 @@ root=${here%/examples/findings}
 
 refuse() { echo "run.sh: $1" >&2; exit 64; }
 
+# The realpath of macOS needs a path that exists.
+absolute() { case $1 in /*) echo "$1" ;; *) echo "$PWD/$1" ;; esac; }
+
 runs=
 if [ "${1-}" = --runs ]; then
   [[ ${2-} =~ ^[1-9][0-9]*$ ]] || refuse "--runs takes a number, such as 5"
@@ -31,14 +34,15 @@ all=$(cd "$here" && dirname -- */finding.sh)
 [ "$#" -gt 0 ] || set -- $all
 names=()
 for name in "$@"; do
-  names+=("$(basename -- "$name")")
-  [ -f "$here/${names[-1]}/finding.sh" ] || refuse "no finding '$name'; usage: run.sh [--runs N] [NAME...], of: ${all//$'\n'/ }"
+  base=$(basename -- "$name")
+  names+=("$base")
+  [ -f "$here/$base/finding.sh" ] || refuse "no finding '$name'; usage: run.sh [--runs N] [NAME...], of: ${all//$'\n'/ }"
 done
 command -v jq >/dev/null || refuse "jq is needed to read the results; apt-get install jq"
 harness=$(command -v "${HARNESS:-$root/harness.sh}") || refuse "HARNESS=${HARNESS-} is no program"
-harness=$(realpath -s "$harness")
-stores=$(realpath -m "${FINDINGS_STORES:-$root/artifacts/findings/stores}")
-results=$(realpath -m "${FINDINGS_RESULTS:-$root/artifacts/findings/results}")
+harness=$(absolute "$harness")
+stores=$(absolute "${FINDINGS_STORES:-$root/artifacts/findings/stores}")
+results=$(absolute "${FINDINGS_RESULTS:-$root/artifacts/findings/results}")
 
 # No built-in store runs, so harness.sh need not build one.
 export TESTBED_NODE_PROGRAM=

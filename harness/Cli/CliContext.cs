@@ -22,6 +22,8 @@ internal sealed record CliContext
 
     public Func<Stream> In { get; init; } = Console.OpenStandardInput;
 
+    public HostOs Os { get; init; } = HostOs.Current;
+
     public IReadOnlyList<string> Argv { get; init; } = [];
 
     /// <summary>True when a person watches: a terminal that can redraw, no NO_COLOR, no CI.</summary>
@@ -79,6 +81,7 @@ internal sealed record CliContext
         OwnsProcess = true,
         NodeProgram = NodeProgram,
         OptionVariables = [.. OptionSources.Variables((CliCommand)parse.CommandResult.Command).Select(v => v.Name)],
+        Os = Os,
         Platforms = Platforms.Of,
     };
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Kubernetes;
@@ -18,9 +19,11 @@ internal static class CliHost
     /// <summary>Runs as a process: real console, signals.</summary>
     public static async Task<int> MainAsync(string[] args)
     {
-        var output = new SurvivingWriter(Console.Out);
+        var output = new SurvivingWriter(
+            Console.IsOutputRedirected ? Utf8Writer(Console.OpenStandardOutput()) : Console.Out);
         Console.SetOut(output);
-        Console.SetError(new SurvivingWriter(Console.Error));
+        Console.SetError(new SurvivingWriter(
+            Console.IsErrorRedirected ? Utf8Writer(Console.OpenStandardError()) : Console.Error));
         using var stop = new CancellationTokenSource();
         var requests = new StopRequests(TimeProvider.System);
         void OnSignal(PosixSignalContext signal)
@@ -94,6 +97,10 @@ internal static class CliHost
             return Explain(context, e, cancel);
         }
     }
+
+    /// <summary>On Windows, pipes and files would get the console's code page, which lacks most characters.</summary>
+    private static TextWriter Utf8Writer(Stream stream) =>
+        TextWriter.Synchronized(new StreamWriter(stream, new UTF8Encoding(false)) { AutoFlush = true });
 
     private static int Explain(CliContext context, Exception e, CancellationToken cancel)
     {

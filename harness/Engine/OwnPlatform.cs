@@ -13,4 +13,6 @@ internal static class OwnPlatform
             : RuntimeInformation.RuntimeIdentifier is var own && (own.Contains("musl", StringComparison.Ordinal)
                 || own.Contains("alpine", StringComparison.Ordinal)) ? "linux-musl" : "linux")
         + "-" + RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant();
+
+    public static string ProgramFile(string name) => OperatingSystem.IsWindows() ? name + ".exe" : name;
 }

@@ -41,6 +41,10 @@ internal static class ProgramRun
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+
+            // Git writes paths in UTF-8, also on Windows, where .NET would assume the console's code page.
+            StandardOutputEncoding = Encoding.UTF8,
+            StandardErrorEncoding = Encoding.UTF8,
         };
         Apply((unset ?? []).ToDictionary(name => name, string? (_) => null), info.Environment);
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
@@ -101,7 +105,7 @@ internal static class ProgramRun
     private static async Task<string> ReadAsync(StreamReader reader, CancellationToken cancel)
     {
         var (text, buffer) = (new StringBuilder(), new char[4096]);
-        while (await reader.ReadAsync(buffer, cancel).ConfigureAwait(false) is > 0 and var count)
+        while (await BlockingPipe.ReadAsync(reader, buffer, cancel).ConfigureAwait(false) is > 0 and var count)
         {
             if (text.Append(buffer, 0, count).Length > MaxOutput)
             {

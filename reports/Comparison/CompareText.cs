@@ -104,10 +104,11 @@ internal static class CompareText
         models.SelectMany(model => model.Rules.Method.Concat(model.Rules.Cautions))
             .Concat(models.SelectMany(Expectations.Of)).Concat(Unequal(models)).Distinct();
 
-    /// <summary>How the sides differ in what should be equal.</summary>
+    /// <summary>How the sides differ in what should be equal, and which of their figures are incomplete.</summary>
     public static IEnumerable<string> Unequal(IReadOnlyList<ComparisonModel> models) =>
         models.SelectMany(m => m.Comparability.Refusals).Select(why => $"FORCED although {why}.")
-            .Concat(models.SelectMany(m => m.Comparability.Cautions).Select(why => $"caution: {why}"));
+            .Concat(models.SelectMany(m => m.Comparability.Cautions).Select(why => $"caution: {why}"))
+            .Concat(models.Select(m => m.IncompleteResources).OfType<string>().Select(why => $"caution: {why}"));
 
     public static string Word(MetricVerdict verdict) => verdict.ToString().ToLowerInvariant();
 }

@@ -208,9 +208,22 @@ internal sealed class ComparisonModel
         ];
     }
 
-    private FailFinding Judge(FailRule rule) => SoakChecks.Find(rule) is { } check
-        ? FailFinding.Of(rule, Judge(check, Math.Abs(rule.Change)))
-        : FailFinding.Of(rule, OutcomeOf(rule), PairsNeeded);
+    /// <inheritdoc cref="Summary.IncompleteResources"/>
+    public string? IncompleteResources =>
+        Runs.Select(run => run.Run.Summary.IncompleteResources).FirstOrDefault(why => why is not null);
+
+    private FailFinding Judge(FailRule rule)
+    {
+        SoakCheck? check = SoakChecks.Find(rule);
+        MetricOutcome? outcome = OutcomeOf(rule);
+        FailFinding finding = check is not null
+            ? FailFinding.Of(rule, Judge(check, Math.Abs(rule.Change)))
+            : FailFinding.Of(rule, outcome, PairsNeeded);
+        bool isOfProcesses = check?.IsOfProcesses ?? Reports.Metrics.OfProcesses.Contains(outcome?.Metric.Key);
+        return finding.State == FailState.Kept && isOfProcesses && IncompleteResources is { } why
+            ? new FailFinding(rule, FailState.Open, $"{rule} is not decided: {why}")
+            : finding;
+    }
 
     private MetricOutcome? OutcomeOf(FailRule rule)
     {

@@ -118,6 +118,10 @@ internal static class Metrics
         Lower("abort_rate", "transactions aborted", f => f.Run.Summary.AbortRate, Units.Percent),
     ];
 
+    /// <summary>The keys of the metrics that are summed over processes, and so may be incomplete.</summary>
+    public static IReadOnlyList<string> OfProcesses { get; } =
+        [TotalCpu, NodeCpu, GeneratorCpu, Memory, NodeMetric.Rss.SummaryName];
+
     /// <summary>What rules may call metrics.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Deciding, .. All.Select(m => m.Name)];
 

@@ -29,6 +29,9 @@ internal sealed record SoakCheck(string Name, string Label, SoakTopic Topic, dou
     public Func<SoakRun, IEnumerable<TimedValue>>? Curve { get; init; }
 
     public Direction Direction { get; init; }
+
+    /// <summary>It is summed over processes, and so may be incomplete.</summary>
+    public bool IsOfProcesses { get; init; } = Topic == SoakTopic.Memory;
 }
 
 /// <summary>The checks of resources, recovery, and speed in real time.</summary>
@@ -100,6 +103,7 @@ public static class SoakChecks
         new("soak-cpu", "late node CPU per operation", SoakTopic.Speed, Margin: 0.25)
         {
             Value = run => run.LateCpuMicros, Floor = Millis(0.01), Curve = run => run.CpuMicros,
+            IsOfProcesses = true,
         },
         new("soak-goodput", "top goodput in real time", SoakTopic.Speed, Margin: 0.35)
         {

@@ -27,6 +27,9 @@ public sealed class GateSeries(ComparisonRules rules)
         where SeriesRule.Judge([.. kind], rules) == SeriesVerdict.NotWorse
         select kind.Key;
 
+    /// <inheritdoc cref="Summary.IncompleteResources"/>
+    public string? IncompleteResources => Model?.IncompleteResources;
+
     /// <summary>The checks that are switched on.</summary>
     internal IReadOnlyList<SoakOutcome> Checks { get; private set; } = [];
 

@@ -19,7 +19,7 @@ public static class AgainCommand
     {
         return string.Join(' ',
             manifest.Environment.OrderBy(v => v.Key, StringComparer.Ordinal)
-                .Select(v => $"{v.Key}={ShellWord.Quote(v.Value)}")
+                .Select(v => ShellWord.Assignment(v.Key, v.Value))
                 .Append("harness").Concat(Arguments(manifest).Select(ShellWord.Quote)));
     }
 

@@ -281,14 +281,12 @@ public sealed class RunDirectory
     private static void RemoveLatest(string root)
     {
         var link = Path.Combine(root, LatestName);
-        var old = new FileInfo(link);
-        if (old.Exists || old.LinkTarget is not null)
+
+        // Windows refuses to delete a link to a directory as a file.
+        FileSystemInfo old = Directory.Exists(link) ? new DirectoryInfo(link) : new FileInfo(link);
+        if (old is FileInfo { Exists: true } || old.LinkTarget is not null)
         {
             old.Delete();
-        }
-        else if (new DirectoryInfo(link) is { Exists: true, LinkTarget: not null } directory)
-        {
-            directory.Delete();
         }
     }
 

@@ -86,6 +86,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstrumentMetrics? Instrument { get; init; }
 
+    /// <summary>Why CPU time and memory may leave out a part of the store or its client; null: they do not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? IncompleteResources { get; init; }
+
     /// <summary>Null: not measured.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DisturbanceMetrics? Disturbance { get; init; }

@@ -114,9 +114,9 @@ internal static class DocsCommand
 
             ## Support matrix
 
-            Each cell names the kinds of cluster in which the fault works. An attached cluster needs
+            Each cell names the kinds of cluster in which the fault works on Linux. An attached cluster needs
             [commands of yours](../guides/running-clusters.md). Faults on the
-            links of an external store need Linux, and in Docker `{reach}` or `{peers}` in its [description](description.md).
+            links of an external store in Docker need `{reach}` or `{peers}` in its [description](description.md).
 
             """;
         yield return Row(["fault", .. KnownSystems.All.Select(system => system.Facts.Title), "external stores"]);
@@ -124,6 +124,14 @@ internal static class DocsCommand
         foreach (var kinds in FaultKinds.All.GroupBy(kind => Row(systems.Select(system => Support(kind, system)))))
         {
             yield return $"| {Code(kinds.Select(kind => kind.Name))} {kinds.Key}";
+        }
+
+        yield return "\n## Operating systems\n\nIn a [Linux container](../start/platforms.md), the first column applies.\n";
+        yield return Row(["feature", .. HostOs.All.Select(os => os.Name), "where it is missing"]);
+        yield return "|---|---" + string.Concat(HostOs.All.Select(_ => "|---")) + "|";
+        foreach (var feature in OsFeature.All)
+        {
+            yield return Row([feature.What, .. HostOs.All.Select(os => os.Has(feature) ? "yes" : "no"), feature.Otherwise]);
         }
 
         yield return "\n## What each fault does\n\nA fault without its evidence makes the run VOID.\n";

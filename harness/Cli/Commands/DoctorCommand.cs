@@ -56,7 +56,7 @@ internal static class DoctorCommand
                 OpenFiles(),
                 BindPorts(),
                 Writable(root),
-                Pause(),
+                .. Features(context.Os),
                 await NodeStartsAsync(cancel).ConfigureAwait(false),
                 await DockerAsync(cancel).ConfigureAwait(false),
             ];
@@ -120,9 +120,18 @@ internal static class DoctorCommand
         }
     }
 
-    private static Diagnosis Pause() => OperatingSystem.IsWindows()
-        ? new(Severity.Warn, "nodes cannot be paused on Windows: leave out --pause; kill and stop work")
-        : new(Severity.Ok, "nodes can be paused (SIGSTOP)");
+    internal static IEnumerable<Diagnosis> Features(HostOs os)
+    {
+        var missing = OsFeature.All.Except(os.Features).ToList();
+        foreach (var feature in missing)
+        {
+            yield return new(Severity.Warn, $"not on {os.Name}: {feature.What} ({feature.Otherwise})");
+        }
+
+        yield return missing.Count == 0
+            ? new(Severity.Ok, $"{os.Name} rules out no fault or measurement")
+            : new(Severity.Info, $"for these, {HostOs.Remedy}");
+    }
 
     private static async Task<Diagnosis> NodeStartsAsync(CancellationToken cancel)
     {

@@ -15,6 +15,11 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
     public const int Killed = 137;
     public const int Terminated = 143;
 
+    /// <summary>The exit code that .NET gives a process which it kills on Windows. Programs use it, too.</summary>
+    public const int KilledOnWindows = -1;
+
+    public bool IsKilledOnWindows { get; init; }
+
     public bool OutOfMemory { get; init; }
 
     public bool IsPortTaken { get; init; }
@@ -32,7 +37,7 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
 
     /// <summary>The program ended itself: no signal from outside, no limit and no taken port did.</summary>
     public bool IsOwn => Code is not (null or Killed or Terminated)
-        && !OutOfMemory && !IsLost && !IsPortTaken && Interference is null;
+        && !IsKilledOnWindows && !OutOfMemory && !IsLost && !IsPortTaken && Interference is null;
 
     /// <summary>Nothing says who ended it, as with a daemon, whose exit code goes to another parent.</summary>
     public bool IsUnexplained => Code is null && Cause is null && Interference is null;
@@ -63,6 +68,7 @@ internal sealed record NodeEnd(int? Code) : FaultEvidence
         _ when IsPortTaken => $"exit code {Code} (port in use)",
         _ when Interference is not null => $"exit code {Code} ({Interference})",
         _ when CrashSignal is not null => $"exit code {Code} ({CrashSignal})",
+        _ when IsKilledOnWindows => $"exit code {Code} (TerminateProcess)",
         Killed => $"exit code {Code} (SIGKILL)",
         Terminated => $"exit code {Code} (SIGTERM)",
         _ => (FormattableString)$"exit code {Code}",

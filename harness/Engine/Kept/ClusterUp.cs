@@ -87,9 +87,11 @@ internal static class ClusterUp
             $"{system.Name} is an embedded store, which cannot outlive the harness; use harness run");
         UsageException.ThrowIf(system.MaxNodes == 0,
             $"the description of {system.Name} has no start, so there is no cluster to keep");
-        UsageException.ThrowIf(
-            !OperatingSystem.IsLinux() && system is ExternalSystem { File.Start.Sidecars.Count: > 0 },
-            $"{system.Name} has sidecars, which a later command finds only on Linux; use: harness run");
+        if (system is ExternalSystem { File.Start.Sidecars.Count: > 0 })
+        {
+            run.Context.Os.Require(OsFeature.KeptSidecars);
+        }
+
         RunRules.CheckPlace(run);
         if (system.WithProgram(run.Spec.Get(Flags.NodeProgram) ?? kept?.NodeProgram).Missing is { } missing)
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Testbed.Clients.Http;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Runs.Planning;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -59,6 +60,7 @@ internal static class RunSummary
             Bytes = RunBytes.Of(options, found, metrics),
             Instrument = cpus?.Of(options, metrics),
             Disturbance = cpus?.Disturbance,
+            IncompleteResources = OsSupport.WhyIncomplete(options),
             Slices = found.Slices,
             Footprint = found.Footprint,
             Memory = RunBytes.Memory(found),
@@ -215,6 +217,11 @@ internal static class RunSummary
             notes.Add(string.Create(CultureInfo.InvariantCulture,
                 $"WARNING: {options.System.Name} does not keep level fsync: it acknowledged "
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
+        }
+
+        if (OsSupport.WhyIncomplete(options) is { } incomplete)
+        {
+            notes.Add(incomplete);
         }
 
         if (metrics.Problem is { } problem)

@@ -85,9 +85,6 @@ internal abstract class SystemDescription
     /// <summary>Each node can be asked what it holds, so that replicas can be compared.</summary>
     public virtual bool ReadsSingleNodes => false;
 
-    /// <summary>The link proxy can tell which node a connection comes from.</summary>
-    public virtual bool CanBeCutOff => true;
-
     /// <summary>False: nodes dial each other directly, unless their connections are redirected.</summary>
     public virtual bool PeersUseProxy => true;
 

@@ -147,7 +147,7 @@ internal sealed class DirectoryRefusedException(string message) : Exception(mess
         "start the version of testbed-node that wrote it, or name another --data";
 }
 
-[JsonSourceGenerationOptions(WriteIndented = true, RespectNullableAnnotations = true,
+[JsonSourceGenerationOptions(WriteIndented = true, NewLine = "\n", RespectNullableAnnotations = true,
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(DirectoryIdentity))]

@@ -10,7 +10,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task Both_ways_into_both_clusters_have_every_metric()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var options = new GatewayOptions
         {
             Records = 100, Clients = [2], Rounds = 1, Warmup = TimeSpan.FromMilliseconds(50),

@@ -10,7 +10,7 @@ public sealed class RecoveryTests
     [Fact]
     public async Task Nodes_come_back_by_their_log_and_by_a_snapshot()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var (logs, snapshots) = await RecoveryCommand.RunAsync(
             output, records: 500, rounds: 1, TimeSpan.FromMilliseconds(300),
             TestContext.Current.CancellationToken);

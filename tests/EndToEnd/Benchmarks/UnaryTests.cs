@@ -13,7 +13,7 @@ public sealed class UnaryTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "what servers use is read from /proc");
         RealStore.Require("etcd", "etcd-server");
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         var options = new UnaryOptions
         {
             Nodes = [3], Clients = [2], Rounds = 1, Records = 100, Heat = TimeSpan.FromMilliseconds(100),

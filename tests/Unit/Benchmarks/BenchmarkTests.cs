@@ -52,7 +52,7 @@ public sealed class BenchmarkTests
     [Fact]
     public async Task Clients_of_other_stores_are_measured_without_a_failure()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         await AdaptersCommand.RunAsync(output, [4], TimeSpan.Zero, TimeSpan.FromMilliseconds(50),
             TestContext.Current.CancellationToken);
         var rows = output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)[3..];
@@ -74,10 +74,10 @@ public sealed class BenchmarkTests
     [Fact]
     public void The_codec_and_store_tables_are_printed_in_aligned_columns()
     {
-        using var codec = new StringWriter();
+        using var codec = new StringWriter { NewLine = "\n" };
         CodecCommand.Run(codec, TimeSpan.Zero);
         Assert.Contains("(9,6)", codec.ToString(), StringComparison.Ordinal);
-        using var store = new StringWriter();
+        using var store = new StringWriter { NewLine = "\n" };
         StoreCommand.Run(store, keys: 500, csvFile: null, TestContext.Current.CancellationToken);
         var lines = store.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line =>
             line.TrimEnd());
@@ -97,7 +97,7 @@ public sealed class BenchmarkTests
     [Fact]
     public void The_log_is_read_back_and_every_way_to_sync_has_its_row()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         LogCommand.Run(output, Path.GetTempPath(), recoveredBytes: 1 << 20, rounds: 1, groups: 1);
         Assert.Contains("Recovery: 1 MB", output.ToString(), StringComparison.Ordinal);
         Assert.Contains("used again", output.ToString(), StringComparison.Ordinal);
@@ -107,7 +107,7 @@ public sealed class BenchmarkTests
     [Fact]
     public async Task The_cost_of_the_link_proxy_is_printed()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         await LinksCommand.EchoAsync(output, roundTrips: 20, TestContext.Current.CancellationToken);
         var lines = output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(4, lines.Length);
@@ -117,7 +117,7 @@ public sealed class BenchmarkTests
     [Fact]
     public async Task The_load_table_has_a_row_for_every_case()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         await LoadCommand.RunAsync(output, TimeSpan.Zero, TimeSpan.FromMilliseconds(50),
             TestContext.Current.CancellationToken);
         Assert.Equal(3, output.ToString().Split("open ").Length - 1);
@@ -126,7 +126,7 @@ public sealed class BenchmarkTests
     [Fact]
     public void The_checker_table_has_a_row_for_every_case()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         CheckerCommand.Run(output, 1_000, TestContext.Current.CancellationToken);
         var rows = output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)[5..];
         Assert.Equal(
@@ -139,7 +139,7 @@ public sealed class BenchmarkTests
     [Fact]
     public void Each_history_of_the_transactions_table_gets_its_verdict()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         TransactionsCommand.Run(output, 100, TestContext.Current.CancellationToken);
         Assert.Equal(5, output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries)[4..].Length);
     }

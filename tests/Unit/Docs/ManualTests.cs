@@ -21,7 +21,6 @@ public sealed partial class ManualTests
     [InlineData("limits", "thresholds.md")]
     public async Task A_generated_page_is_what_the_code_prints(string part, string page)
     {
-        Assert.SkipWhen(part == "faults" && !OperatingSystem.IsLinux(), "the matrix is that of Linux");
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run("docs", part));
         Assert.True(File.ReadAllText(Path.Combine(Root, "docs", "reference", page)) == cli.Out,

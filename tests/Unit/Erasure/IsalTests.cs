@@ -60,7 +60,7 @@ public sealed class IsalTests
         var directory = Directory.CreateTempSubdirectory("testbed-isal-").FullName;
         try
         {
-            using var output = new StringWriter();
+            using var output = new StringWriter { NewLine = "\n" };
             IsalCommand.Run(output, directory, rounds: 1, TimeSpan.FromMicroseconds(5), Kernel.Default,
                 IsalOptions.Default, TestContext.Current.CancellationToken);
             if (!IsalLibrary.IsPresent)

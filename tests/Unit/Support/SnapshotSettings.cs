@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DiffEngine;
+using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Support;
 
@@ -12,6 +13,7 @@ internal static class SnapshotSettings
     internal static void Apply()
     {
         DiffRunner.Disabled = true;
+        ShellWord.IsForCmd = false;
         DerivePathInfo((source, _, type, method) =>
             new PathInfo(Path.Combine(Path.GetDirectoryName(source)!, "Snapshots"), type.Name, method.Name));
         if (Accepts)

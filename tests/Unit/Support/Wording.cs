@@ -126,12 +126,16 @@ internal static partial class Wording
     private static string Scrubbed(string line)
     {
         line = Port().Replace(Scratch().Replace(line, "{directory}"), "{port}");
+        line = PathInScratch().Replace(line, found => found.Value.Replace(Path.DirectorySeparatorChar, '/'));
         line = Commit().Replace(RunId().Replace(line, "{run}"), "{commit}");
         return Control().Replace(line, found => found.Value == "\n" ? "<LF>" : $"<U+{(int)found.Value[0]:X4}>");
     }
 
-    [GeneratedRegex(@"[^\s'""(=]*[/\\]testbed-[a-z-]+-[A-Za-z0-9]{6}\b")]
+    [GeneratedRegex(@"[^\s'""(=]*[/\\]testbed-[a-z-]+-([a-z0-9]{8}\.[a-z0-9]{3}|[A-Za-z0-9]{6})\b")]
     private static partial Regex Scratch();
+
+    [GeneratedRegex(@"\{directory\}\S*")]
+    private static partial Regex PathInScratch();
 
     [GeneratedRegex(@"(?<=127\.0\.0\.1:|port )\d{4,5}\b")]
     private static partial Regex Port();

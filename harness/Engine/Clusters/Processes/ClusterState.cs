@@ -296,7 +296,7 @@ internal sealed record MemberState(
     public MemberState Down => this with { Pid = 0, Start = null };
 }
 
-[JsonSourceGenerationOptions(WriteIndented = true,
+[JsonSourceGenerationOptions(WriteIndented = true, NewLine = "\n",
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ClusterState))]
 [JsonSerializable(typeof(JsonObject))]

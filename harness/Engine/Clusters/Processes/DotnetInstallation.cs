@@ -11,7 +11,7 @@ internal static class DotnetInstallation
     /// <summary>Its command; the one on the path where there is no such installation.</summary>
     public static string Command => Root is null ? "dotnet" : Path.Combine(Root, FileName);
 
-    private static string FileName => OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
+    private static string FileName => OwnPlatform.ProgramFile("dotnet");
 
     private static string? Find()
     {

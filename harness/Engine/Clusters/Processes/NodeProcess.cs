@@ -9,6 +9,8 @@ namespace Testbed.Harness.Clusters.Processes;
 /// </summary>
 internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 {
+    private const string EndOfInput = "the end of its input";
+
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExitPoll = TimeSpan.FromMilliseconds(10);
@@ -16,7 +18,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     private readonly Process _process;
     private readonly ProcessTree? _tree;
     private readonly string _logFile;
-    private readonly bool _isAdopted;
+    private readonly bool _hasInput;
     private readonly long? _oomKillsBefore = OomKiller.Kills();
     private readonly Func<string?>? _interference;
     private volatile bool _isEnding;
@@ -34,6 +36,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         Func<ProcessStartInfo, Process?>? start = null, Func<string?>? interference = null)
     {
         _interference = interference;
+        _hasInput = info.RedirectStandardInput;
         (Name, _logFile) = (name, logFile);
         try
         {
@@ -53,7 +56,9 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
     /// <summary>Takes up one that an earlier harness started. It is no child, so its exit code stays unknown.</summary>
     public NodeProcess(string name, Process process, string logFile, string? mark)
     {
-        (Name, _logFile, _process, _isAdopted) = (name, logFile, process, true);
+        Name = name;
+        _logFile = logFile;
+        _process = process;
         Pid = process.Id;
         StartToken = ProcessIdentity.StartToken(Pid);
         _tree = OperatingSystem.IsLinux() ? new ProcessTree(Pid, mark) : null;
@@ -119,19 +124,20 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
         // What its processes leave behind can be told from that of others only while they live.
         Looked();
-        if (_tree is null && (!orderly || (_isAdopted && OperatingSystem.IsWindows())))
+        if (_tree is null && (!orderly || (OperatingSystem.IsWindows() && !_hasInput)))
         {
             _process.Kill(entireProcessTree: true);
         }
         else if (OperatingSystem.IsWindows())
         {
             // Windows has no SIGTERM; the end of its input tells the node to end.
+            StopRequest = EndOfInput;
             _process.StandardInput.Close();
         }
         else if (orderly && CloseInput is not null && _tree?.Look().Any(stat => stat.HandlesTerminate) == false)
         {
             // Without a handler, SIGTERM would end it as a kill does, before it has closed its store.
-            StopRequest = "the end of its input";
+            StopRequest = EndOfInput;
             CloseInput();
         }
         else
@@ -159,7 +165,7 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
             return states.All(state => state is 'T' or 't' or 'D') ? new Signalled("SIGSTOP", states, Where)
                 : throw new NodeControlException($"{Name} did not stop running after SIGSTOP");
         }
-        catch when (!OperatingSystem.IsWindows())
+        catch when (HostOs.Current.Has(OsFeature.Pause))
         {
             // Nobody heals a fault that was not injected.
             _ = TrySend(UnixSignal.Continue);
@@ -248,7 +254,9 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
         // The kernel tells only how many it has killed, not which.
         var isOutOfMemory = code == NodeEnd.Killed && !_isEnding && OomKiller.Kills() > _oomKillsBefore;
-        Ended = new NodeEnd(code) { OutOfMemory = isOutOfMemory }.After(_interference?.Invoke());
+        var isKilledOnWindows = code == NodeEnd.KilledOnWindows && _isEnding;
+        Ended = new NodeEnd(code) { OutOfMemory = isOutOfMemory, IsKilledOnWindows = isKilledOnWindows }
+            .After(_interference?.Invoke());
         Looked();
         return Ended;
     }
@@ -268,9 +276,9 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
 
     private void Send(int signal)
     {
-        if (OperatingSystem.IsWindows())
+        if (HostOs.Current.WhyNot(OsFeature.Pause) is { } refusal)
         {
-            throw new NodeControlException("pausing a node is not supported on Windows");
+            throw new NodeControlException(refusal);
         }
 
         if (ErrorOf(signal) is not 0 and var error)
@@ -296,8 +304,8 @@ internal sealed class NodeProcess : IRunningNode, IAsyncDisposable
         await using var file = new FileStream(_logFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, 0);
         var log = Stream.Synchronized(file);
         await Task.WhenAll(
-            _process.StandardOutput.BaseStream.CopyToAsync(log), _process.StandardError.BaseStream.CopyToAsync(log))
-            .ConfigureAwait(false);
+            BlockingPipe.CopyAsync(_process.StandardOutput.BaseStream, log),
+            BlockingPipe.CopyAsync(_process.StandardError.BaseStream, log)).ConfigureAwait(false);
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Testbed.Harness.Systems;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Clusters.Processes;
 
@@ -46,7 +47,7 @@ internal static class NodeProgram
     /// <summary>The command of a Testbed program that lies in a directory.</summary>
     public static IReadOnlyList<string> In(string directory, string name)
     {
-        var program = Path.Combine(directory, OperatingSystem.IsWindows() ? name + ".exe" : name);
+        var program = Path.Combine(directory, OwnPlatform.ProgramFile(name));
         var library = Path.Combine(directory, name + ".dll");
         var there = File.Exists(program);
         return there && StartRights.Ensure(program) ? [program]
@@ -69,10 +70,7 @@ internal static class NodeProgram
             : $"{{ ulimit -S -w {mark} || ulimit -S -x {mark}; }} 2>/dev/null; ";
         var script = marking + Script + (answers ? "" : " >&2") + (tied ? "" : " </dev/null");
         var info = OperatingSystem.IsWindows()
-            ? new ProcessStartInfo(command[0], command.Skip(1))
-            {
-                CreateNoWindow = true, RedirectStandardOutput = tied, RedirectStandardError = tied,
-            }
+            ? OnWindows(command, logFile, tied)
             : new("/bin/sh", ["-c", script, "testbed-node", logFile, .. command]) { RedirectStandardOutput = answers };
         (info.RedirectStandardInput, info.WorkingDirectory) = (tied, Path.GetDirectoryName(logFile) ?? "/");
         info.Environment.TryAdd(DiagnosticsVariable, "0");
@@ -82,6 +80,33 @@ internal static class NodeProgram
         }
 
         return info;
+    }
+
+    private static ProcessStartInfo OnWindows(IReadOnlyList<string> command, string logFile, bool tied)
+    {
+        if (tied)
+        {
+            return new ProcessStartInfo(command[0], command.Skip(1))
+            {
+                CreateNoWindow = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            };
+        }
+
+        // A program that outlives the harness cannot log through a pipe to it. cmd expands !NAME! only after it has
+        // parsed the line, so no character of an argument becomes an operator.
+        const string line = "\"!NODE_COMMAND!\" !NODE_ARGUMENTS! >>\"!NODE_LOG!\" 2>&1";
+        return new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /v:on /s /c \"{line}\"")
+        {
+            CreateNoWindow = true,
+            Environment =
+            {
+                ["NODE_COMMAND"] = command[0],
+
+                // An empty variable would count as undefined, and stay unexpanded.
+                ["NODE_ARGUMENTS"] = " " + string.Join(' ', command.Skip(1).Select(ShellWord.WindowsArgument)),
+                ["NODE_LOG"] = logFile,
+            },
+        };
     }
 
     private static IReadOnlyList<string> Runnable(string path) =>

@@ -24,11 +24,9 @@ internal sealed class Starving(Cluster cluster)
 
     private async Task<FaultEvidence> BeginAsync(int node, double share, CancellationToken cancel)
     {
-        if (OperatingSystem.IsWindows()
-            || cluster[node] is not { State: NodeState.Up, Running: NodeProcess process })
+        if (cluster[node] is not { State: NodeState.Up, Running: NodeProcess process })
         {
-            throw new NodeControlException(OperatingSystem.IsWindows()
-                ? "starving a node is not supported on Windows" : $"{cluster[node].Name} is not running");
+            throw new NodeControlException($"{cluster[node].Name} is not running");
         }
 
         var end = new ManualResetEventSlim(initialState: false, spinCount: 0);

@@ -28,15 +28,7 @@ internal static class FaultSupport
 
     /// <summary>Why a run cannot have a kind of fault on this machine; null: it can.</summary>
     public static string? WhyNot(FaultKind kind, RunOptions run) =>
-        WhyNot(kind, run.System, run.Kind, run.Level)
-        ?? (kind.ActsOnPackets ? TrafficControl.Missing(run.Kind)
-            : MountsData(kind, run) && (!OperatingSystem.IsLinux() || PacketRights.IsEngineElsewhere)
-                ? $"{kind} needs an engine that shares this machine's files; leave --cluster out"
-            : MountsData(kind, run) && run.NodeDiskBytes is not null
-                ? $"{kind} needs the data on this machine's disk; leave --node-disk and disk-full out"
-            : NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process && SyncFilter.Refusal is not null
-                ? $"connections cannot be redirected here, so {kind} needs {{reach}} or {{peers}} in the description"
-            : NeedsFilter(kind, run.System) ? SyncFilter.Refusal : null);
+        WhyNot(kind, run.System, run.Kind, run.Level) ?? OsSupport.WhyNot(kind, run) ?? WhyNotOnMachine(kind, run);
 
     /// <summary>True where containers keep their data in a directory of this machine for it, not in a volume.</summary>
     public static bool MountsData(FaultKind kind, RunOptions run) =>
@@ -67,7 +59,7 @@ internal static class FaultSupport
             return $"the event {word} is seen only of nodes that are processes of the run; leave --cluster out";
         }
 
-        return kind.IsOnFile() ? SyncFilter.Refusal : null;
+        return kind.IsOnFile() ? run.Context.Os.WhyNot(OsFeature.SyncWatch) ?? SyncFilter.Refusal : null;
     }
 
     /// <summary>The same on a machine that lacks nothing. Without a level, any will do.</summary>
@@ -92,7 +84,6 @@ internal static class FaultSupport
                 $"the syncs of {system.Name} cannot be watched in a Pod; use --cluster process or docker",
             { IsMembership: true } when !system.ChangesMembers =>
                 $"the nodes of {system.Name} are fixed, and none leads; use replace",
-            { NeedsLinkProxy: true } when !system.CanBeCutOff => $"the links of {system.Name} can be cut only on Linux",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"in containers, the nodes of {system.Name} must reach each other by {{reach}} or {{peers}}; "
                 + "put these into its description, or leave --cluster out",
@@ -124,6 +115,19 @@ internal static class FaultSupport
     public static string LevelsFor(FaultKind kind, SystemDescription system) => string.Join(" or ",
         Enum.GetValues<Durability>().Where(level => level >= MinLevel(kind, system)).Select(level => level.Word()));
 
+    private static string? WhyNotOnMachine(FaultKind kind, RunOptions run) => kind switch
+    {
+        { ActsOnPackets: true } => TrafficControl.Missing(run.Kind),
+        _ when MountsData(kind, run) && PacketRights.IsEngineElsewhere =>
+            $"{kind} needs an engine that shares this machine's files; leave --cluster out",
+        _ when MountsData(kind, run) && run.NodeDiskBytes is not null =>
+            $"{kind} needs the data on this machine's disk; leave --node-disk and disk-full out",
+        _ when NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process && SyncFilter.Refusal is not null =>
+            $"connections cannot be redirected here, so {kind} needs {{reach}} or {{peers}} in the description",
+        _ when NeedsFilter(kind, run.System) => SyncFilter.Refusal,
+        _ => null,
+    };
+
     private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
         system.FaultCommands.ContainsKey(kind.Name) ? null
         : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; leave faults out"
@@ -134,7 +138,7 @@ internal static class FaultSupport
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.PeersUseProxy;
 
-    private static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
+    public static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
         OnSyncs.Contains(kind) && !system.HasInProcessFaults;
 
     /// <summary>External stores may sync now and then at level os.</summary>

@@ -41,6 +41,11 @@ internal sealed record PreparedRun(
                 + "add client.delete to its description");
         }
 
+        if (OsSupport.WhyIncomplete(options) is { } incomplete)
+        {
+            notes.Add(incomplete);
+        }
+
         return new PreparedRun(
             options, workload, options.CompilePlan(), notes,
             options.System.Facts.Redundancy == Redundancy.ErasureCoding ? Clusters.CodecKernel.OfClients() : null);

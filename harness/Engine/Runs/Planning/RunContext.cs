@@ -19,6 +19,8 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
 
+    public HostOs Os { get; init; } = HostOs.Current;
+
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
 
     /// <summary>The process is the harness, and not a program that uses the library.</summary>

@@ -78,7 +78,11 @@ internal static class RunRules
         var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
         ThrowIf(system.IsEmbedded && kind != ClusterKind.Process,
             $"{name} is an embedded store, which runs as a process of the run; leave --cluster out", Flags.Cluster);
-        ThrowIf(system.IsEmbedded && OperatingSystem.IsWindows(), "embedded stores do not run on Windows; use WSL");
+        if (system.IsEmbedded)
+        {
+            run.Context.Os.Require(OsFeature.EmbeddedStores);
+        }
+
         ThrowIf(run.Tls && !system.HasManagedTls,
             $"--tls is for the built-in stores; set up TLS for {name} in its description", Flags.Tls);
         ThrowIf(run.Certificates is not null && !system.HasManagedTls,

@@ -49,6 +49,11 @@ internal static class RunScope
             }
         }
 
+        if (options.Kind == ClusterKind.Process && OsSupport.WhyIncomplete(options) is { } incomplete)
+        {
+            lacks.TryAdd(MetricSource.Host, incomplete);
+        }
+
         if (!facts.IsSharded)
         {
             lacks[MetricSource.Shards] = $"{facts.Title} is not described as sharded";

@@ -132,7 +132,7 @@ internal static class GateFiles
     private static string WorkflowOf(ExternalSystem store, Uri? url)
     {
         var source = url is null ? $"tar -xzf {Archive}"
-            : $"curl -fsSL {ShellWord.Quote(url.AbsoluteUri)} | tar -xz";
+            : $"curl -fsSL {ShellWord.ForPosix(url.AbsoluteUri)} | tar -xz";
         var secrets = store.File.Variables.Keys.Select(name => name[Placeholders.Variable.Length..])
             .Where(name => name is not ("HOME" or "PATH" or "USER"))
             .Select(name => $"\n          {name}: ${{{{ secrets.{name} }}}}").ToList();

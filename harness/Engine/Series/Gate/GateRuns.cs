@@ -73,7 +73,9 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
 
         if (verdict == SeriesVerdict.NotWorse)
         {
-            return gate with { Verdict = GateVerdict.Passed };
+            return gate.Series.IncompleteResources is { } why
+                ? gate with { Verdict = GateVerdict.Undecided, Reason = "no regression was seen, but " + why }
+                : gate with { Verdict = GateVerdict.Passed };
         }
 
         return gate with

@@ -52,7 +52,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
     protected override GateBuild Existing(string text)
     {
         var path = Path.GetFullPath(text, directory);
-        path = Directory.Exists(path) ? Path.Combine(path, ProgramName) : path;
+        path = Directory.Exists(path) ? Path.Combine(path, OwnPlatform.ProgramFile(ProgramName)) : path;
         return File.Exists(path) ? new GateBuild(text, path, NodeBuild.Kind(path))
             : throw new UsageException(
                 $"there is no node program {path}; give its path, or git:REF to build a commit");
@@ -63,7 +63,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
         SourceTree tree, string name, string commit, string kind, bool mustWork, CancellationToken cancel)
     {
         var kept = Path.Combine(cache, $"{commit}-{OwnPlatform.Name}-{kind}");
-        var program = Path.Combine(kept, OperatingSystem.IsWindows() ? ProgramName + ".exe" : ProgramName);
+        var program = Path.Combine(kept, OwnPlatform.ProgramFile(ProgramName));
         CachedDirectories.Use(kept);
         if (File.Exists(program))
         {

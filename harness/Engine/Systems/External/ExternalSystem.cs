@@ -71,8 +71,6 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override bool ReadsSingleNodes => file.Client.Kind.ReadsSingleNodes;
 
-    public override bool CanBeCutOff => OperatingSystem.IsLinux();
-
     public override bool PeersUseProxy => file.UsesReach && file.Texts.Any(Placeholders.SaysReach);
 
     public override string Program { get; } = program is not null ? file.Find(program) ?? program

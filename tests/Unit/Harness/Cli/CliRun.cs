@@ -1,3 +1,4 @@
+using Testbed.Harness;
 using Testbed.Harness.Cli;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Comparing;
@@ -9,12 +10,15 @@ namespace Testbed.Tests.Unit.Cli;
 /// <summary>One call of the command line in memory; runs and comparisons are only captured.</summary>
 internal sealed class CliRun : IDisposable
 {
-    private readonly StringWriter _out = new();
-    private readonly StringWriter _error = new();
+    private readonly StringWriter _out = new() { NewLine = "\n" };
+    private readonly StringWriter _error = new() { NewLine = "\n" };
 
     public string DirectoryPath { get; } = Directory.CreateTempSubdirectory("testbed-unit-").FullName;
 
     public string? NodeProgram { get; init; }
+
+    /// <summary>Plans and refusals are those of this system, wherever the test runs.</summary>
+    public HostOs Os { get; init; } = HostOs.Linux;
 
     public Dictionary<string, string> Variables { get; } = [];
 
@@ -45,6 +49,7 @@ internal sealed class CliRun : IDisposable
         Out = _out,
         Error = _error,
         Argv = args,
+        Os = Os,
         DirectoryPath = DirectoryPath,
         NodeProgram = NodeProgram,
         Variables = Variables,

@@ -23,7 +23,7 @@ public sealed class HuntTests : IDisposable
 {
     private readonly ScratchDirectory _results = new();
     private readonly CancellationTokenSource _ctrlC = new();
-    private readonly StringWriter _out = new();
+    private readonly StringWriter _out = new() { NewLine = "\n" };
     private readonly List<RunOptions> _runs = [];
     private readonly FakeTimeProvider _time = new();
     private RunSpec _spec = RunSpec.Empty.With(HuntOptions.Only, [FaultKinds.Kill], null);

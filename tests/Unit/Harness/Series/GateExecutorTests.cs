@@ -54,6 +54,16 @@ public sealed class GateExecutorTests : IDisposable
         Assert.InRange(_runs.Made.Count, 3, 4);
     }
 
+    [Fact]
+    public async Task No_gate_passes_on_incomplete_resources()
+    {
+        Summary? first = null;
+        _runs.Change = summary => first ??= summary with { IncompleteResources = "children are not measured" };
+
+        Assert.Equal(ExitCodes.Undecided, await GateAsync(WithoutCounters, _ => [], "--kill=0"));
+        Assert.Contains("children are not measured", _runs.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(0, "--seed=1", ExitCodes.Ok, 1)]
     [InlineData(1, "--seed=1", ExitCodes.Ok, 3)]

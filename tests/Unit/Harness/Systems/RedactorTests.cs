@@ -50,7 +50,7 @@ public sealed class RedactorTests
             {
                 var line = string.Concat(words);
                 using var source = new StringReader(line);
-                using var target = new StringWriter();
+                using var target = new StringWriter { NewLine = "\n" };
                 return Of("a.b").Copy(source, target) && target.ToString() == Of("a.b").Redact(line);
             },
             iter: 20);

@@ -28,7 +28,7 @@ public sealed class LogFormatterTests
 
     private static string Written(string category, Exception exception)
     {
-        using var text = new StringWriter();
+        using var text = new StringWriter { NewLine = "\n" };
         var entry = new LogEntry<string>(
             LogLevel.Error, category, new EventId(6), "it\nfailed", exception, (s, _) => s);
         new LogFormatter().Write(entry, null, text);

@@ -45,8 +45,8 @@ public sealed class ViewTests
     public async Task A_pipe_gets_plain_lines_one_status_per_five_seconds_and_the_summary_on_standard_output()
     {
         var time = new Clock();
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
+        using var error = new StringWriter { NewLine = "\n" };
         await using (var view = new PlainView(output, error, time))
         {
             view.Phase("steady");
@@ -79,7 +79,7 @@ public sealed class ViewTests
     [Fact]
     public async Task Quiet_prints_one_line_and_the_directory_only()
     {
-        using var output = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
         await using var view = PlainView.Quiet(output);
         view.Phase("steady");
         view.Status(Status);
@@ -106,8 +106,8 @@ public sealed class ViewTests
     {
         foreach (var isVerbose in new[] { false, true })
         {
-            using var output = new StringWriter();
-            using var error = new StringWriter();
+            using var output = new StringWriter { NewLine = "\n" };
+            using var error = new StringWriter { NewLine = "\n" };
             await using var view = new PlainView(output, error)
             {
                 IsVerbose = isVerbose, IsBrief = isVerbose,
@@ -122,8 +122,8 @@ public sealed class ViewTests
     [Fact]
     public async Task The_live_picture_names_goodput_faults_nodes_and_events_on_the_summarys_clock()
     {
-        using var output = new StringWriter();
-        using var screen = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
+        using var screen = new StringWriter { NewLine = "\n" };
         var console = AnsiConsole.Create(new AnsiConsoleSettings
         {
             Ansi = AnsiSupport.No, Interactive = InteractionSupport.No, Out = new AnsiConsoleOutput(screen),
@@ -137,7 +137,7 @@ public sealed class ViewTests
         view.Status(status with { Seconds = 6 });
         view.Status(status with { Ok = 9000 });
         view.FaultEvent(10, "n1 [killed]");
-        using var picture = new StringWriter();
+        using var picture = new StringWriter { NewLine = "\n" };
         AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No,
             Out = new AnsiConsoleOutput(picture) }).Write(view.Picture());
         var text = picture.ToString();
@@ -163,7 +163,7 @@ public sealed class ViewTests
         var table = new ScreenTable("node", "empty", "keys");
         table.Add("n0", "", "5");
         table.Add("n1", "", "12345");
-        using var text = new StringWriter();
+        using var text = new StringWriter { NewLine = "\n" };
         table.Write(text);
         Assert.Equal("node   keys\nn0        5\nn1    12345\n", text.ToString());
     }

@@ -1,0 +1,41 @@
+namespace Testbed.Harness;
+
+/// <summary>Something that works only on some operating systems; <see cref="HostOs"/> says where.</summary>
+/// <param name="What">What it does, as the subject of a sentence.</param>
+/// <param name="Otherwise">What happens where it is missing.</param>
+internal sealed record OsFeature(string What, string Otherwise = "refused before the start")
+{
+    public static OsFeature Pause { get; } = new("pausing or starving a process");
+
+    public static OsFeature OrderlyStop { get; } = new("stopping an external store's process in an orderly way");
+
+    public static OsFeature EmbeddedStores { get; } = new("testing an embedded store");
+
+    public static OsFeature ExternalLinks { get; } = new("cutting or slowing the links of an external store");
+
+    public static OsFeature ContainerFaults { get; } = new("injecting link or file faults with --cluster docker");
+
+    public static OsFeature PacketLoss { get; } = new("dropping packets");
+
+    public static OsFeature SyncWatch { get; } =
+        new("watching syncs (for file events, and an external store's disk faults and power failures)");
+
+    public static OsFeature KeptSidecars { get; } = new("keeping a cluster that has sidecars");
+
+    public static OsFeature ChildProcesses { get; } =
+        new("measuring the CPU time and memory of child processes", "called incomplete; no gate passes on them");
+
+    public static OsFeature DiskWrites { get; } =
+        new("counting the bytes that a process writes to disk", "not measured");
+
+    public static OsFeature Disturbance { get; } = new("detecting that other programs disturb a run", "not measured");
+
+    public static OsFeature PreciseTimers { get; } =
+        new("timing delays and CPU use more finely than 15.6 ms", "short delays overshoot");
+
+    public static IReadOnlyList<OsFeature> All { get; } =
+    [
+        Pause, OrderlyStop, EmbeddedStores, ExternalLinks, ContainerFaults, PacketLoss, SyncWatch, KeptSidecars,
+        ChildProcesses, DiskWrites, Disturbance, PreciseTimers,
+    ];
+}

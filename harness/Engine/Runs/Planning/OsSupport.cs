@@ -1,0 +1,46 @@
+using Testbed.Faults;
+using Testbed.Harness.Systems.External;
+
+namespace Testbed.Harness.Runs.Planning;
+
+/// <summary>Which features of the operating system a run's faults and measurements need.</summary>
+internal static class OsSupport
+{
+    /// <summary>Why the operating system rules a fault out; null: it does not.</summary>
+    public static string? WhyNot(FaultKind kind, RunOptions run) =>
+        FeatureFor(kind, run) is { } feature ? run.Context.Os.WhyNot(feature) : null;
+
+    /// <summary>Why CPU time and memory may leave out a part of the store or its client; null: they do not.</summary>
+    public static string? WhyIncomplete(RunOptions run)
+    {
+        var os = run.Context.Os;
+        var mayHaveChildren = run.System is ExternalSystem external
+            && ((run.Kind == ClusterKind.Process && run.Nodes > 0) || external.File.Client.Program is not null);
+        return mayHaveChildren && !os.Has(OsFeature.ChildProcesses)
+            ? $"CPU time and memory are incomplete on {os.Name}, where child processes are not measured; {HostOs.Remedy}"
+            : null;
+    }
+
+    private static OsFeature? FeatureFor(FaultKind kind, RunOptions run)
+    {
+        // The commands of a description and the simulator need nothing of this machine.
+        if (run.Kind is ClusterKind.Attach or ClusterKind.Simulated)
+        {
+            return null;
+        }
+
+        var isExternal = !run.System.UsesBundledNode;
+        return run.Kind switch
+        {
+            _ when kind.ActsOnPackets => OsFeature.PacketLoss,
+            _ when kind.NeedsLinkProxy && isExternal => OsFeature.ExternalLinks,
+            _ when FaultSupport.NeedsFilter(kind, run.System) => OsFeature.SyncWatch,
+            ClusterKind.Docker when kind.NeedsLinkProxy || FaultSupport.MountsData(kind, run) =>
+                OsFeature.ContainerFaults,
+            ClusterKind.Process when kind == FaultKinds.Pause || kind == FaultKinds.Starve => OsFeature.Pause,
+            ClusterKind.Process when isExternal && (kind == FaultKinds.Stop || kind == FaultKinds.Restart) =>
+                OsFeature.OrderlyStop,
+            _ => null,
+        };
+    }
+}
