@@ -12,6 +12,7 @@ internal static class CoverageCommand
 {
     private const int Trials = 400;
     private const int MainRounds = 10;
+    private const int KillRounds = 9;
     private const double EvidenceOf95 = 20;
 
     public static void Run(TextWriter output, string directory)
@@ -23,6 +24,7 @@ internal static class CoverageCommand
                 .GroupBy(run => run.Manifest.Seed, (_, runs) => runs.ToArray()).Where(runs => runs.Length == 2),
         ];
         var main = Array.FindAll(rounds, runs => runs[0].Manifest.Round == RoundKind.Main);
+        var kills = Array.FindAll(rounds, runs => runs[0].Manifest.Round == RoundKind.Kill);
         if (main.Length < MainRounds)
         {
             throw new InvalidOperationException($"{directory} has fewer than {MainRounds} rounds without faults");
@@ -33,7 +35,8 @@ internal static class CoverageCommand
         for (var i = 0; i < Trials; i++)
         {
             random.Shuffle(main);
-            RunData[][] drawn = [.. main.Take(MainRounds), .. rounds.Except(main)];
+            random.Shuffle(kills);
+            RunData[][] drawn = [.. main.Take(MainRounds), .. kills.Take(KillRounds)];
             Array.ForEach(drawn, random.Shuffle);
             trials.AddRange(Judge(drawn));
         }
@@ -49,7 +52,7 @@ internal static class CoverageCommand
         }
 
         output.WriteLine($"{Trials} comparisons, each of {MainRounds} of {main.Length} rounds without faults "
-            + $"and all {rounds.Length - main.Length} with kills.");
+            + $"and {Math.Min(KillRounds, kills.Length)} of {kills.Length} with kills.");
         table.Print(output);
     }
 
