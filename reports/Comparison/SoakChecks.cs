@@ -38,6 +38,7 @@ internal sealed record SoakCheck(string Name, string Label, SoakTopic Topic, dou
 public static class SoakChecks
 {
     public const string Recovery = "recovery";
+    public const string Failed = "failed";
     public const string Stall = "stall";
 
     private const double MiB = 1 << 20;
@@ -71,7 +72,7 @@ public static class SoakChecks
             Value = AtFixedRate(run => run.DiskKept.Average(size => (double?)size.Value)),
             Floor = PerNode(MiB), Format = Units.Bytes, Curve = run => run.DiskKept,
         },
-        new("failed", "failed operations", SoakTopic.Failures, Margin: 0.5)
+        new(Failed, "failed operations", SoakTopic.Failures, Margin: 0.5)
         {
             Value = run => run.FailedShare, Floor = (baseline, _) => Math.Max(0.0002, 5.0 / baseline.Offered),
             Format = Units.Percent, Curve = run => run.FailedShares,
@@ -102,7 +103,7 @@ public static class SoakChecks
         },
         new("soak-cpu", "late node CPU per operation", SoakTopic.Speed, Margin: 0.25)
         {
-            Value = run => run.LateCpuMicros, Floor = Millis(0.01), Curve = run => run.CpuMicros,
+            Value = AtFixedRate(run => run.LateCpuMicros), Floor = Millis(0.01), Curve = run => run.CpuMicros,
             IsOfProcesses = true,
         },
         new("soak-goodput", "top goodput in real time", SoakTopic.Speed, Margin: 0.35)

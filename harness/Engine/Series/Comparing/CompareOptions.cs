@@ -178,6 +178,12 @@ internal sealed record CompareOptions
             ? "--side is one side; give another, or --vary"
             : $"--strategies: '{sides[0].Spec.Get(Flags.Strategy).Name}' is not two systems such as raft,ecc; see: "
                 + "harness systems", CompareFlags.Systems, CompareFlags.Sides);
+        var hasFaults = Flags.Schedule.Any(flag => spec.IsSaid(flag) || sides.Exists(side => side.Spec.IsSaid(flag)));
+        var wouldMissFaults = spec.Get(CompareFlags.FailOn)
+            .Any(rule => rule.Metric is SoakChecks.Stall or SoakChecks.Failed);
+        ThrowIf(hasFaults && wouldMissFaults,
+            "--fail-on: stall and failed are judged without faults; beside faults, use write_stall_us or not_ok_share",
+            CompareFlags.FailOn);
         foreach (var ofRounds in new[] { CompareFlags.Budget, CompareFlags.Soak })
         {
             ThrowIf(spec.IsMeant(ofRounds) && (spec.Has(CompareFlags.Repeat) || variations.Count > 0),
