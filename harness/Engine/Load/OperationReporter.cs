@@ -69,6 +69,19 @@ internal sealed class OperationReporter(IOperationSink sink)
         }
 
         Metrics(slot, outcome, slot.EndNanos, slot.Degraded || slot.FirstDegraded, slot.Reason);
+        if (IsFill(slot) && !OutcomeOf(slot).IsAnswer())
+        {
+            NextOperation() = new CompletedOperation
+            {
+                Type = OperationType.Update,
+                Outcome = OutcomeOf(slot),
+                IntendedNanos = slot.IntendedNanos,
+                StartNanos = slot.StartNanos,
+                EndNanos = slot.EndNanos,
+                Reason = slot.Reason,
+            };
+        }
+
         return outcome;
     }
 
@@ -139,7 +152,7 @@ internal sealed class OperationReporter(IOperationSink sink)
             Degraded = degraded,
             Reason = outcome == Outcome.Corrupt
                 ? slot.Check == RecordCheck.OtherKey ? "value of another key" : "value fails its checksum"
-                : outcome == Outcome.NotFound && !IsFill(slot) ? null : reason,
+                : outcome == Outcome.NotFound ? null : reason,
         };
     }
 

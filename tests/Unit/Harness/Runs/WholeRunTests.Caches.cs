@@ -58,6 +58,8 @@ public sealed partial class WholeRunTests
         Assert.Equal((VerdictKind.Unknown, CauseKind.PromiseNotJudged), (summary.Verdict, summary.Causes[0].Kind));
         var reads = summary.Operations.Single(row => row is { Phase: PhaseNames.Measured, Operation: "read" });
         Assert.Equal((0, reads.Offered), (summary.Cache!.Hits, summary.Cache.Misses));
+        var updates = summary.Operations.Single(row => row is { Phase: PhaseNames.Measured, Operation: "update" });
+        Assert.InRange(updates.Failed, reads.Offered * 4 / 10, reads.Offered * 6 / 10);
     }
 
     [Fact]
