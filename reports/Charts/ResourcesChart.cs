@@ -8,6 +8,12 @@ internal static class ResourcesChart
     /// <summary>A longer silence than this between samples is a gap, not a slope.</summary>
     private const double GapSeconds = 1.5;
 
+    /// <summary>While no fault changes the cluster, samples are more than two seconds apart.</summary>
+    private const double MaxSampleSeconds = 4;
+
+    /// <summary>The last sample of the measured time is taken just after it.</summary>
+    private const double LastSampleLagSeconds = 0.2;
+
     /// <summary>The legend's word for all nodes together.</summary>
     private const string All = "all";
 
@@ -55,7 +61,7 @@ internal static class ResourcesChart
                 g.Key,
                 [
                     .. g.OrderBy(r => r.TNs).Select(r => (findings.Clock.Seconds(r.TNs), r))
-                        .Where(r => r.Item1 >= frame.X.Min && r.Item1 <= frame.X.Max),
+                        .Where(r => r.Item1 >= frame.X.Min && r.Item1 <= frame.X.Max + LastSampleLagSeconds),
                 ])),
     ];
 
@@ -127,7 +133,7 @@ internal static class ResourcesChart
                 double elapsed = Rows[i].Seconds - Rows[i - 1].Seconds;
                 double grown = counts[i] - counts[i - 1];
                 xs.Add(Rows[i].Seconds);
-                ys.Add(grown >= 0 && elapsed is > 0 and < GapSeconds ? grown / elapsed : double.NaN);
+                ys.Add(grown >= 0 && elapsed is > 0 and < MaxSampleSeconds ? grown / elapsed : double.NaN);
             }
 
             return ([.. xs], [.. ys]);

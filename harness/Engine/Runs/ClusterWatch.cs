@@ -20,6 +20,7 @@ internal sealed class ClusterWatch : IDisposable
 
     private readonly RunOptions _options;
     private readonly FaultPlan _plan;
+    private readonly bool _watchesPeaks;
     private readonly RunRecording _recording;
     private readonly IRunView _view;
     private readonly BudgetWatch _budget;
@@ -32,6 +33,7 @@ internal sealed class ClusterWatch : IDisposable
     {
         (_options, _recording, _view) = (options, recording, view);
         _plan = plan;
+        _watchesPeaks = options.Thresholds.All.Any(SamplePace.IsOnPeak);
         var (clock, recorder) = (recording.Clock, recording.Recorder);
         _catchUpEnd = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock.Time);
         CatchUp = new CatchUpWatch(cluster, clock)
@@ -128,12 +130,20 @@ internal sealed class ClusterWatch : IDisposable
 
     private TimeSpan SampleInterval()
     {
+        // A threshold on a node's highest value must not miss a short peak.
+        if (Upgrade is not null || _watchesPeaks)
+        {
+            return SamplePace.Frequent;
+        }
+
         var measuredNanos = _recording.Clock.NowNanos - MeasuredFromNanos;
         var isStarting = Tracker.Records.Any(record =>
             record is { TookEffect: true, HealedNanos: null } && record.Fault.HealAtNanos <= measuredNanos);
         var caughtUpNanos = CatchUp.AllCaughtUpNanos();
         var isCatchingUp = caughtUpNanos is null || caughtUpNanos > Sampler.LastBeganNanos;
-        var interval = SamplePace.At(measuredNanos, _plan, isStarting || isCatchingUp || Upgrade is not null);
+        var isElecting = _options.System.Facts.HasLeader && Tracker.Records.Any(record => record.TookEffect)
+            && !Sampler.Last.Any(row => row.Role == "leader");
+        var interval = SamplePace.At(measuredNanos, _plan, isStarting || isCatchingUp || isElecting);
         return _options.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
     }
 

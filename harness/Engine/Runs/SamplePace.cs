@@ -1,4 +1,6 @@
 using Testbed.Faults;
+using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
@@ -21,9 +23,12 @@ internal static class SamplePace
     private const long AfterChangeNanos = 2_000_000_000;
 
     /// <param name="measuredNanos">Time since the measured time began; null before the warm-up.</param>
-    /// <param name="isRecovering">A node is starting or catching up.</param>
+    /// <param name="isRecovering">A node is starting or catching up, or none leads.</param>
     public static TimeSpan At(long? measuredNanos, FaultPlan plan, bool isRecovering) =>
         isRecovering || plan.Faults.Any(fault => MayChangeCluster(fault, measuredNanos)) ? Frequent : Rare;
+
+    public static bool IsOnPeak(Threshold threshold) =>
+        NodeMetric.All.Any(metric => !metric.IsCounter && metric.SummaryName == threshold.Metric.Name);
 
     private static bool MayChangeCluster(PlannedFault fault, long? nowNanos)
     {

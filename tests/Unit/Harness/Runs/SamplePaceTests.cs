@@ -1,5 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Runs;
+using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Runs;
 
@@ -26,6 +27,12 @@ public sealed class SamplePaceTests
     [Fact]
     public void Samples_are_always_frequent_under_other_faults() =>
         Assert.Equal(SamplePace.Frequent, SamplePace.At(0, PlanOf(FaultKinds.Pause), isRecovering: false));
+
+    [Theory]
+    [InlineData("max_rss_bytes", true)]
+    [InlineData("cpu_seconds", false)]
+    public void Only_a_threshold_on_a_peak_needs_frequent_samples(string metric, bool expected) =>
+        Assert.Equal(expected, SamplePace.IsOnPeak(Threshold.Of(metric, "<", 1, "1")));
 
     private static FaultPlan PlanOf(FaultKind kind) => new()
     {

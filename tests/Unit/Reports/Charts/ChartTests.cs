@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using SkiaSharp;
+using Testbed.Harness.Runs;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -76,6 +77,18 @@ public class ChartTests
         Wording.Hold(TimelineChart.Build(new Findings(run)).Title);
         Assert.EndsWith(
             " in degraded", LatencySpectrumChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rates_are_drawn_from_rare_samples_too()
+    {
+        RunData run = new FakeRun().Build();
+        long apart = (long)(SamplePace.Rare + SamplePace.Frequent).TotalNanoseconds;
+        RunData rare = run with { Nodes = [.. run.Nodes.DistinctBy(row => (row.Node, row.TNs / apart))] };
+        Assert.Equal(Drawn(run), Drawn(rare));
+
+        static IEnumerable<string> Drawn(RunData data) => ResourcesChart.Build(new Findings(data)).Panels
+            .Where(panel => panel.Empty is null).Select(panel => panel.Title);
     }
 
     [Fact]
