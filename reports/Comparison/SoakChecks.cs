@@ -51,7 +51,7 @@ public static class SoakChecks
         new("memory", "memory after loading", SoakTopic.Memory, Margin: 0.2)
         {
             Value = run => run.Footprint?.LoadedRssBytes,
-            Floor = PerNode(MemoryFloorPerNode), Format = Units.Bytes, Curve = run => run.Memory,
+            Floor = LoadedFloor, Format = Units.Bytes, Curve = run => run.Memory,
         },
         new("memory-growth", "memory growth under load", SoakTopic.Memory, Margin: 0.5)
         {
@@ -121,6 +121,13 @@ public static class SoakChecks
 
     private static double? MemoryGrowth(SoakRun run) =>
         run.LateMedian(run.Memory) - run.Footprint?.LoadedRssBytes is double grown ? Math.Max(0, grown) : null;
+
+    /// <summary>A candidate may take early what the baseline takes later, such as the buffers of replicas.</summary>
+    private static double LoadedFloor(SoakRun baseline, SoakRun candidate)
+    {
+        double takenLater = MemoryGrowth(baseline) - MemoryGrowth(candidate) ?? 0;
+        return (MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, takenLater);
+    }
 
     /// <summary>A large heap varies by more, and a candidate that starts smaller may grow by what it saved.</summary>
     private static double GrowthFloor(SoakRun baseline, SoakRun candidate)
