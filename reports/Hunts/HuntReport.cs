@@ -93,6 +93,8 @@ public static class HuntReport
         HuntOutcome.Finding when hunt.In(FindingState.New) is [var only] => FindingReport.Sentence(only.Finding),
         HuntOutcome.Finding => $"{hunt.Store} has {hunt.In(FindingState.New).Count} distinct findings: "
             + string.Join(", ", hunt.In(FindingState.New).Select(each => each.Finding.Name)),
+        HuntOutcome.NotRepeated => $"{hunt.Store} failed in a run, and no time was left to repeat it; raise --shrink-time",
+        HuntOutcome.RunCutOff => $"a run of {hunt.Store} had not ended at the hunt's deadline; raise --shrink-time",
         HuntOutcome.NoRunCounted => $"no run of {hunt.Store} proved anything",
         HuntOutcome.NoFaultTested => $"{hunt.Store} was not tested under any fault; " + hunt switch
         {
@@ -125,6 +127,11 @@ public static class HuntReport
         if (unconfirmed > 0)
         {
             clauses.Add($"no repeat confirmed {Units.Count(unconfirmed, "failure")} in other runs");
+        }
+
+        if (hunt.TrialFailure is { } failure)
+        {
+            clauses.Add(failure);
         }
 
         if (hunt.Alarms.Count > 0)

@@ -12,6 +12,12 @@ public enum HuntOutcome
 
     /// <summary>The store can be given faults, but only runs without any counted.</summary>
     NoFaultTested,
+
+    /// <summary>A run had not ended at the hunt's deadline, so what it showed is not known.</summary>
+    RunCutOff,
+
+    /// <summary>A failure needs a repeat to count, and the hunt's deadline left no time for one.</summary>
+    NotRepeated,
 }
 
 /// <summary>What a hunt found, and what it tried.</summary>
@@ -41,6 +47,12 @@ public sealed record HuntResult
 
     public bool IsInterrupted { get; init; }
 
+    /// <inheritdoc cref="HuntOutcome.RunCutOff"/>
+    public bool WasRunCutOff { get; init; }
+
+    /// <summary>What ended the trial before the first run, as a clause; null: nothing did.</summary>
+    public string? TrialFailure { get; init; }
+
     /// <summary>Before the trial, there were faults that the store could be given.</summary>
     public bool ExpectsFaults { get; init; }
 
@@ -57,10 +69,15 @@ public sealed record HuntResult
     {
         _ when In(FindingState.New).Count > 0 => HuntOutcome.Finding,
         { IsInterrupted: true } => HuntOutcome.Interrupted,
+        _ when In(FindingState.Unconfirmed).Any(IsNotRepeated) => HuntOutcome.NotRepeated,
+        { WasRunCutOff: true } => HuntOutcome.RunCutOff,
         { Counted: [] } => HuntOutcome.NoRunCounted,
         { ExpectsFaults: true } when Counted.All(run => run.Faults.Count == 0) => HuntOutcome.NoFaultTested,
         _ => HuntOutcome.NoFinding,
     };
+
+    private static bool IsNotRepeated(ListedFinding listed) =>
+        listed.Finding.Recurrence.OfFirst is { Runs: 0, WereGivenUp: false };
 }
 
 /// <summary>All that a hunt could choose from for its store.</summary>

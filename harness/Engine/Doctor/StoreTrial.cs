@@ -281,7 +281,9 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             TrialStep.Delete => OperationType.Delete,
             _ => OperationType.Append,
         };
-        if (requests.WasRefused)
+
+        // To a hunt, a wrong answer is a finding that a run should show.
+        if (requests.WasRefused || !IsForHunt)
         {
             Limits.Operations[type] = Store.Redact(why);
         }

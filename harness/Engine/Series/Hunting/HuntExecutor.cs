@@ -29,6 +29,8 @@ internal sealed class HuntExecutor : IDisposable
     private HuntOrder _order;
     private StoreKnowledge _known = new();
     private int _steps;
+    private string? _trialFailure;
+    private bool _isAwaitingRun;
 
     /// <param name="end">Is cancelled by the user, and at the hunt's deadline.</param>
     private HuntExecutor(HuntOptions options, SeriesHost host, CancellationToken end)
@@ -93,7 +95,7 @@ internal sealed class HuntExecutor : IDisposable
         }
     }
 
-    /// <summary>If the trial itself fails, the first run meets the same failure, and keeps its evidence.</summary>
+    /// <summary>A failure of the trial goes into the headline, since no later run need meet it again.</summary>
     private async Task LearnLimitsAsync()
     {
         const string Label = "trial of requests and faults";
@@ -107,6 +109,11 @@ internal sealed class HuntExecutor : IDisposable
         problems.RemoveAll(found => found.Severity < Severity.Warn);
         var steps = string.Join(", ", problems.Select(found => found.StepName));
         _host.View.StepEnds(Label, problems.Count == 0 ? "all work" : "these do not work: " + steps);
+        if (problems.Find(found => found.Severity == Severity.Fail) is { } failure)
+        {
+            _trialFailure = $"the trial failed at {failure.StepName} ({failure.Text})";
+        }
+
         _options = _options.Within(trial.Limits);
         _order = new HuntOrder(_options.Scope, _options.Run.Seed);
     }
@@ -157,7 +164,9 @@ internal sealed class HuntExecutor : IDisposable
             EndsWithBudget = true,
         };
         var uncountedBefore = _series.Uncounted.Count;
+        _isAwaitingRun = true;
         var made = (await _series.MakeAsync(step).ConfigureAwait(false)).Run;
+        _isAwaitingRun = false;
         _uncounted.AddRange(
             _series.Uncounted.Skip(uncountedBefore).Select(run => new KeptRun(run.Verdict, run.DirectoryPath)));
         if (Suspects.In(made.Summary).Any())
@@ -261,6 +270,8 @@ internal sealed class HuntExecutor : IDisposable
         Uncounted = _uncounted,
         Alarms = [.. _alarmsByPattern.Values],
         IsInterrupted = _host.Cancel.IsCancellationRequested,
+        TrialFailure = _trialFailure,
+        WasRunCutOff = _isAwaitingRun,
         Findings = _findings.All,
         KnownButNotSeen = [.. _findings.KnownButNotSeen.Select(name => name.ToString())],
         EndedAtFinding = _findings.AreEnough,

@@ -127,6 +127,21 @@ public sealed class HuntTests : IDisposable
         Assert.InRange((_time.GetUtcNow() - _time.Start).TotalMinutes, 13, 14);
     }
 
+    [Theory]
+    [InlineData(CauseKind.KeysUnanswered, 2, "no time was left to repeat")]
+    [InlineData(null, 5, "had not ended")]
+    public void A_hunt_whose_deadline_cuts_off_a_run_or_a_needed_repeat_is_void(
+        CauseKind? cause, int hangingRun, string reason)
+    {
+        _hangingRun = hangingRun;
+
+        var hunt = HuntAsync(_ => cause);
+        _time.SetUtcNow(_time.Start + TimeSpan.FromMinutes(12.9));
+
+        Assert.Equal(ExitCodes.Void, _time.Run(() => hunt));
+        Assert.Contains(reason, _out.ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Keep_going_lists_each_distinct_finding_once_with_its_count()
     {
