@@ -71,4 +71,8 @@ public sealed class PartialFile : IDisposable
         ResultsException.Guard(path, () => file.Stream.Write(utf8));
         file.Complete();
     }
+
+    /// <summary>Opens a file that a run may still be writing. On Windows, a reader must allow that.</summary>
+    public static FileStream OpenRead(string path) =>
+        new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 }

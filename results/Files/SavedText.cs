@@ -18,7 +18,7 @@ public static class SavedText
     public static string ReadShort(
         string path, int maxKibibytes, Func<string, Exception> wrong, bool takesPipes = true)
     {
-        using var file = File.OpenRead(path);
+        using var file = PartialFile.OpenRead(path);
         var bytes = new byte[(maxKibibytes * 1024) + 1];
         var length = takesPipes || file.CanSeek
             ? file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) : 0;
@@ -50,7 +50,10 @@ public static class SavedText
     {
         try
         {
-            return Decode(File.ReadAllBytes(path), mayBeCut: true);
+            using var file = PartialFile.OpenRead(path);
+            using var bytes = new MemoryStream();
+            file.CopyTo(bytes);
+            return Decode(bytes.ToArray(), mayBeCut: true);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

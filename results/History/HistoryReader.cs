@@ -136,7 +136,7 @@ public sealed class HistoryReader
         reading ??= HistoryReading.Default;
         try
         {
-            using var file = File.OpenRead(existing);
+            using var file = PartialFile.OpenRead(existing);
 
             // A path such as /dev/stdin says nothing of where there is room.
             var directory = Path.GetDirectoryName(Path.GetFullPath(existing));

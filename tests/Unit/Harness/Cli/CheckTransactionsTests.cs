@@ -78,7 +78,7 @@ public sealed class CheckTransactionsTests : IDisposable
         await _cli.Run("check", "history", "--promises", "serializable");
         await _cli.Run("check", "history", "--model", "list-append");
         Assert.Empty(_cli.Out);
-        await Verify(_cli.Error.Replace(_cli.DirectoryPath, "", StringComparison.Ordinal));
+        await Verify(_cli.Error.Replace(_cli.DirectoryPath + Path.DirectorySeparatorChar, "/", StringComparison.Ordinal));
     }
 
     private async Task<int> Check(string history, params string[] options)

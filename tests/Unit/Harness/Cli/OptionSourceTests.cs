@@ -214,7 +214,8 @@ public sealed class OptionSourceTests
         using var cli = new CliRun { NodeProgram = "/set/node" };
         await WriteAsync(cli, "node-program=/file/node");
         Assert.Equal(
-            Path.GetFullPath("/set/node"), (await RunAsync(cli, "run", "--options", "my.options")).NodeProgram);
+            Path.GetFullPath("/set/node", cli.DirectoryPath),
+            (await RunAsync(cli, "run", "--options", "my.options")).NodeProgram);
         Assert.Equal(
             Path.GetFullPath("/file/node"),
             (await RunAsync(cli, "run", "--options", "my.options", "--system", "etcd")).System.Program);

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
 using Testbed.Harness.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Architecture;
@@ -20,8 +22,9 @@ public sealed class ReleasedManifestTests
         var text = await File.ReadAllTextAsync(
             Path.Combine(ProjectReferenceTests.Root, "tests/Unit/Harness/Cli/Data", name), Cancel);
         var run = RunDirectory.Create(cli.DirectoryPath, DateTimeOffset.UnixEpoch, "any", "a", "healthy");
-        await File.WriteAllTextAsync(
-            run.ManifestPath, text.Replace("/home/me", cli.DirectoryPath, StringComparison.Ordinal), Cancel);
+        var moved = Regex.Replace(text, "/home/me([^\"]*)",
+            path => JsonEncodedText.Encode(Path.GetFullPath(cli.DirectoryPath + path.Groups[1].Value)).Value);
+        await File.WriteAllTextAsync(run.ManifestPath, moved, Cancel);
 
         // The description and the file of thresholds are gone.
         await File.WriteAllTextAsync(run.In("system.json"),

@@ -152,7 +152,7 @@ public sealed class HuntOrderTests
     [Fact]
     public void What_a_store_cannot_be_given_is_named_and_refused_when_it_is_asked_for()
     {
-        var store = ExternalSystems.Restore("/nowhere/mine.json", """
+        var store = ExternalSystems.Restore(Path.GetFullPath("/nowhere/mine.json"), """
             { "promises": "linearizable", "nodes": 1, "start": { "program": "mine" }, "client": "resp" }
             """);
 

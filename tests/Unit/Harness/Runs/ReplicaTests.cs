@@ -32,7 +32,7 @@ public sealed class ReplicaTests
     public void Only_a_client_program_that_expects_no_second_instance_waits_for_the_final_read(
         string client, string promise, bool isPinned, bool waits)
     {
-        var store = ExternalSystems.Restore("/nowhere/mine.json", $$"""
+        var store = ExternalSystems.Restore(Path.GetFullPath("/nowhere/mine.json"), $$"""
             { "promises": "{{promise}}", "start": { "program": "mine" }, "client": {{client}} }
             """);
 

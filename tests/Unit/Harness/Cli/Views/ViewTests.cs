@@ -140,7 +140,7 @@ public sealed class ViewTests
         using var picture = new StringWriter { NewLine = "\n" };
         AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No,
             Out = new AnsiConsoleOutput(picture) }).Write(view.Picture());
-        var text = picture.ToString();
+        var text = picture.ToString().ReplaceLineEndings("\n");
         Assert.Contains("12 s of 35 s", text, StringComparison.Ordinal);
         var lines = text.Split('\n');
         string Line(string label) => lines.First(l => l.StartsWith(label, StringComparison.Ordinal));
