@@ -128,14 +128,20 @@ public sealed class HuntTests : IDisposable
     }
 
     [Theory]
-    [InlineData(CauseKind.KeysUnanswered, 2, "no time was left to repeat")]
-    [InlineData(null, 5, "had not ended")]
-    public void A_hunt_whose_deadline_cuts_off_a_run_or_a_needed_repeat_is_void(
-        CauseKind? cause, int hangingRun, string reason)
+    [InlineData(CauseKind.KeysUnanswered, "no time was left to repeat")]
+    [InlineData(null, "had not ended")]
+    public void A_hunt_whose_deadline_cuts_off_a_run_or_a_needed_repeat_is_void(CauseKind? cause, string reason)
     {
-        _hangingRun = hangingRun;
+        var hunt = HuntAsync(run =>
+        {
+            if (!HasFaults(run))
+            {
+                return null;
+            }
 
-        var hunt = HuntAsync(_ => cause);
+            _hangingRun = _runs.Count + 1;
+            return cause;
+        });
         _time.SetUtcNow(_time.Start + TimeSpan.FromMinutes(12.9));
 
         Assert.Equal(ExitCodes.Void, _time.Run(() => hunt));
