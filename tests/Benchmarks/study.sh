@@ -77,7 +77,8 @@ of64KiB=(--value-size 64KiB --records 100 --rate 400)
 of256KiB=(--value-size 256KiB --records 64 --rate 150)
 
 # Cold ECC nodes answer late, so some records are loaded narrow. The warm-up outlasts their widening.
-warm=(--warmup 800ms)
+# A soak round would take a third of a short cell.
+warm=(--warmup 800ms --soak 0s)
 sliced=("${warm[@]}" --budget 58s)
 whole=(--warmup 1500ms --duration 1500ms --repeat 4)
 cards=(--rate max --fault 'slow-link:all@0s node-rate 12500KB' --records 250 "${whole[@]}")

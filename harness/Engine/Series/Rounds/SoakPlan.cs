@@ -26,7 +26,7 @@ internal sealed record SoakPlan(long Nanos)
     /// <summary>A soak takes long to make again, and its checks bear more noise than those of short rounds.</summary>
     private const long MaxLagNanos = 100_000_000;
 
-    /// <summary>Nodes are sampled once a second, so a shorter soak would measure nothing.</summary>
+    /// <summary>Nodes are sampled about once a second, so a shorter soak would measure nothing.</summary>
     public static ValueForm<long> Form { get; } = Forms.Duration(zeroAllowed: true) with
     {
         Read = (text, directory) => Forms.Duration(zeroAllowed: true).Read(text, directory) switch
