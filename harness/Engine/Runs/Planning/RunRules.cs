@@ -151,6 +151,8 @@ internal static class RunRules
             $"--upgrade-to restarts nodes, and the description of {run.Strategy} has no start", Flags.UpgradeTo);
         ThrowIf(from is not null && !File.Exists(from),
             $"--upgrade-from: there is no file {from}", Flags.UpgradeFrom);
+        var whyNoRestart = run.UpgradeTo is null ? null : OsSupport.WhyNot(FaultKinds.Restart, run);
+        ThrowIf(whyNoRestart is not null, $"--upgrade-to: {whyNoRestart}", Flags.UpgradeTo);
         ThrowIf(from is not null && run.UpgradeTo is null,
             "--upgrade-from needs --upgrade-to; else name the nodes' program with --node-program",
             Flags.UpgradeFrom);

@@ -35,6 +35,7 @@ public sealed class OperatingSystemTests
     [InlineData("Windows", "run --pause 1 --dry-run")]
     [InlineData("Windows", "run --system etcd --fault stop:n1@1s")]
     [InlineData("Windows", "run --fault lossy-link:n1@1s")]
+    [InlineData("Windows", "run --system etcd --upgrade-to newer")]
     [InlineData("Windows", "hunt --only pause --dry-run")]
     [InlineData("macOS", "run --system etcd --fault partition:n1@1s")]
     [InlineData("macOS", "run --system etcd --durability fsync --fault power-off:n1@1s")]
@@ -43,6 +44,7 @@ public sealed class OperatingSystemTests
     public async Task What_cannot_work_is_refused_before_the_start(string os, string command)
     {
         using var cli = new CliRun { Os = Named(os) };
+        File.Copy(Environment.ProcessPath!, Path.Combine(cli.DirectoryPath, "newer"));
         Assert.Equal(ExitCodes.Usage, await cli.Run(command.Split(' ')));
         Wording.Hold(cli.Error);
     }
