@@ -29,7 +29,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--property"] = ("zeropadding=9", ""),
         ["--records"] = ("5", ""), ["--value-size"] = ("99", ""), ["--rate"] = ("5", ""),
         ["--arrival"] = ("constant", ""), ["--clients"] = ("5", ""), ["--connections"] = ("2", ""),
-        ["--pin-clients"] = ("", ""),
+        ["--pin-clients"] = ("", ""), ["--precondition"] = ("100", ""), ["--soak"] = ("9s", ""),
         ["--generators"] = ("2", ""), ["--duration"] = ("40s", ""), ["--warmup"] = ("7s", ""),
         ["--timeout"] = ("5s", ""), ["--max-lag"] = ("5s", ""), ["--seed"] = ("5", ""), ["--chaos"] = ("mild", ""),
         ["--kill"] = ("2", ""), ["--kill-role"] = ("leader", "--kill 1"), ["--kill-at"] = ("1s", "--kill 1"),
