@@ -99,7 +99,7 @@ public sealed partial class DoctorTests : IDisposable
             "program": "redis-server", "arguments": "--bind {host} --port {port} --dir {data} --rename-command EVAL X"
             """, "--nodes", "1"));
         Assert.Contains("unknown command 'EVAL';", _cli.Out, StringComparison.Ordinal);
-        Assert.Contains("\nworkloads: a, b, c, d, f, set\n", _cli.Out, StringComparison.Ordinal);
+        Assert.Contains("\nworkloads: a, b, c, d, f, set, cache\n", _cli.Out, StringComparison.Ordinal);
         Assert.Contains("not cas: compare-and-set failed", _cli.Out, StringComparison.Ordinal);
     }
 

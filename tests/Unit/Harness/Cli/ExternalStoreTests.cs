@@ -172,7 +172,7 @@ public sealed class ExternalStoreTests : IDisposable
                 .Select(property => property.GetValue(run)),
             run.System.Program, run.CompilePlan().ToJson(), run.Thresholds.All, shown,
             subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
-                _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos)
+                _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos, _cli.Comparison.Rounds?.Soak)
                 : null,
             subcommand == "shrink" ? (_cli.Shrunk!.Tries, _cli.Shrunk.BudgetNanos) : null,
         ];
