@@ -271,8 +271,12 @@ public static class PairedComparison
             values = [.. values.Select(AroundOwnMean)];
         }
 
-        PairedChange change = !areFinite ? default
-            : PairedChange.Of(winsorises ? Outliers.Winsorised(values) : values);
+        PairedChange change = default;
+        if (areFinite)
+        {
+            change = PairedChange.Of(winsorises ? Outliers.Winsorised(values) : values);
+        }
+
         change = (metric.Pooled?.Change ?? change) with { IsJudgedOnce = metric.IsJudgedOnce };
         double baseline = metric.Pooled?.Baseline ?? Quantiles.Median([.. pairs.Select(p => p.Baseline)]);
         double candidate = metric.Pooled?.Candidate ?? Quantiles.Median([.. pairs.Select(p => p.Candidate)]);
