@@ -37,7 +37,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         {
             Differ(cautions, [.. store], $"program of {store.First().Manifest.SystemFacts.Title}", r =>
                 $"{r.Manifest.ClusterFacts.GetValueOrDefault("program")} "
-                + $"({r.Manifest.ClusterFacts.GetValueOrDefault("version") ?? "version not known"})");
+                + $"({RunWords.Version(r.Manifest) ?? "version not known"})");
         }
 
         Differ(cautions, all, "machine", r =>

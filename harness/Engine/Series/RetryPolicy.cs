@@ -31,10 +31,11 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
     private int _disturbedRepeats;
 
     /// <summary>Takes note of an attempt, and says why it is made again. Null: it stands.</summary>
-    public RetryReason? Decide(IReadOnlyList<Summary> runs, Func<Summary, bool> isConclusive, bool isLastAttempt)
+    public RetryReason? Decide(IReadOnlyList<Summary> runs, SeriesStep step, bool isLastAttempt)
     {
         // Runs that take turns in slices share a disturbance, so their ratio still counts.
-        var isDisturbed = runs.Any(run => run is { IsDisturbed: true, Slices: null });
+        var isDisturbed = runs.Any(run => run is { IsDisturbed: true, Slices: null }
+            && run.Disturbance!.Spans.Sum(span => span.UntilNs - span.FromNs) >= step.ToleratedDisturbanceNanos);
         if (!isDisturbed)
         {
             _quietAttempts++;
@@ -50,7 +51,7 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
             return null;
         }
 
-        if (!runs.All(isConclusive))
+        if (!runs.All(step.IsConclusive))
         {
             return RetryReason.Inconclusive;
         }

@@ -87,7 +87,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
 
             var summaries = runs.Select(run => run.Summary).ToList();
             var mustEnd = step.EndsWithBudget ? IsOver : Cancel.IsCancellationRequested;
-            var retry = _retries.Decide(summaries, step.IsConclusive, mustEnd || attempts >= step.MaxAttempts);
+            var retry = _retries.Decide(summaries, step, mustEnd || attempts >= step.MaxAttempts);
             var givesUp = step.IsOptional && IsOver;
             host.View.StepEnds(label, Outcome(summaries) + (retry is null || givesUp ? "" : "; once more"));
             if (retry is null)

@@ -125,6 +125,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
                 _ => null,
             },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
+            ToleratedDisturbanceNanos = kind == RoundKind.Soak ? _plan.Soak!.ToleratedDisturbanceNanos : 0,
             IsOptional = _schedule.CountOf(kind) > 0,
             BeforeRetry = BeforeRetry,
         };

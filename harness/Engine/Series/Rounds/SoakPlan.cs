@@ -45,6 +45,9 @@ internal sealed record SoakPlan(long Nanos)
     /// <summary>The loads run at the same time. That halves the time, and all sides meet the same machine.</summary>
     public bool IsSideBySide { get; private init; }
 
+    /// <summary>Few machines stay quiet for a whole soak, and what looks worse in one is repeated anyway.</summary>
+    public long ToleratedDisturbanceNanos => Nanos / 10;
+
     /// <summary>How many operations the slower side makes in a tenth of the measured time.</summary>
     private long Affordable { get; init; } = MaxPrecondition;
 
@@ -57,7 +60,7 @@ internal sealed record SoakPlan(long Nanos)
         var operations = (long)(rounds.Max(round => round.Min(Goodput)) * Nanos / 1e10);
         return this with
         {
-            IsSideBySide = canShare && rounds.Min(round => round.Sum(BusyCpus)) <= cpus * 2 / 3.0,
+            IsSideBySide = canShare && rounds.Any(round => ShowsRoomForAll(round, sides, cpus)),
             Affordable = Math.Min(MaxPrecondition, operations / 100 * 100),
         };
     }
@@ -84,6 +87,13 @@ internal sealed record SoakPlan(long Nanos)
 
         var keepsData = run.Tolerance > 0 || run.Level != Durability.Memory;
         return Recovers && keepsData && run is { Nodes: > 0, RatePerSecond: not null } ? WithKill(spec, run) : spec;
+    }
+
+    /// <summary>At a light load most CPU time goes into waking up, so only saturation shows all the room.</summary>
+    private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunOptions> sides, int cpus)
+    {
+        var shareOfCapacity = sides.Zip(round, (side, run) => side.RatePerSecond / Goodput(run)).Sum();
+        return shareOfCapacity <= 0.5 || round.Sum(BusyCpus) <= cpus * 2 / 3.0;
     }
 
     private static double Goodput(Summary run) =>
