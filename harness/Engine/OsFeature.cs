@@ -7,7 +7,8 @@ internal sealed record OsFeature(string What, string Otherwise = "refused before
 {
     public static OsFeature Pause { get; } = new("pausing or starving a process");
 
-    public static OsFeature OrderlyStop { get; } = new("stopping an external store's process in an orderly way");
+    public static OsFeature OrderlyStop { get; } =
+        new("stopping a process of an external store or of a kept cluster in an orderly way");
 
     public static OsFeature EmbeddedStores { get; } = new("testing an embedded store");
 

@@ -20,7 +20,11 @@ internal static class NodeCommands
             "Starts a node that is down, on its former address and data; returns once it has caught up.",
             (cluster, node, cancel) => cluster.StartAsync(node, cancel), canForce: false),
         Make(context, "node", "stop", "Ends a node in an orderly way (SIGTERM)." + Refusal,
-            (cluster, node, cancel) => cluster.EndAsync(node, orderly: true, cancel)),
+            (cluster, node, cancel) =>
+            {
+                context.Os.Require(OsFeature.OrderlyStop);
+                return cluster.EndAsync(node, orderly: true, cancel);
+            }),
         Make(context, "node", "kill", "Ends a node at once (SIGKILL)." + Refusal,
             (cluster, node, cancel) => cluster.EndAsync(node, orderly: false, cancel)),
         Make(context, "node", "restart",

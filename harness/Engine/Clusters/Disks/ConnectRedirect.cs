@@ -20,6 +20,11 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, int> proxyPorts)
     private const int Inet6Bytes = 28;
     private const int PortOffset = 2;
 
+    private static readonly Lazy<bool> CanDuplicate = new(CanDuplicateOwnDescriptor);
+
+    /// <summary>False where the kernel or a container's seccomp profile forbids one of the calls.</summary>
+    public static bool IsPossible => SyncFilter.Refusal is null && CanDuplicate.Value;
+
     /// <summary>Starts a node that has no <see cref="SyncWatch"/>. Throws <see cref="IOException"/>.</summary>
     public Process? Start(ProcessStartInfo info) =>
         SyncFilter.Around([WatchedCall.Connect], Listen, () => Process.Start(info));
@@ -96,6 +101,13 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, int> proxyPorts)
         }
 
         return Connect(socket, ref address[0], address.Length) == 0 ? 0 : Linux.LastError;
+    }
+
+    private static bool CanDuplicateOwnDescriptor()
+    {
+        using var own = File.OpenHandle("/dev/null", share: FileShare.ReadWrite);
+        using var copy = Duplicate(Environment.ProcessId, (int)own.DangerousGetHandle());
+        return copy is not null;
     }
 
     private static SafeFileHandle? Duplicate(int processId, int descriptor)

@@ -74,12 +74,9 @@ internal static class FaultSupport
             _ when system.MaxNodes == 0 => $"the description of {system.Name} has no start, so there are no nodes for faults",
             _ when system.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
-            _ when system.IsEmbedded && (kind.IsMembership || kind == FaultKinds.Clock) =>
-                $"{kind} is supported only for the built-in stores; use kill, pause or power-off",
             _ when (kind.IsMembership && !system.UsesBundledNode)
                 || (kind == FaultKinds.Clock && !system.HasInProcessFaults) =>
-                $"{kind} is supported only for the built-in stores; for {system.Name} use kill, pause, starve, "
-                + "slow-link or partition",
+                $"{kind} is supported only for the built-in stores; harness doctor --system lists the faults of others",
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
                 $"the syncs of {system.Name} cannot be watched in a Pod; use --cluster process or docker",
             { IsMembership: true } when !system.ChangesMembers =>
@@ -122,8 +119,9 @@ internal static class FaultSupport
             $"{kind} needs an engine that shares this machine's files; leave --cluster out",
         _ when MountsData(kind, run) && run.NodeDiskBytes is not null =>
             $"{kind} needs the data on this machine's disk; leave --node-disk and disk-full out",
-        _ when NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process && SyncFilter.Refusal is not null =>
-            $"connections cannot be redirected here, so {kind} needs {{reach}} or {{peers}} in the description",
+        _ when NeedsRedirect(kind, run.System) && run.Kind == ClusterKind.Process && !ConnectRedirect.IsPossible =>
+            $"connections cannot be redirected here, so {kind} needs {{reach}} or {{peers}} in the description; "
+            + "in a container, add the capability SYS_PTRACE",
         _ when NeedsFilter(kind, run.System) => SyncFilter.Refusal,
         _ => null,
     };

@@ -172,8 +172,8 @@ public sealed class RunOptionTests
         { "--system etcd --reads lease", "--reads is for raft; etcd has no such option" },
         {
             "--system etcd --fault remove:n1@5s",
-            "--fault \"remove:n1@5s\": remove is supported only for the built-in stores; for etcd use kill, "
-            + "pause, starve, slow-link or partition"
+            "--fault \"remove:n1@5s\": remove is supported only for the built-in stores; "
+            + "harness doctor --system lists the faults of others"
         },
         { "--nodes 0", "--nodes: '0' is not a whole number from 1 to 32" },
         { "--nodes many", "--nodes: 'many' is not a whole number from 1 to 32" },
