@@ -26,7 +26,8 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
     };
 
     /// <param name="suspect">One of the run's <see cref="Suspects"/>.</param>
-    public static FindingName Of(Cause suspect, Summary run)
+    /// <param name="known">Where several faults took data away, a name among these is preferred.</param>
+    public static FindingName Of(Cause suspect, Summary run, params IReadOnlyList<FindingName> known)
     {
         var symptom = Symptoms.GetValueOrDefault(suspect.Kind) ?? SymptomOf(suspect.Promise ?? Promise.Linearizable);
         var panic = Suspects.StopOf(suspect, run)?.LastLines.FirstOrDefault(LogAlarms.IsAlarm);
@@ -36,7 +37,9 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         }
 
         var applied = run.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind).ToHashSet();
-        return new FindingName(symptom, Harms.FirstOrDefault(kind => applied.Contains(kind.Name)));
+        var names = Harms.Where(kind => applied.Contains(kind.Name)).DefaultIfEmpty()
+            .Select(harm => new FindingName(symptom, harm)).ToList();
+        return names.Find(known.Contains) ?? names[0];
     }
 
     /// <summary>Throws <see cref="FormatException"/>.</summary>

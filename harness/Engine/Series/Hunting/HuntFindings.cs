@@ -67,7 +67,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
 
     private Entry Record(FinishedRun run, Cause suspect)
     {
-        var name = FindingName.Of(suspect, run.Summary);
+        var name = FindingName.Of(suspect, run.Summary, Known);
         if (Covering(name) is { } earlier)
         {
             earlier.Runs++;

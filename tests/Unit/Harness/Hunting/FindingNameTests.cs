@@ -26,6 +26,24 @@ public sealed class FindingNameTests
     }
 
     [Theory]
+    [InlineData("corrupt-values/power-off")]
+    [InlineData("corrupt-values/replace")]
+    public void Of_two_faults_that_took_data_the_one_with_a_known_finding_gives_the_name(string name)
+    {
+        var cause = new Cause(CauseKind.CorruptRead, "");
+        var run = Sample.Summary("r", complete: true) with
+        {
+            Faults =
+            [
+                new(1, "power-off", "n1", 0, 1, null, null, null, null, null, null, 0),
+                new(2, "replace", "n2", 0, 1, null, null, null, null, null, null, 0),
+            ],
+        };
+
+        Assert.Equal(name, FindingName.Of(cause, run, FindingName.Parse(name)).ToString());
+    }
+
+    [Theory]
     [InlineData("lost-writes", "lost-writes/power-off", true)]
     [InlineData("lost-writes/power-off", "lost-writes", false)]
     [InlineData("crash", "crash:index-out-of-range", false)]
