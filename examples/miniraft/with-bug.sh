@@ -4,7 +4,7 @@ set -eu
 
 here=$(dirname "$0")
 if [ $# -lt 2 ] || [ ! -f "$here/bugs/$1.patch" ]; then
-    echo "usage: $0 tuning/NAME|held-out/NUMBER DIRECTORY [SNAPSHOT_COUNT]" >&2
+    echo "usage: $0 tuning/NAME|held-out/NUMBER|unseen/NUMBER DIRECTORY [SNAPSHOT_COUNT]" >&2
     exit 2
 fi
 

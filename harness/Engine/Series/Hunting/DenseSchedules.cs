@@ -62,6 +62,32 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         }
     }
 
+    /// <summary>Only leaders whose logs diverge, again and again.</summary>
+    public static void FillWithDivergingLogs(Schedule schedule, Pace pace)
+    {
+        var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null);
+        for (var at = Schedule.CalmNanos; at < schedule.Limits.DurationNanos - (3 * pace.FailoverNanos);)
+        {
+            at = episodes.DivergingLogs(at);
+        }
+
+        if (schedule.Faults.Count > 0 && !schedule.OneIn(4))
+        {
+            episodes.SlowAllLinks();
+        }
+    }
+
+    /// <summary>Most faults of a run that has reached a log line, and further ones that begin at that line.</summary>
+    public static void FillWithVariation(Schedule schedule, Pace pace, IEnumerable<string> faults, FaultTrigger line)
+    {
+        foreach (var fault in faults.Where(_ => !schedule.OneIn(6)))
+        {
+            schedule.Add(fault);
+        }
+
+        new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null).FollowUp(line);
+    }
+
     /// <summary>The next of all kinds that this run can have; null: there is none.</summary>
     public FaultKind? NextKind(Schedule schedule)
     {

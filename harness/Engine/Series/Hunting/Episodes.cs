@@ -62,6 +62,58 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         return atNanos + lasts + (successors * failoverNanos);
     }
 
+    /// <summary>
+    /// One leader after another is cut off, and takes writes that it cannot commit. So a majority is left only when a
+    /// deposed leader returns, which may restart and lead again. Some successors have time to repair the logs.
+    /// </summary>
+    public long DivergingLogs(long atNanos)
+    {
+        const int Successors = 3;
+        var cut = schedule.AnyKind(Partition) ?? schedule.AnyKind(Pause, Kill);
+        TakeAway(cut, "leader", atNanos, Failovers(1.2, 2.2));
+        var lasts = failoverNanos;
+        for (var nth = 1; nth <= Successors; nth++)
+        {
+            var term = schedule.OneIn(3) ? Failovers(1, 2) : schedule.Any(0, Failovers(0, 0.6));
+            lasts += term + failoverNanos;
+            var within = Time(lasts + failoverNanos);
+            var wait = Invariant($"on new-leader nth {nth} after {Time(term)} within {within}");
+            TakeAway(cut, "same", atNanos, Failovers(1.2, 2.2), wait);
+            if (schedule.OneIn(3))
+            {
+                var back = Invariant($"on end-of {cut} nth {nth} after {Time(Failovers(0, 1))} within {within}");
+                schedule.Add(schedule.AnyKind(Kill, PowerOff), "same", atNanos, 50 * Milli, back);
+                lasts += restartNanos;
+            }
+        }
+
+        return atNanos + lasts + failoverNanos;
+    }
+
+    /// <summary>Slows every link a little, so that a fault can come between two steps of a new leader.</summary>
+    public void SlowAllLinks()
+    {
+        var nodes = Enumerable.Range(0, schedule.Limits.Nodes).Select(FaultTarget.Node).ToList();
+        var delay = "delay " + Time(Failovers(0.04, 0.1));
+        for (var next = 1; next < nodes.Count; next++)
+        {
+            var links = $"{nodes[next - 1]}|{string.Join(',', nodes[next..])}";
+            schedule.Add(schedule.AnyKind(SlowLink), links, 0, schedule.Limits.DurationNanos, delay);
+        }
+    }
+
+    /// <summary>The node of an event restarts soon after it. Then the leader goes, so that this node may lead.</summary>
+    public void FollowUp(FaultTrigger trigger)
+    {
+        foreach (var nth in (int[])[1, 3])
+        {
+            var restart = trigger with { Nth = nth, AfterNanos = schedule.Any(0, Failovers(0, 1) / Milli * Milli) };
+            schedule.Add(schedule.AnyKind(Kill, PowerOff), "same", CalmNanos, 50 * Milli, restart.ToString());
+            var election = restart with { AfterNanos = restart.AfterNanos + (restartNanos / Milli * Milli) };
+            TakeAway(schedule.AnyKind(Partition, Pause), "leader", CalmNanos, Failovers(1.2, 2.2), election.ToString());
+        }
+    }
+
     /// <summary>A follower falls far behind. As it comes back, it or the leader may fail.</summary>
     public long LaggingFollower(long atNanos)
     {

@@ -17,7 +17,7 @@ internal sealed class HuntOrder
     private const long UsualElectionNanos = 4 * Second;
     private const long SlowElectionNanos = 15 * Second;
 
-    // Of each eight runs, one has only late answers, one damaged files, and one faults that lose a node's data.
+    // Each kind of special run has its places among so many runs.
     private const int Cycle = 8;
     private const int RunsPerOtherLoad = 11;
 
@@ -31,6 +31,8 @@ internal sealed class HuntOrder
     private readonly DenseSchedules _dense;
     private readonly Dictionary<string, Deck<string?>> _settings;
     private readonly HashSet<string> _leftOut = [];
+    private readonly Dictionary<ulong, Trial> _variableBySeed = [];
+    private readonly Dictionary<FaultTrigger, int> _timesVaried = [];
     private int _runs;
 
     public HuntOrder(HuntScope scope, ulong seed)
@@ -73,7 +75,9 @@ internal sealed class HuntOrder
         var special = (_runs % Cycle) switch
         {
             0 => WithLateAnswers(first, known),
+            1 or 5 => WithDivergingLogs(first, known),
             2 => WithDamage(first, known),
+            6 => Variation(known),
             Cycle - 1 => WithLostData(_runs % (2 * Cycle) < Cycle ? first : NextCluster(), known),
             _ => null,
         };
@@ -115,7 +119,56 @@ internal sealed class HuntOrder
     {
         var pace = Pace.Of(known, cluster.Limits.Nodes);
         var schedule = NewSchedule(cluster, known, pace.RunNanos, cluster.SurvivesOutage);
-        return _dense.Fill(schedule, pace, known, cluster.HasFiles) ? Loaded(cluster, known, schedule) : null;
+        return _dense.Fill(schedule, pace, known, cluster.HasFiles)
+            ? Variable(Loaded(cluster, known, schedule)) : null;
+    }
+
+    /// <summary>Clients stay with deposed leaders, and a wrong entry is seldom overwritten before it is read.</summary>
+    private Trial? WithDivergingLogs(HuntCluster cluster, StoreKnowledge known)
+    {
+        if (cluster is not { SurvivesOutage: true, Limits: { HasLeader: true, Tolerance: > 0 } })
+        {
+            return null;
+        }
+
+        var pace = Pace.Of(known, cluster.Limits.Nodes);
+        var schedule = NewSchedule(cluster, known, 2 * pace.RunNanos, allowsOutage: true);
+        DenseSchedules.FillWithDivergingLogs(schedule, pace);
+        if (schedule.Faults.Count == 0)
+        {
+            return null;
+        }
+
+        var load = _scope.Loads.MaxBy(each => each.Records ?? 0)!;
+        var trial = Loaded(cluster, known, schedule, "leaders whose logs diverge");
+        return Variable(trial with { Load = load, Mode = PreferredMode(load) });
+    }
+
+    /// <summary>Builds on the last run that reached a rare log line, which may be a variation itself.</summary>
+    private Trial? Variation(StoreKnowledge known)
+    {
+        var line = known.LastSeeds.Where(each => _variableBySeed.ContainsKey(each.Value)).Select(each => each.Key)
+            .OrderBy(each => known.Events[each] * Math.Pow(2, _timesVaried.GetValueOrDefault(each)))
+            .ThenBy(each => each.Event, StringComparer.Ordinal)
+            .FirstOrDefault();
+        if (line is null || !_scope.Events.Contains(EventKind.LogLine))
+        {
+            return null;
+        }
+
+        _timesVaried[line] = _timesVaried.GetValueOrDefault(line) + 1;
+        var earlier = _variableBySeed[known.LastSeeds[line]];
+        var schedule = NewSchedule(earlier.Cluster, known, earlier.DurationNanos, earlier.AllowsOutage);
+        DenseSchedules.FillWithVariation(schedule, Pace.Of(known, earlier.Cluster.Limits.Nodes), earlier.Faults, line);
+        var varied = earlier with { Faults = schedule.Faults, Seed = NextSeed(), Theme = $"a variation at {line.Event}" };
+        return varied.Faults.Count == 0 ? null : Variable(varied);
+    }
+
+    /// <summary>Remembers a run whose faults keep the data, so that any further fault is fair.</summary>
+    private Trial Variable(Trial trial)
+    {
+        _variableBySeed[trial.Seed] = trial;
+        return trial;
     }
 
     /// <summary>A deposed leader shows itself only to clients that stay with it, and read what others write.</summary>

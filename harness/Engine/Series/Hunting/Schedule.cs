@@ -33,7 +33,12 @@ internal sealed class Schedule(FaultLimits limits, IReadOnlyList<FaultKind> kind
 
         var lasts = kind.EndsAtOnce ? "" : "for " + Time(Math.Min(lastsNanos, room - Milli));
         string[] parts = [$"{kind}:{Fitting(target)}@{Time(atNanos)}", words, lasts, "if possible"];
-        var text = string.Join(' ', parts.Where(part => part.Length > 0));
+        Add(string.Join(' ', parts.Where(part => part.Length > 0)));
+    }
+
+    /// <summary>The same for a fault as another schedule has it.</summary>
+    public void Add(string text)
+    {
         try
         {
             _ = FaultPlanCompiler.Compile(new FaultRequest { Faults = [.. _faults, text] }, limits, 0);

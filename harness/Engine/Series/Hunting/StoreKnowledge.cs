@@ -33,6 +33,9 @@ internal sealed partial record StoreKnowledge
     /// <summary>The kinds of log lines and file events under load, with how often each came.</summary>
     public ImmutableDictionary<FaultTrigger, long> Events { get; private init; } = [];
 
+    /// <summary>For each kind of log line, the seed of the last run that reached it.</summary>
+    public ImmutableDictionary<FaultTrigger, ulong> LastSeeds { get; private init; } = [];
+
     /// <summary>Faults and actions that are not given any more, with what came of them.</summary>
     public IEnumerable<(string Kind, string Why)> Futile => RunsWithoutEffect
         .GroupBy(each => each.Kind)
@@ -51,6 +54,9 @@ internal sealed partial record StoreKnowledge
         var failed = run.Faults.Where(fault => hasRun && byClock.Contains(fault.Id) && !withEffect.Contains(fault.Kind))
             .Where(fault => HadItsChance(fault, applied))
             .DistinctBy(fault => fault.Kind).Select(fault => (fault.Kind, fault.Evidence));
+        var logged = LogEventsOf(lines).ToList();
+        var events = Counted(FileEventsOf(run).Concat(logged));
+        var reached = logged.Select(each => each.Key).Where(events.ContainsKey);
         return this with
         {
             Goodput = new[] { Goodput, GoodputOf(run) }.Max(),
@@ -58,7 +64,8 @@ internal sealed partial record StoreKnowledge
             RestartTimes = RestartTimes.AddRange(applied.Select(RestartAfter).OfType<long>()),
             KindsWithEffect = withEffect,
             RunsWithoutEffect = RunsWithoutEffect.AddRange(failed),
-            Events = Counted(FileEventsOf(run).Concat(LogEventsOf(lines))),
+            Events = events,
+            LastSeeds = LastSeeds.SetItems(reached.Select(line => KeyValuePair.Create(line, run.Manifest.Seed))),
         };
     }
 
