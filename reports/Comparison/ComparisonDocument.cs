@@ -46,7 +46,7 @@ internal static class ComparisonDocument
                     "Better, worse and equivalent are said only when the data carry it; everything else is "
                         + "inconclusive, never a silent pass.",
                     "An interval speaks for its metric alone. p allows for all metrics that are looked at: a change "
-                        + $"is certain where it is at most {Units.Three(model.Rules.Level)}.",
+                        + $"is statistically significant where p is at most {Units.Three(model.Rules.Level)}.",
                     "These metrics decide: CPU per operation of nodes and client together, that of the nodes, goodput, "
                         + "and p50 and p99 of the most frequent reads and writes. The others tell more about them.",
                     .. Provenance.Terms(model.Runs),
@@ -96,7 +96,8 @@ internal static class ComparisonDocument
 
     private static Table Metrics(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>
         Ratios(model, outcomes).Number("noise", o => o.Metric.IsSliced ? "" : Units.Times(o.Metric.NoiseRatio))
-            .Number("lacks", o => model.Rules.HasBudget && model.OperationsLacking(o) is long n ? Units.Count(n) : "")
+            .Number("samples needed",
+                o => model.Rules.HasBudget && model.OperationsLacking(o) is long n ? Units.Count(n) : "")
             .Number("lower in", o => model.Rules.HasBudget ? "" : $"{o.Lower}/{o.Pairs}")
             .Number("pairs", o => model.Rules.HasBudget ? $"{o.Pairs}" : "", Media.Page)
             .Number("p", o => model.Pairs > 1 && !o.Metric.IsCounted ? Units.Three(o.AdjustedPValue) : "",

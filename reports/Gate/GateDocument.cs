@@ -40,7 +40,7 @@ internal static class GateDocument
                 .Text("verdict", c => c.IsWorse ? "worse" : c.Candidate < c.Baseline ? "better" : "allowed"),
             gate.Series.Model is not { } model ? new Paragraphs([])
                 : ComparisonDocument.Ratios(model, gate.Deciding)
-                .Number("would be seen", DetectableText)
+                .Number("min detectable", DetectableText)
                 .Text("verdict", o => CompareText.Word(o.Verdict)),
             SoakText.TableOf(gate.Series),
             HowToSee(gate),
@@ -224,8 +224,8 @@ internal static class GateDocument
     private static string Again(int runs) => runs switch
     {
         0 => "",
-        1 => "; 1 more did not count and was made again",
-        _ => $"; {runs} more did not count and were made again",
+        1 => "; 1 more did not count and was repeated",
+        _ => $"; {runs} more did not count and were repeated",
     };
 
     private static string Kept(GateThreshold threshold) =>

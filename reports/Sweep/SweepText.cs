@@ -86,7 +86,7 @@ internal static class SweepText
         [
             (plan.Sides.Count > 1 ? $"ratio = a side / {plan.Sides[0]}"
                 : $"ratio = a row / that of {plan.Axes[0].Option} {plan.Axes[0].Values[0]}")
-            + "; * is certainly better or worse. Values are medians, without runs that prove nothing.",
+            + "; * is statistically significant. Values are medians, without runs that prove nothing.",
             model.Pairs.MaxBy(pair => pair.Pairs)?.IntervalNote,
             model.Pairs.Max(pair => pair.PairsNeeded) is int needed
                 ? $"some ratios without * look like changes, too; {needed} pairs would decide "
