@@ -51,7 +51,7 @@ internal static class OptionSources
         UsageException.ThrowIf(command is not ("run" or "compare"), $"{manifest.RunId} was made by no harness run");
         if (parse.Errors.Count > 0)
         {
-            throw new UsageException($"{manifest.RunId} cannot be made again: {UsageErrors.Lines(parse)[0]}");
+            throw new UsageException($"{manifest.RunId} cannot be repeated: {UsageErrors.Lines(parse)[0]}");
         }
 
         var said = Typed(parse).Select(text => (text.Flag.Name, text.Text));

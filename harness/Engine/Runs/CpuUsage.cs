@@ -33,7 +33,7 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
 
     private bool FillsMachine => AreNodesHere && Nodes + Instrument >= DisturbanceRule.BusyShare * All;
 
-    /// <summary>Why load came late: whoever had the CPUs was the limit. Null: that is not known.</summary>
+    /// <summary>Why the generator fell behind: whoever had the CPUs was the limit. Null: that is not known.</summary>
     public string? WhyLate(string system)
     {
         if (!AreNodesHere || Nodes is not { } nodes)
@@ -44,15 +44,15 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
         if (FillsMachine)
         {
             return nodes > Instrument
-                ? $"{system} was overloaded and the load came late, for the nodes took {OfAll(nodes)}"
+                ? $"{system} was overloaded and the generator fell behind, as the nodes took {OfAll(nodes)}"
                 : $"the load generator was overloaded, for it took {OfAll(Instrument)}";
         }
 
         return Disturbance switch
         {
-            { Spans.Count: > 0 } => "the load came late while the machine was disturbed",
-            { ThrottledPeriods: > 0 } => "the load came late while a CPU quota throttled the run",
-            _ => $"the load came late though nodes and load generator took only {OfAll(nodes + Instrument)}",
+            { Spans.Count: > 0 } => "the generator fell behind while the machine was disturbed",
+            { ThrottledPeriods: > 0 } => "the generator fell behind while a CPU quota throttled the run",
+            _ => $"the generator fell behind though it and the nodes took only {OfAll(nodes + Instrument)}",
         };
     }
 

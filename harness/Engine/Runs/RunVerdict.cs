@@ -131,7 +131,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         var isLate = metrics.ScheduleLagP99Ns > options.MaxLagNanos;
         if (isLate)
         {
-            var why = cpus?.WhyLate(store) ?? "the load generator was late";
+            var why = cpus?.WhyLate(store) ?? "the generator fell behind";
             yield return new Cause(CauseKind.LoadLate,
                 Invariant($"{why}: schedule lag p99 {metrics.ScheduleLagP99Ns / 1e6:F1} ms, ")
                 + Invariant($"allowed {options.MaxLagNanos / 1e6:F0} ms; lower --rate"));

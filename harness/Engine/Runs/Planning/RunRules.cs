@@ -253,7 +253,7 @@ internal static class RunRules
         }
 
         ThrowIf(run.Promises.Isolation is null,
-            $"{workload.Name} has transactions, and {run.Strategy} is held to no isolation level; name one, such as "
+            $"{workload.Name} has transactions, and {run.Strategy} promises no isolation level; name one, such as "
             + "--promises serializable", Flags.Workload, Flags.Promises);
         ThrowIf(run.Generators > 0,
             "--generators share the keys out, and a transaction has several; leave --generators out",

@@ -45,7 +45,7 @@ internal sealed class EarlierRun
         var texts =
             from said in stored ?? readArguments(_manifest)
             let flag = Flags.Find(said.Name) ?? throw new UsageException(
-                $"{_manifest.RunId} cannot be made again: harness run has no option {said.Name}")
+                $"{_manifest.RunId} cannot be repeated: harness run has no option {said.Name}")
             where given.Admits(flag) && !(flag == Flags.Strategy && store is not null)
             select new FlagText(flag, said.Text, _origin);
         var then = RunSpec.Read(texts, directory).OfRun;

@@ -179,7 +179,7 @@ internal static class Flags
 
     // Half of the 100 ms windows of reports: a late operation stays in its window or the next.
     public static readonly Flag<long> MaxLag = Add(OfLoad, "--max-lag", Forms.Latency,
-        "Schedule lag p99 above which the load came late and the run is void.", 50_000_000);
+        "The run is VOID if the generator falls further behind its schedule than this, at p99.", 50_000_000);
 
     public static readonly Flag<ulong> Seed = Add(OfLoad, "--seed", Forms.Seed,
         "Seed of everything random.", text: "random, and printed");
