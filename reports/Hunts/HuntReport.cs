@@ -121,7 +121,7 @@ public static class HuntReport
             : $"{hunt.Store} broke no promise and did not crash in {runs}");
         if (hunt.Choices.Faults.Count == 0)
         {
-            clauses.Add("it could be given no fault");
+            clauses.Add("no fault could be injected");
         }
 
         if (unconfirmed > 0)

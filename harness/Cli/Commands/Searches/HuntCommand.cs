@@ -27,7 +27,7 @@ internal static class HuntCommand
         command.With([
             .. own.Select(flag => flag with { Section = "Hunt" }),
             .. Flags.In(Flags.OfCluster, Flags.OfContainers, Flags.OfKubernetes, Flags.OfWorkload),
-            Flags.Rate with { DefaultText = "shares of what the store bears" }, Flags.Clients,
+            Flags.Rate with { DefaultText = "fractions of the rate the store sustains" }, Flags.Clients,
             Flags.Connections, Flags.PinClients, Flags.Timeout, Flags.Seed, Flags.Results, Flags.Plant,
             .. Flags.In(Flags.OfOutput).Except(Flags.OfSummary), OptionSources.File]);
         return command.Does(context, (spec, parse, cancel) =>
