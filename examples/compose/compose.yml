@@ -1,4 +1,4 @@
-# Three etcd nodes that the harness does not start; etcd.json says how it gives them faults.
+# Three etcd nodes that the harness does not start; etcd.json says how it injects faults.
 # Nodes reach each other on a network of their own, so that one can be cut off and still serve its clients.
 x-node: &node
   image: ${ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.17}

@@ -94,7 +94,7 @@ public static partial class FaultKinds
     public static FaultKind SlowDisk { get; } = new()
     {
         Name = "slow-disk",
-        Does = "each sync takes `delay TIME` longer (20 ms by default), or only so many come in a second "
+        Does = "each sync takes `delay TIME` longer (20 ms by default), or syncs per second are limited "
             + "(`rate SYNCS`)",
         Means = SyncFilter,
         Evidence = "what a sync takes, against what it took before and what was requested",
@@ -108,7 +108,7 @@ public static partial class FaultKinds
     public static FaultKind DiskError { get; } = new()
     {
         Name = "disk-error",
-        Does = "syncs fail with EIO from now on, or only so many (`syncs N`); a built-in node's writes can fail "
+        Does = "syncs fail with EIO from now on, or only N of them (`syncs N`); a built-in node's writes can fail "
             + "too (`writes N`)",
         Means = SyncFilter,
         Evidence = "syncs that failed; whether the node ended, and its last line",
