@@ -20,8 +20,8 @@ internal static class ClusterTarget
 
     public static readonly Flag<string[]?> Nodes = new(
         "--nodes", Forms.Of("host:port,...", Addresses)!,
-        "Instead of a state file: the address of one node, which then carries the operation out "
-        + "(of raft: the leader), or those of all nodes in order, removed ones too.");
+        "Instead of a state file: the address of one node, which coordinates the operation (for raft, the leader), or "
+        + "those of all nodes in order, removed ones too.");
 
     public static readonly Flag<long> Timeout = new("--timeout", Forms.Duration(), "When to give up.")
     { Default = 5_000_000_000 };

@@ -7,7 +7,7 @@ namespace Testbed.Harness.Cli;
 internal static class RunChoice
 {
     /// <summary>How a description says what is accepted.</summary>
-    public const string Forms = "a run's directory, its name or a --label of it, or latest";
+    public const string Forms = "a run's directory, name or --label, or latest";
 
     /// <summary>
     /// The path of what was meant; a word that means no run comes back as a path, for the caller to say what

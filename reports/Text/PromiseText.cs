@@ -38,7 +38,8 @@ public static class PromiseText
 
             if (!isLevel && hasTransactions && promise != Promise.NoLostWrites)
             {
-                return $"{Of(promise)} is a promise about single keys; transactions are checked against no-lost-writes and one of "
+                return $"{Of(promise)} is a promise about single keys; transactions are checked against "
+                    + "no-lost-writes and one of "
                     + string.Join(", ", Enum.GetValues<Isolation>().Select(IsolationText.Of));
             }
         }

@@ -35,7 +35,7 @@ internal static class CheckCommand
             + " transactions on lists.", "register", "cas-register", "kv", "list-append");
         var initial = Values.Text(
             "--initial", "VALUE",
-            "What every key began with. [default: what the file's first line says, else absent]");
+            "Initial value of every key. [default: what the file's first line says, else absent]");
         var promised = Values.Text(
             "--promises", "LIST",
             Flags.Promises.Help

@@ -11,7 +11,7 @@ namespace Testbed.Harness.Cli.Commands;
 internal static class ClusterCommands
 {
     private const string Refusal = " Refused, with exit code 4, if too few other nodes have caught up.";
-    private const string Members = " For Raft, and for a description with members.";
+    private const string Members = " Needs Raft, or \"members\" in the description.";
 
     public static CliCommand Create(CliContext context) => new CliCommand(
         "cluster",
@@ -26,14 +26,14 @@ internal static class ClusterCommands
                 "Kills a node, removes its data and starts it empty: it comes back as a new member; returns once it "
                 + "has caught up." + Refusal,
                 (cluster, node, cancel) => cluster.ReplaceAsync(node, cancel)),
-            NodeCommands.Make(context, "cluster", "transfer", "Hands the leadership to a node." + Members,
+            NodeCommands.Make(context, "cluster", "transfer", "Transfers leadership to a node." + Members,
                 (cluster, node, cancel) => cluster.TransferAsync(node, cancel), canForce: false),
             Reset(context), ContainerCommands.Image(context), ContainerCommands.Prune(context));
 
     private static CliCommand Up(CliContext context) => new CliCommand(
         "up",
-        "Starts a cluster that stays until 'cluster down'; get, set, delete, scan and node act on it. One whose "
-        + "processes all ended goes on with the data it kept (levels os and fsync).",
+        "Starts a cluster that stays until 'cluster down'; get, set, delete, scan and node act on it. A stopped "
+        + "cluster resumes with its data (durability os or fsync).",
         "harness cluster up --strategy raft --nodes 3", "harness cluster up --code 5,3 --base-port 9000",
         "harness cluster up --durability os --data ./mine", "harness cluster up --system etcd --nodes 3")
         .With([.. Flags.In(Flags.OfCluster).Except([Flags.Setting]), Flags.Seed])
@@ -84,7 +84,7 @@ internal static class ClusterCommands
     private static CliCommand Down(CliContext context)
     {
         var keep = new Flag<bool>(
-            "--keep", Forms.Switch, "Keeps data and logs; 'cluster up' goes on with them. Not at level memory.");
+            "--keep", Forms.Switch, "Keeps data and logs; 'cluster up' resumes from them. Not with durability memory.");
         return new CliCommand(
             "down", "Ends the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
             .With([keep, ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
@@ -109,20 +109,20 @@ internal static class ClusterCommands
 
     private static CliCommand Add(CliContext context) => new CliCommand(
         "add",
-        "Starts one more node, which votes once it has caught up: the lowest number that was removed, empty and "
-        + "at its old address, or else a new one." + Members,
+        "Starts one more node, which votes once it has caught up. It starts empty, and reuses the lowest removed "
+        + "number and its address, if any." + Members,
         "harness cluster add").With([ClusterTarget.State]).Does(context, (spec, _, cancel) =>
             NodeCommands.ChangeAsync(
                 context, spec, cluster => cluster.AddAsync(context.Out.WriteLine, cancel), cancel));
 
     private static CliCommand Reset(CliContext context)
     {
-        var yes = new Flag<bool>("--yes", Forms.Switch, "Confirms that all data of the cluster are given up.");
+        var yes = new Flag<bool>("--yes", Forms.Switch, "Confirms discarding all data.");
         var nodes = ClusterTarget.Nodes with { Help = "Addresses of all nodes, instead of a state file." };
         return new CliCommand(
             "reset",
-            "Gives up all data of an ecc cluster that says it is LOST: it serves again, empty. "
-            + "Exit code 4 when it does not say so.",
+            "Discards all data of an ecc cluster in state LOST, so that it serves again. Exit code 4 in any other "
+            + "state.",
             "harness cluster reset --yes",
             "harness cluster reset --yes --nodes 10.0.0.1:7000,10.0.0.2:7000,10.0.0.3:7000")
             .With([yes, ClusterTarget.State, nodes, Flags.Certificates with { Section = yes.Section }])

@@ -16,12 +16,12 @@ internal static class CompareCommand
         {
             HelpName = "BASELINE CANDIDATE",
             Arity = ArgumentArity.ZeroOrMore,
-            Description = "Two runs, or two lists of runs with commas between; each is " + RunChoice.Forms
+            Description = "Two runs, or two comma-separated lists of runs; each is " + RunChoice.Forms
                 + ", or a directory that holds runs.",
         };
         var command = new CliCommand(
             "compare",
-            "Compares two runs, or makes the runs first; prints a table and leaves a page with charts.",
+            "Compares existing runs, or runs the stores first; prints a table and writes an HTML report.",
             "harness compare results/runs/20261123T101500Z-raft-workloadb-kill2-1a2b "
                 + "results/runs/20261123T101700Z-ecc-workloadb-kill2-3c4d",
             "harness compare --strategies raft,ecc --workload b --kill 2",

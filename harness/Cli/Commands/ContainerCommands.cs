@@ -21,7 +21,7 @@ internal static class ContainerCommands
         return new CliCommand(
             "prune",
             "Removes containers, networks and volumes that a harness left in the Docker "
-                + "engine when it was killed; or Pods, Services and volumes that it left on a Kubernetes.",
+                + "engine when it was killed; or Pods, Services and volumes that it left on Kubernetes.",
             "harness cluster prune",
             "harness cluster prune --all --images",
             "harness cluster prune --cluster kubernetes").With(all, images)
@@ -58,7 +58,7 @@ internal static class ContainerCommands
         var tag = Values.Text("--tag", "NAME", "A further name for the image, such as testbed-node:local.");
         return new CliCommand(
             "image",
-            "Makes the image of the nodes and loads it into the Docker engine, without builder or registry.",
+            "Builds the node image and loads it into the Docker engine, without builder or registry.",
             "harness cluster image --tag testbed-node:local").With(program, tag).Does((parse, cancel) =>
                 MakeAsync(
                     context, parse.GetValue(program), ProgramFiles.Of, parse.GetValue(tag), NodeImage.Repository,

@@ -23,7 +23,7 @@ internal static class DoctorCommand
     public static CliCommand Create(CliContext context) => new CliCommand(
         "doctor",
         "Checks whether this machine can carry out runs, and says what to do if not. With --system it tries that "
-            + "store step by step, and says which faults and workloads it can have.",
+            + "store step by step, and says which faults and workloads it supports.",
         "harness doctor", "harness doctor --system etcd --nodes 3", "harness doctor --cluster kubernetes")
         .With(
         [

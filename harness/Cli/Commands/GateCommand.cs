@@ -24,7 +24,7 @@ internal static class GateCommand
             Flags.Records, Flags.ValueSize, Flags.Rate,
             Flags.Duration with
             {
-                Help = "Measured time of each round at the fixed rate. If it is given, all these rounds have the kills.",
+                Help = "Measured time of each round at the fixed rate. If it is given, each of them kills nodes.",
                 DefaultText = "2s; 6s with thresholds, or where the builds cannot take turns in slices",
             },
             Flags.Warmup with { DefaultText = "300ms; 2s without slices; 1s in a soak, or with --duration or thresholds" },
@@ -57,7 +57,7 @@ internal static class GateCommand
         [
             Flags.Strategy with
             {
-                Help = "Description of your store, with a build.", DefaultText = "the built-in stores",
+                Help = "Description of your store, with a \"build\" section.", DefaultText = "the built-in stores",
                 Section = GateFiles.Force.Section,
             },
             GateFiles.Harness, GateFiles.Comment, GateFiles.Force,

@@ -12,10 +12,10 @@ internal static class ImageCommand
         var tag = Values.Text(
             "--tag", "NAME", $"What to call it. [default: {ContainerLayout.HarnessImage}]");
         var file = Values.Text(
-            "--file", "PATH", "Writes it into an archive instead, as docker load, kind and ctr take it; needs no engine.");
+            "--file", "PATH", "Writes it into an archive instead, for docker load, kind or ctr; needs no engine.");
         return new CliCommand(
             "image",
-            "Makes a container image of this harness with its nodes, and loads it into the Docker engine, "
+            "Builds a container image of this harness with its nodes, and loads it into the Docker engine, "
                 + "without builder or registry.",
             "harness image", "harness image --file testbed.tar").With(program, tag, file).Does(async (parse, cancel) =>
             {

@@ -96,7 +96,7 @@ internal static class KeyCommands
     {
         var start = new Argument<string?>("start")
         {
-            HelpName = "START", Description = "The first key; left out: the first there is.",
+            HelpName = "START", Description = "Key to start at; by default the lowest.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var limit = Values.Number("--limit", "Maximum number of keys to show. [default: 10]", 1, MaxScan);

@@ -15,7 +15,7 @@ internal static class ListCommand
         var results = Values.Text("--results", "DIR", "Directory that holds the runs. [default: as for run]");
         var count = Values.Number("--count", "Maximum number of runs to show, newest first. [default: 20]", 1, MaxCount);
         return new CliCommand(
-            "list", "Shows the runs there are, newest first.", "harness list", "harness list --count 100")
+            "list", "Lists the runs, newest first.", "harness list", "harness list --count 100")
             .With(results, count).Does((parse, cancel) =>
             {
                 var root = ResultsRoot.Resolve(parse.GetValue(results), context);

@@ -12,11 +12,10 @@ internal static class ReportCommand
 {
     public static CliCommand Create(CliContext context)
     {
-        var directory = new Argument<string>("run") { HelpName = "RUN", Description = "It is " + RunChoice.Forms + "." };
+        var directory = new Argument<string>("run") { HelpName = "RUN", Description = $"Takes {RunChoice.Forms}." };
         return new CliCommand(
             "report",
-            "Makes the page and the charts of a run again, from its directory alone; with an option, only what "
-                + "that says.",
+            "Regenerates a run's HTML report and charts from its directory; with an option, writes only that format.",
             "harness report latest", "harness report results/runs/latest",
             "harness report latest --markdown > summary.md")
             .With(directory).With(Flags.OfSummary).Does((parse, _) =>

@@ -14,8 +14,8 @@ internal static class RerunCommand
     {
         var command = new CliCommand(
             "rerun",
-            "Makes a run again as its manifest tells, with its seed, its faults, and its description and "
-                + "thresholds as they were; options given here replace its own.",
+            "Repeats a run with its recorded seed, faults, store description and thresholds; options given here "
+            + "override its own.",
             "harness rerun latest", "harness rerun latest --rate 5000")
         {
             OptionsAsOf = "run",
@@ -32,7 +32,7 @@ internal static class RerunCommand
         CliCommand command, CliContext context,
         Func<RunDirectory, RunOptions, string?, CancellationToken, Task<int>> action)
     {
-        var name = new Argument<string>("run") { HelpName = "RUN", Description = $"It is {RunChoice.Forms}." };
+        var name = new Argument<string>("run") { HelpName = "RUN", Description = $"Takes {RunChoice.Forms}." };
         return command.With(name).With([OptionSources.File]).Does((parse, cancel) =>
         {
             var given = OptionSources.Read(parse, context, takesVariables: false);

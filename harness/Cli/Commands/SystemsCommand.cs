@@ -50,7 +50,7 @@ internal static class SystemsCommand
         };
         name.CompletionSources.Add(files);
         return new CliCommand(
-            "show", "Prints the file that describes a system, to be changed for yours.",
+            "show", "Prints the file that describes a system, as a template for yours.",
             "harness systems show etcd > mine.json").With(name).Does((parse, _) =>
             {
                 var wanted = (parse.GetValue(name) ?? "").ToLowerInvariant();

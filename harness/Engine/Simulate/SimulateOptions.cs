@@ -24,7 +24,7 @@ internal sealed class SimulateOptions
     private static readonly SystemDescription[] Simulated = [.. KnownSystems.All.Where(s => s.Simulated is not null)];
 
     private static readonly Flag<string> Strategy = new(
-        "--strategy", Forms.Word([.. Simulated.Select(system => system.Name), Both]), "Whose cores to run.")
+        "--strategy", Forms.Word([.. Simulated.Select(system => system.Name), Both]), "Store to simulate.")
     { Alias = Flags.Strategy.Alias, Default = Both };
 
     private static readonly Flag<(ulong First, ulong Last)> Range = new(
@@ -35,12 +35,12 @@ internal sealed class SimulateOptions
         new("--jobs", Forms.Number(1, MaxJobs), "Simulations at the same time.") { DefaultText = "cores" };
 
     private static readonly Flag<string?> Run = new(
-        "--plan", Forms.Text("RUN")!, "The faults of a run: its directory, its name or a --label of it, or latest.");
+        "--plan", Forms.Text("RUN")!, "The faults of a run: its directory, name or --label, or latest.");
 
     private static readonly Flag<bool> Trace = new("--trace", Forms.Switch, "Prints one line per event; needs --seed.");
 
     private static readonly Flag<bool> NoShrink =
-        new("--no-shrink", Forms.Switch, "Leaves a failing simulation as it is.");
+        new("--no-shrink", Forms.Switch, "Does not minimise a failing simulation.");
 
     private static readonly Flag<IReadOnlyList<int>?> Keep = new(
         "--keep-faults", Forms.Of("N,N", ReadKept, kept => kept.Count == 0 ? "none" : string.Join(',', kept))!,

@@ -13,7 +13,7 @@ internal abstract class OwnNodeSystem : SystemDescription
     {
         Name = "--transport",
         Key = "transport",
-        Help = "What carries the messages of clients and nodes of the built-in stores: raw, frames on a TCP "
+        Help = "Transport of the built-in stores: raw, frames on a TCP "
             + "connection; grpc, the same frames in gRPC streams.",
         Words = ["raw", "grpc"],
         Refusal = "--transport is for the built-in stores, raft and ecc",

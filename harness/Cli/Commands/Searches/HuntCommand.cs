@@ -13,8 +13,8 @@ internal static class HuntCommand
     {
         var command = new CliCommand(
             "hunt",
-            "Looks for a broken promise or a crash: makes short runs with the workloads, faults and clients that a "
-                + "store can have, and shrinks what it finds. Options of runs narrow its choice. Exit code 2: a finding.",
+            "Looks for a broken promise or a crash: tries the workloads, faults and clients that a store supports in "
+            + "short runs, and shrinks what it finds. Options of run narrow the search. Exit code 2: a finding.",
             "harness hunt --system etcd --budget 30m", "harness hunt --strategy raft --only pause,partition")
         {
             OptionsAsOf = "run",

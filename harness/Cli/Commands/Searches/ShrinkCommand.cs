@@ -11,8 +11,8 @@ internal static class ShrinkCommand
     {
         var command = new CliCommand(
             "shrink",
-            "Makes a run again with fewer and fewer faults, until the fewest are left that still show what "
-                + "it showed: wrong answers, a node that ended, a missed threshold.",
+            "Repeats a run to find the fewest faults that reproduce its failure: wrong answers, a crash or a missed "
+            + "threshold.",
             "harness shrink latest", "harness shrink latest --tries 10 --budget 30m")
         {
             OptionsAsOf = "run",

@@ -45,7 +45,7 @@ internal static class Flags
 
     public static readonly Flag<Promises> Promises = Add(OfCluster, new Flag<Promises>(
         "--promises", Forms.Promises,
-        $"What the store is held to, with commas between: {string.Join(", ", PromiseText.Words)}. A broken promise "
+        $"Guarantees to check, comma-separated: {string.Join(", ", PromiseText.Words)}. A broken promise "
         + "is INVALID; other wrong answers are FOUND.")
     { DefaultText = "what the store promises" });
 
@@ -58,11 +58,11 @@ internal static class Flags
     public static readonly Flag<IReadOnlyDictionary<string, string>> Setting = Add(
         OfCluster, new Flag<IReadOnlyDictionary<string, string>>(
             "--setting", Forms.Pairs,
-            "Gives a value to a setting that the store's description names, such as snapshot-count=100; repeatable.")
+            "A setting from the store's description, such as snapshot-count=100; repeatable.")
         { AddsUp = true, Default = new Dictionary<string, string>() });
 
     public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
-        "First port of nodes that are processes, the rest follow.", text: "free ports");
+        "First of the consecutive ports for node processes.", text: "free ports");
 
     public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.WholePath("PATH"),
         "Program of the nodes, such as another build.",
@@ -78,8 +78,7 @@ internal static class Flags
         "--cluster", Forms.Choice(
             [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes, ClusterKind.Attach],
             kind => kind.Name()),
-        "What the nodes run in: child processes, containers, or Pods of a Kubernetes; attach: a cluster that "
-        + "is up.")
+        "What the nodes run in: child processes, containers, or Kubernetes Pods; attach uses a running cluster.")
     { Default = ClusterKind.Process, DefaultText = "process", Variable = "TESTBED_CLUSTER_KIND" });
 
     public static readonly Flag<double> NodeCpus = Add(OfContainers, "--node-cpus", Forms.Real,
@@ -108,14 +107,14 @@ internal static class Flags
         "Context of the kubeconfig.", text: "the current one");
 
     public static readonly Flag<string?> Namespace = Maybe(OfKubernetes, "--namespace", Forms.Text("NAME"),
-        "Namespace in which everything is made.", text: "that of the context");
+        "Namespace for all resources.", text: "that of the context");
 
     public static readonly Flag<string> HarnessImage = Add(OfKubernetes, "--harness-image", Forms.Text("IMAGE"),
-        "What 'harness image' made, by the name under which the machines find it. Built-in nodes, sidecars "
+        "Image built by 'harness image', as Kubernetes knows it. Built-in nodes, sidecars "
         + "and generators run from it.", new KubePlace().Image);
 
     public static readonly Flag<long> MachineWait = Add(OfKubernetes, "--machine-wait", Forms.Duration(),
-        "How long a Pod may wait for a machine; give more where machines are added on demand.",
+        "How long a Pod may wait for a machine; raise it for autoscaling clusters.",
         new KubePlace().MachineWaitNanos);
 
     public static readonly Flag<string> Workload = Add(OfWorkload, new Flag<string>(
@@ -137,22 +136,22 @@ internal static class Flags
         "Size of a record's value.", 1024, "1KiB; 128B for cas and set");
 
     public static readonly Flag<bool> CleanUp = Add(OfWorkload, "--clean-up", Forms.Switch,
-        "Deletes the run's own records in the end, from a store that outlives it, such as with --cluster attach.");
+        "Deletes the run's own records at the end, from a store that outlives it, such as with --cluster attach.");
 
     public static readonly Flag<double> Rate = Add(OfLoad, "--rate", Forms.Rate,
         "Operations offered per second; max: as fast as the clients can (closed loop).", 2000,
-        "2000; max for append; 200 for workloads with scans, and through the API server of a Kubernetes");
+        "2000; max for append; 200 for workloads with scans, and through the Kubernetes API server");
 
     public static readonly Flag<string> Arrival = Add(OfLoad, "--arrival", Forms.Word("poisson", "constant"),
-        "How offered operations are spread.", "poisson");
+        "Distribution of arrival times.", "poisson");
 
     public static readonly Flag<int> Clients = Add(OfLoad, "--clients", Forms.Number(1, 65_536),
-        "Logical clients. No more records than this are loaded at once.", 64, "64; 10 for append");
+        "Concurrency: logical clients, each with at most one operation in flight. Also applies to loading.",
+        64, "64; 10 for append");
 
     public static readonly Flag<int> Connections = Add(OfLoad, "--connections",
         Forms.Number(1, Load.Connections.Max),
-        "Clients of the store that share the load and know nothing of each other, such as who leads; so many "
-        + "in each generator.", 1);
+        "Client instances per generator. They share the load, and each finds the leader independently.", 1);
 
     public static readonly Flag<bool> PinClients = Add(OfLoad, "--pin-clients", Forms.Switch,
         "Each logical client is a session that stays with one node, also through faults; sessions are spread over "
@@ -165,7 +164,7 @@ internal static class Flags
 
     public static readonly Flag<long> Duration = Add(OfLoad, "--duration", Forms.Duration(),
         "Measured time; -p operationcount=N ends it earlier.", 30_000_000_000,
-        "as long as operationcount or maxexecutiontime of your property file say, or 30s");
+        "operationcount or maxexecutiontime of your property file, or 30s");
 
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
         "Warm-up before the measured time.", 5_000_000_000);
@@ -193,7 +192,7 @@ internal static class Flags
         "Kills N nodes, at most one second apart, and restarts them.");
 
     public static readonly Flag<string> KillRole = Add(OfFaults, "--kill-role",
-        Forms.Word("any", "leader", "follower"), "Who is killed; any is random, by the seed.", "any");
+        Forms.Word("any", "leader", "follower"), "Which nodes to kill; any is random, by the seed.", "any");
 
     public static readonly Flag<long> KillAt = Add(OfFaults, "--kill-at", Forms.Duration(zeroAllowed: true),
         "First kill, from the start of the measured time.", text: "one third of it");
@@ -220,7 +219,7 @@ internal static class Flags
         + "for the node of the event; EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
-        "Permits more nodes away at once than the cluster tolerates.");
+        "Permits more unavailable nodes than the cluster tolerates.");
 
     public static readonly Flag<string?> UpgradeTo = Maybe(OfUpgrade, "--upgrade-to",
         Forms.ExistingFile("PROGRAM"),
@@ -232,31 +231,31 @@ internal static class Flags
         Forms.WholePath("PROGRAM"), "The build that the nodes begin with, as --node-program.");
 
     public static readonly Flag<string?> Results = Maybe(OfResults, "--results", Forms.WholePath("DIR"),
-        "Directory that holds the runs.", text: "results/runs of the repository, or here");
+        "Directory that holds the runs.", text: "results/runs in the repository or current directory");
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
         Forms.Text("TEXT").Many(),
-        "Shown by list; report, check, compare and rerun find the run by it; repeatable.", []);
+        "Names the run for list, report, check, compare and rerun; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,
-        "Stops at the first violation of linearizability, heals, and keeps what there is.");
+        "Stops at the first violation of linearizability, ends the faults, and keeps the results.");
 
     public static readonly Flag<bool> NoReport = Add(OfResults, "--no-report", Forms.Switch,
-        "Leaves out the page and the charts.");
+        "Skips the HTML report and charts.");
 
     public static readonly Flag<IReadOnlyList<Threshold>> Threshold = Add(
         OfThresholds, new Flag<IReadOnlyList<Threshold>>(
         "--limit", Forms.Threshold.Many(),
-        "A threshold: exit code 1 when it is missed. LIMIT is a metric, one of < <= > >=, a value, and a phase "
-        + "where not the whole measured time counts, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in "
-        + "degraded\" or, against phase steady, \"write.p99 < 3x in degraded\"; repeatable. Metrics: "
+        "A threshold: exit code 1 when it is missed. LIMIT is a metric, one of < <= > >=, a value, and optionally a "
+        + "phase, such as \"read.p99 < 20ms\", \"write.p99 < 50ms in degraded\" or, relative to phase steady, "
+        + "\"write.p99 < 3x in degraded\"; repeatable. Metrics: "
         + string.Join(", ", ThresholdMetrics.Alike.Select(alike => alike.Names)) + ".")
     { AddsUp = true, Default = [] });
 
     public static readonly Flag<IReadOnlyList<string>> ThresholdFiles = Add(
         OfThresholds, new Flag<IReadOnlyList<string>>(
             "--limits", Forms.WholePath("FILE").Many(),
-            "Such thresholds from a file, one on each line; # begins a comment.")
+            "File of thresholds, one per line; # begins a comment.")
         { AddsUp = true, Default = [] });
 
     public static readonly Flag<long> MaxReadP99 = Add(OfThresholds, "--max-read-p99", Forms.Latency,

@@ -20,7 +20,7 @@ internal static class CompareFlags
                    select $"{one},{other}",
             ],
         },
-        "Makes the runs now, with these systems in turn; more than two give one table against the first. With "
+        "Runs these stores in turn, and compares each with the first. With "
         + "--node-programs or --vary one is enough.")
     { Alias = "--systems", Default = [KnownSystems.Default] };
 
@@ -30,13 +30,13 @@ internal static class CompareFlags
             "STORE [OPTION=VALUE ...]",
             (text, directory) => Variant.Read(new VariedOption(Flags.Strategy), text, directory),
             side => [side.Text]).Many(),
-        "A further side, with options of its own, such as \"ecc code=5,1\"; repeatable.")
+        "Another store to compare, with its own options, such as \"ecc code=5,1\"; repeatable.")
     { Default = [] };
 
     public static readonly Flag<IReadOnlyList<Variation>> Vary = new(
         "--vary", new ValueForm<Variation>("OPTION=A,B,...", Variation.Read, each => [each.ToString()]).Many(),
-        "Runs every side with each value of an option of run, such as kill=0,1,2; once or twice. Values with "
-        + "commas have ; between them.")
+        "Sweeps an option of run for every store, such as kill=0,1,2; at most two options. Use ; between values that "
+        + "contain commas.")
     { Default = [] };
 
     public static readonly Flag<IReadOnlyList<string>> Programs = new(
@@ -47,26 +47,26 @@ internal static class CompareFlags
                 ? Forms.ExistingFile("").List("").Read(text, directory)
                 : throw Forms.Wrong(text, "is not two paths with a comma between"),
         },
-        "Makes the runs now, with these two builds of the nodes' program, interleaved.")
+        "Runs these two builds of the node program, interleaved.")
     { Default = [] };
 
     public static readonly Flag<int> Repeat = new(
         "--repeat", Forms.Number(1, 100),
-        "Makes so many whole runs per side, in place of short rounds; take 4 for verdicts. A sweep makes 1 without it.")
+        "Full runs per store, instead of short rounds; use 4 for verdicts. Sweeps default to 1.")
     { Default = 1, DefaultText = "until decided" };
 
     public static readonly Flag<long> Budget = new(
-        "--budget", Forms.Duration(), "Time after which the rounds end, even if they have not decided.")
+        "--budget", Forms.Duration(), "Time limit for the rounds, even if the result is inconclusive.")
     { Default = 180_000_000_000 };
 
     public static readonly Flag<long> Soak = new(
         "--soak", SoakPlan.Form,
-        "Measured time of a round in real time, which checks the slices and judges rules on resources; 0s makes none.")
+        "Length of a round of continuous load, which verifies the short rounds and measures resources; 0s skips it.")
     { DefaultText = "--duration if it is given; else 6s, or 30s with --fail-on" };
 
     public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
         "--fail-on", Forms.Of("RULE", Rule).Many(),
-        "Exit code 1 when a metric changed so much, 3 when that is not certain, such as \"read-p99>+20%\" or "
+        "Change that gives exit code 1, or 3 if statistically inconclusive, such as \"read-p99>+20%\" or "
         + $"\"goodput<-5%\"; metrics are {string.Join(", ", ComparisonReport.MetricNames)}, those of "
         + $"compare.csv, and the checks {string.Join(", ", SoakChecks.Names)}; repeatable.")
     { AddsUp = true, Default = [] };
@@ -83,7 +83,7 @@ internal static class CompareFlags
     /// <summary>Stands in place of <see cref="Flags.Cluster"/>, whose attach is refused.</summary>
     public static readonly Flag Cluster = Flags.Cluster with
     {
-        Help = "What the nodes run in: child processes, containers, or Pods of a Kubernetes.",
+        Help = "What the nodes run in: child processes, containers, or Kubernetes Pods.",
         Typed = Flags.Cluster.Typed with { Placeholder = "process|docker|kubernetes", Words = [] },
     };
 

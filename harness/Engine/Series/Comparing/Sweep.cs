@@ -10,8 +10,8 @@ namespace Testbed.Harness.Series.Comparing;
 internal static class Sweep
 {
     public const string Defaults =
-        "workload a, 10s measured after 3s, as many records as make 256MiB (64 to 300000), and "
-        + "2000 operations/s or as many as move 32MiB/s";
+        "workload a, 10s measured after 3s, 256MiB of records (64 to 300000), and "
+        + "2000 operations/s capped at 32MiB/s";
 
     private const long LoadedBytes = 256L << 20;
     private const long FewestRecords = 64;

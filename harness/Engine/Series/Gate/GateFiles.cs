@@ -13,7 +13,7 @@ internal static class GateFiles
     public const string Options = "testbed.gate.json";
     public const string Workflow = ".github/workflows/gate.yml";
 
-    public static readonly Flag<bool> Force = new("--force", Forms.Switch, "Replaces files that are there.");
+    public static readonly Flag<bool> Force = new("--force", Forms.Switch, "Overwrites existing files.");
 
     public static readonly Flag<Uri?> Harness = new(
         "--harness",

@@ -149,8 +149,7 @@ internal static class GateFlags
 
     public static readonly Flag<string?> Baseline = new(
         "--baseline", Forms.Text("PATH|git:REF")!,
-        "Node program to compare against, or a commit, which is built: an external store by the build of its "
-        + "description.");
+        "Node program to compare against, or a commit to build; an external store needs \"build\" in its description.");
 
     public static readonly Flag<string?> Candidate =
         new("--candidate", Baseline.Typed, "Node program to judge.") { DefaultText = "the work tree, built" };
@@ -160,17 +159,17 @@ internal static class GateFlags
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),
-        "Time for counters and rounds, which a soak round may overrun; a clear answer takes two to four minutes.")
+        "Time limit, which a soak round may overrun; a clear answer takes two to four minutes.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> Soak = new(
         "--soak", SoakPlan.Form,
-        "Measured time of a soak round, which judges resources, recovery and stalls in real time; 0s makes none.")
+        "Length of a round of continuous load, which checks resources, recovery and stalls; 0s skips it.")
     { DefaultText = "30s, or --duration if that is longer" };
 
     public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
         "--allow", Forms.Of("NAME=N%", Rise, Text).Many(),
-        "Change that is no regression, such as runs=10% for the metrics of the short rounds (the default), memory=50% "
+        "Tolerated change, such as runs=10% for the metrics of the short rounds (the default), memory=50% "
         + $"or messages=5%. Checks, which NAME={Off} switches off, are {string.Join(", ", SoakChecks.Names)}. "
         + $"Counters of the built-in stores are {string.Join(", ", CostComparison.Names)}. Repeatable.")
     { AddsUp = true, Default = [] };

@@ -38,7 +38,7 @@ internal sealed class HuntOptions
     { Default = [] };
 
     public static readonly Flag<int> Tries = new(
-        "--tries", Forms.Number(1, 100), "How often a finding is repeated, to say how often it shows.")
+        "--tries", Forms.Number(1, 100), "Repeats of a finding, to measure how often it reproduces.")
     { Default = 5 };
 
     public static readonly Flag<int> Jobs = new(

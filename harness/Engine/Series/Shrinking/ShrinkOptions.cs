@@ -12,7 +12,7 @@ internal sealed record ShrinkOptions
     { Default = 3 };
 
     public static readonly Flag<long> BudgetFlag = new(
-        "--budget", Forms.Duration(), "Time after which the fewest faults found so far are the result.")
+        "--budget", Forms.Duration(), "Time limit; the smallest set found by then is the result.")
     { Default = 3_600_000_000_000 };
 
     public required string RunId { get; init; }

@@ -15,8 +15,8 @@ internal sealed class EccSystem : OwnNodeSystem
     {
         Name = "--width",
         Key = "width",
-        Help = "How ecc's puts code a value: adaptive, as wide as the nodes that answer allow; fixed, at k, which "
-            + "needs f + k nodes to answer (a baseline).",
+        Help = "Data elements per value in ecc: adaptive, fewer than k while nodes are down or slow; fixed, "
+            + "always k, which needs k more live nodes than failures tolerated.",
         Words = ["adaptive", FixedWidth],
         Refusal = "--width is for --strategy ecc; raft keeps a full copy on each of --nodes",
         OnAttach = AttachRule.Chosen,

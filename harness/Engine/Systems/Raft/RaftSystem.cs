@@ -11,8 +11,8 @@ internal sealed class RaftSystem : OwnNodeSystem
     {
         Name = "--reads",
         Key = "reads",
-        Help = "How raft's leaders answer reads: index asks the followers first, lease does not for a while after "
-            + "they were heard, and rests on clocks that differ by at most 10 % in rate.",
+        Help = "How a raft leader serves reads: index asks a quorum first; lease skips that while its lease "
+            + "lasts, and needs clock rates within 10 % of each other.",
         Words = ["index", "lease"],
         Refusal = "--reads lease is for --strategy raft: ecc has no leader that could hold a lease",
         OnAttach = AttachRule.MustAgree,
