@@ -2,12 +2,8 @@ using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Study;
 
-/// <summary>One line of a <see cref="RatioPlot"/>.</summary>
-/// <param name="Cell">The cell's name, with <c>*</c> for what differs between the panels.</param>
-internal sealed record PlotLine(string Label, string Cell, string Metric, string Sides = RatioRow.MainSides);
-
 /// <summary>Draws ratios with their intervals as a forest plot, by default with a panel for each workload.</summary>
-internal sealed record RatioPlot(string Name, string Title, IReadOnlyList<PlotLine> Lines)
+internal sealed record RatioPlot(string Name, string Title, IReadOnlyList<StudyLine> Lines)
 {
     public static IReadOnlyList<(string Key, string Title)> Workloads { get; } =
         [("a", "Workload a: 50 % updates"), ("b", "Workload b: 5 % updates")];
@@ -16,26 +12,36 @@ internal sealed record RatioPlot(string Name, string Title, IReadOnlyList<PlotLi
 
     public Chart Draw(IReadOnlyList<RatioRow> rows)
     {
-        var found = Panels.Select(panel => Lines.Select(line => Find(rows, line, panel.Key)).ToList()).ToList();
+        var found = Panels.Select(panel => Measured(rows, panel.Key)).ToList();
 
         // The ratios alone set the scale, so that one wide interval does not squeeze the rest.
-        var logs = found.SelectMany(own => own).OfType<RatioRow>().Select(row => Math.Log10(row.Ratio)).ToList();
+        var logs = found.SelectMany(own => own).Select(line => Math.Log10(line.Row.Ratio)).ToList();
         var min = logs.Append(0).Min() - 0.2;
         var max = logs.Append(0).Max() + 0.2;
         var axis = AxisScales.LogBetween("ECC / Raft", min, max, Units.Three);
         const string legend = "Mean ratio and 95 % interval, cut off at the edges. "
-            + "Green: better. Orange: worse. Blue: equal within a tenth (the band). Grey: undecided.";
+            + "Green: better. Orange: worse. Blue: equal within a tenth (the band). Grey: inconclusive.";
         var panels = Panels.Zip(found, (panel, own) => DrawPanel(panel.Title, own, axis));
         return new Chart(Name, Title, legend, [.. panels], Columns: Panels.Count);
     }
 
-    private static RatioRow? Find(IReadOnlyList<RatioRow> rows, PlotLine line, string panel)
+    /// <summary>Some cells exist for one workload only, so a panel may have fewer lines than the plot.</summary>
+    private List<(string Label, RatioRow Row)> Measured(IReadOnlyList<RatioRow> rows, string panel)
     {
-        var cell = line.Cell.Replace("*", panel, StringComparison.Ordinal);
-        return rows.SingleOrDefault(row => row.Cell == cell && row.Metric == line.Metric && row.Sides == line.Sides);
+        List<(string Label, RatioRow Row)> measured = [];
+        foreach (var line in Lines)
+        {
+            var inPanel = line with { Cell = line.Cell.Replace("*", panel, StringComparison.Ordinal) };
+            if (inPanel.Find(rows) is { } row)
+            {
+                measured.Add((line.Label, row));
+            }
+        }
+
+        return measured;
     }
 
-    private Panel DrawPanel(string title, List<RatioRow?> rows, Axis axis)
+    private Panel DrawPanel(string title, List<(string Label, RatioRow Row)> rows, Axis axis)
     {
         double Place(double ratio) => Math.Clamp(Math.Log10(ratio), axis.Min, axis.Max);
         var right = axis.Max + (0.16 * (axis.Max - axis.Min));
@@ -48,16 +54,10 @@ internal sealed record RatioPlot(string Name, string Title, IReadOnlyList<PlotLi
             },
             new RuleMark(Horizontal: false, 0, Tone.Ink) { Dashed = false },
         ];
-        foreach (var (index, row) in rows.Index())
+        foreach (var (index, (label, row)) in rows.Index())
         {
             var y = rows.Count - index - 0.5;
-            labels.Add(new Tick(y, Lines[index].Label));
-            if (row is null)
-            {
-                marks.Add(new TextMark(right, y, "not measured", Tone.Muted, Anchor.Right));
-                continue;
-            }
-
+            labels.Add(new Tick(y, label));
             marks.Add(new LineMark([axis.Min, axis.Max], [y, y], Tone.Muted) { Width = 0.8, Opacity = 0.25 });
             marks.Add(new WhiskerMark(
                 Place(row.Low ?? row.Ratio), Place(row.Ratio), Place(row.High ?? row.Ratio), y, ToneOf(row)));

@@ -37,13 +37,13 @@ internal static class StudyCharts
             .. Costs("leases", "lease-*", "ecc/raft-lease"),
             .. Costs("three copies", "three-*", "ecc/raft-3"),
         ]),
-        new("sizes", "Value sizes on free links",
+        new("sizes", "Value sizes without a bandwidth limit",
         [
             .. Over(Sizes, "update p50", UpdateP50),
             .. Over(Sizes, "read p50", ReadP50),
             .. Over(Sizes, "CPU", Metrics.TotalCpu),
         ]),
-        new("cards", "Peak throughput with network cards of 100 Mbit/s",
+        new("bandwidth", "Peak throughput with a bandwidth limit of 100 Mbit/s per node",
         [
             new("128 B", "cards-*-128B", Metrics.Goodput),
             new("1 KiB", "cards-*-1KiB", Metrics.Goodput),
@@ -76,15 +76,15 @@ internal static class StudyCharts
     public static IEnumerable<Chart> All(IReadOnlyList<RatioRow> ratios, IReadOnlyList<MemoryRow> memory) =>
         [Memory(memory), Rates(ratios), .. Plots.Select(plot => plot.Draw(ratios))];
 
-    private static PlotLine[] Costs(string label, string cell, string sides) =>
+    private static StudyLine[] Costs(string label, string cell, string sides) =>
     [
         new($"{label}: CPU", cell, Metrics.TotalCpu, sides),
         new($"{label}: read p50", cell, ReadP50, sides),
         new($"{label}: update p50", cell, UpdateP50, sides),
     ];
 
-    private static IEnumerable<PlotLine> Over((string Label, string Cell)[] cells, string label, string metric) =>
-        cells.Select(cell => new PlotLine($"{label}, {cell.Label}", cell.Cell, metric));
+    private static IEnumerable<StudyLine> Over((string Label, string Cell)[] cells, string label, string metric) =>
+        cells.Select(cell => new StudyLine($"{label}, {cell.Label}", cell.Cell, metric));
 
     private static Chart Memory(IReadOnlyList<MemoryRow> rows)
     {
