@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the data, pictures and figures of docs/STUDY.md anew, in about 50 minutes. It needs Linux, Docker, jq, gcc or
+# Makes the data, pictures and tables of docs/STUDY.md anew, in about 50 minutes. It needs Linux, Docker, jq, gcc or
 # clang, 12 GiB of memory, and a machine that does nothing else.
 #
 # The runs stay in artifacts/study. After an interruption the same command goes on. Remove that directory to measure
@@ -70,6 +70,7 @@ docker version >/dev/null 2>&1 || fail "memory is measured in containers; start 
 command -v jq >/dev/null || fail "install jq"
 command -v gcc clang >/dev/null || fail "the nodes are compiled with Native AOT; install gcc or clang"
 
+# The CSV files do not hold these settings: docs/STUDY.md, the README and the labels of tables and charts repeat them.
 # The records and rates of large values leave two CPUs about half idle.
 small=(--records 500)
 of16KiB=(--value-size 16KiB --records 250 --rate 1000)
@@ -81,7 +82,7 @@ of256KiB=(--value-size 256KiB --records 64 --rate 150)
 warm=(--warmup 800ms --soak 0s)
 sliced=("${warm[@]}" --budget 58s)
 whole=(--warmup 1500ms --duration 1500ms --repeat 4)
-cards=(--rate max --fault 'slow-link:all@0s node-rate 12500KB' --records 250 "${whole[@]}")
+limited=(--rate max --fault 'slow-link:all@0s node-rate 12500KB' --records 250 "${whole[@]}")
 memory=(--cluster docker --records 50000 --warmup 0s --duration 4s --repeat 3)
 kills=("${small[@]}" "${sliced[@]}" --kill-at 200ms --no-restart --duration 2s)
 rebuild=(--kill 2 --kill-at 2s --restart-at 4s --warmup 1s --max-lag 200ms)
@@ -108,11 +109,11 @@ for pass in first second; do
   cell size-a-64KiB raft,ecc "${of64KiB[@]}" "${sliced[@]}"
   cell kill-a-1 'raft kill-role=leader,ecc' "${kills[@]}" --kill 1
   cell transport-a raft,raft-grpc "${small[@]}" "${sliced[@]}" --rate 1000
-  cell cards-a-128B raft,ecc "${cards[@]}" --value-size 128
+  cell cards-a-128B raft,ecc "${limited[@]}" --value-size 128
   for w in a b; do
     cell "pause-$w" 'raft fault=pause:leader@200ms,ecc fault=pause:any@200ms' "${small[@]}" "${whole[@]}" --timeout 3s
-    cell "cards-$w-1KiB" raft,ecc "${cards[@]}"
-    cell "cards-$w-16KiB" raft,ecc,ecc-copies "${cards[@]}" --value-size 16KiB
+    cell "cards-$w-1KiB" raft,ecc "${limited[@]}"
+    cell "cards-$w-16KiB" raft,ecc,ecc-copies "${limited[@]}" --value-size 16KiB
   done
 
   cell rebuild-a-1GB 'raft kill-role=follower,ecc' "${rebuild[@]}" --records 1M --duration 60s --repeat 1

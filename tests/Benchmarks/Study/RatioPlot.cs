@@ -61,7 +61,7 @@ internal sealed record RatioPlot(string Name, string Title, IReadOnlyList<StudyL
             marks.Add(new LineMark([axis.Min, axis.Max], [y, y], Tone.Muted) { Width = 0.8, Opacity = 0.25 });
             marks.Add(new WhiskerMark(
                 Place(row.Low ?? row.Ratio), Place(row.Ratio), Place(row.High ?? row.Ratio), y, ToneOf(row)));
-            marks.Add(new TextMark(right, y, StudyClaims.FormatRatio(row.Ratio), Tone.Ink, Anchor.Right));
+            marks.Add(new TextMark(right, y, StudyTables.FormatRatio(row.Ratio), Tone.Ink, Anchor.Right));
         }
 
         return new Panel
@@ -80,7 +80,7 @@ internal sealed record RatioPlot(string Name, string Title, IReadOnlyList<StudyL
         var better = row.Metric == Metrics.Goodput ? Relation.Higher : Relation.Lower;
         return row.Relation switch
         {
-            Relation.Undecided => Tone.Muted,
+            Relation.Inconclusive => Tone.Muted,
             Relation.Equal => Tone.Blue,
             _ => row.Relation == better ? Tone.Green : Tone.Vermilion,
         };

@@ -4,13 +4,30 @@ using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;
 
-/// <summary>Turns the runs of <c>study.sh</c> into the data, pictures and figures of docs/STUDY.md.</summary>
+/// <summary>Turns the runs of <c>study.sh</c> into the data, pictures and tables of docs/STUDY.md.</summary>
 internal static partial class StudyCommand
 {
     public const string DataDirectory = "docs/study";
 
     /// <summary>The working directory must be the repository's root.</summary>
-    public static void Run(TextWriter output, string runsDirectory)
+    /// <param name="directory">The runs, or <see cref="DataDirectory"/> to keep the data as they are.</param>
+    public static void Run(TextWriter output, string directory)
+    {
+        if (Path.GetRelativePath(DataDirectory, directory) != ".")
+        {
+            Import(directory);
+        }
+
+        var ratios = Read<RatioRow>("ratios.csv");
+        var charts = StudyCharts.All(ratios, Read<MemoryRow>("memory.csv"));
+        ChartPainter.Write(new PngRenderer(), charts, DataDirectory);
+
+        var tables = new StudyTables(ratios, Read<StudyRunRow>("runs.csv"));
+        EditPages(tables.Update);
+        output.WriteLine("See: git diff README.md docs. StudyTests names the sentences that the data do not support.");
+    }
+
+    private static void Import(string runsDirectory)
     {
         var cells = Directory.GetDirectories(runsDirectory).Order(StringComparer.Ordinal)
             .Select(StudyCell.Load).ToList();
@@ -21,21 +38,21 @@ internal static partial class StudyCommand
         Replace("ratios.csv", ratios);
         Replace("memory.csv", memory);
         Replace("runs.csv", cells.SelectMany(cell => cell.Runs()));
-        ChartPainter.Write(new PngRenderer(), StudyCharts.All(ratios, memory), DataDirectory);
 
-        var claims = new StudyClaims(ratios);
-        foreach (var path in StudyClaims.Pages)
-        {
-            var page = TakenLine().Replace(File.ReadAllText(path), _ => taken);
-            File.WriteAllText(path, claims.Update(page));
-            foreach (var claim in claims.Unsupported(page))
-            {
-                output.WriteLine($"{path}: rewrite a sentence, since {claim}");
-            }
-        }
-
-        output.WriteLine($"{taken} See: git diff README.md docs");
+        // Only the runs know their commit and machine.
+        EditPages(page => TakenLine().Replace(page, _ => taken));
     }
+
+    private static void EditPages(Func<string, string> edit)
+    {
+        foreach (var path in StudyTables.Pages)
+        {
+            var page = File.ReadAllText(path);
+            File.WriteAllText(path, edit(page));
+        }
+    }
+
+    private static IReadOnlyList<T> Read<T>(string name) => CsvRows.Read<T>(Path.Combine(DataDirectory, name));
 
     private static void Replace<T>(string name, IEnumerable<T> rows)
     {
@@ -54,11 +71,8 @@ internal static partial class StudyCommand
 
         var first = runs[0].Manifest;
         var commit = string.Concat(first.NodeSource.Take(8));
-        var disturbed = cells.Where(cell => 2 * cell.Runs().Count(run => run.IsDisturbed) > cell.Runs().Count())
-            .Select(cell => $"`{cell.Name}`").DefaultIfEmpty("no cell");
         return $"Taken on {first.StartedUtc[..10]} at commit {commit}: {runs.Count} runs on "
-            + $"{first.Machine["cores"]} CPUs of {first.Machine["cpu"]}. "
-            + $"Most runs were disturbed in {string.Join(", ", disturbed)}.";
+            + $"{first.Machine["cores"]} CPUs of {first.Machine["cpu"]}.";
     }
 
     [GeneratedRegex("^Taken on .*$", RegexOptions.Multiline)]

@@ -13,6 +13,7 @@ internal static class StudyMetrics
     public const string UpdateP99 = "update_latency_p99_us";
     public const string WriteStall = "write_stall_us";
     public const string Sent = "sent_bytes_per_op";
+    public const string PeakMemory = "working_set_bytes";
     public const string CatchUp = "catch_up_us";
     public const string RecoveryReadP99 = "recovery_read_p99_us";
     public const string RecoveryUpdateP99 = "recovery_update_p99_us";
@@ -20,7 +21,7 @@ internal static class StudyMetrics
     private static readonly string[] OfComparisons =
     [
         Metrics.TotalCpu, Metrics.NodeCpu, Metrics.GeneratorCpu, Metrics.Goodput, ReadP50, ReadP99, UpdateP50,
-        UpdateP99, "read_stall_us", WriteStall, Sent, "stored_total_per_logical",
+        UpdateP99, "read_stall_us", WriteStall, Sent, Metrics.StoredTotal,
     ];
 
     public static IEnumerable<Metric> For(ComparisonModel comparison)
@@ -33,7 +34,7 @@ internal static class StudyMetrics
         return
         [
             .. comparison.Metrics.Where(metric => OfComparisons.Contains(metric.Key)),
-            Own("working_set_bytes", run => PeakWorkingSetBytes(run)),
+            Own(PeakMemory, run => PeakWorkingSetBytes(run)),
             Own(CatchUp, CatchUpMicros),
             Own(RecoveryReadP99, run => run.Of(PhaseNames.Recovery, "read")?.OfferedP99Us),
             Own(RecoveryUpdateP99, run => run.Of(PhaseNames.Recovery, "update")?.OfferedP99Us),

@@ -5,7 +5,7 @@ namespace Testbed.Benchmarks.Study;
 /// <summary>What the 95 % interval of a ratio shows.</summary>
 internal enum Relation
 {
-    Undecided,
+    Inconclusive,
     Lower,
     Higher,
 
@@ -31,14 +31,14 @@ internal sealed partial record RatioRow(
     public const string MainSides = "ecc/raft";
     public const double EqualWithin = 0.1;
 
-    /// <summary>A difference that is certain but within a tenth counts as equality.</summary>
+    /// <summary>A difference that is significant but within a tenth counts as equality.</summary>
     [CsvIgnore]
     public Relation Relation => this switch
     {
         { Low: >= 1 - EqualWithin, High: <= 1 + EqualWithin } => Relation.Equal,
         { High: < 1 } => Relation.Lower,
         { Low: > 1 } => Relation.Higher,
-        _ => Relation.Undecided,
+        _ => Relation.Inconclusive,
     };
 }
 
