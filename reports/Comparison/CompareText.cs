@@ -93,7 +93,7 @@ internal static class CompareText
 
         if (model.Rules.HasBudget && model.Outcomes.Any(outcome => model.OperationsLacking(outcome) is not null))
         {
-            yield return "samples needed: about this many more operations per side would bring the interval within "
+            yield return "ops needed: about this many more operations per side would bring the interval within "
                 + $"{Units.WholePercent(Metrics.SteadyPrecision)} of the ratio, that of a p99 within "
                 + $"{Units.WholePercent(Metrics.TailPrecision)}; give a longer --budget.";
         }

@@ -96,7 +96,7 @@ internal static class ComparisonDocument
 
     private static Table Metrics(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>
         Ratios(model, outcomes).Number("noise", o => o.Metric.IsSliced ? "" : Units.Times(o.Metric.NoiseRatio))
-            .Number("samples needed",
+            .Number("ops needed",
                 o => model.Rules.HasBudget && model.OperationsLacking(o) is long n ? Units.Count(n) : "")
             .Number("lower in", o => model.Rules.HasBudget ? "" : $"{o.Lower}/{o.Pairs}")
             .Number("pairs", o => model.Rules.HasBudget ? $"{o.Pairs}" : "", Media.Page)
