@@ -84,6 +84,16 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     public IEnumerable<RoundKind> Kinds =>
         Shares.Select(share => share.Kind).Concat(Soak is null ? [] : [RoundKind.Soak]);
 
+    /// <summary>A just-in-time compiler takes a large and varying part of the CPU time of a short round.</summary>
+    /// <param name="main">The baseline's runs in main rounds.</param>
+    /// <param name="soak">Its run in a soak round.</param>
+    public bool NeedsLongerWarmup(IEnumerable<Summary> main, Summary soak)
+    {
+        var isOursAndShort = WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsSaid(Flags.Warmup);
+        var coldMicros = main.Average(run => run.Bytes.CpuMicrosPerOperation);
+        return IsGate && isOursAndShort && coldMicros > 1.7 * soak.Bytes.CpuMicrosPerOperation;
+    }
+
     /// <summary>The run of one side in a round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)

@@ -17,6 +17,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private readonly List<(RoundKind Kind, long DurationNanos, IReadOnlyList<Summary> Sides)> _runs = [];
     private RoundPlan _plan = plan;
     private IReadOnlyList<Summary> _trial = [];
+    private string? _warmupChange;
 
     public int MaxAttempts { get; init; } = SeriesStep.DefaultAttempts;
 
@@ -35,7 +36,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public int Soaks => _schedule.CountOf(RoundKind.Soak);
 
     /// <summary>How the rounds were made, in sentences for the report.</summary>
-    public IReadOnlyList<string> Method => [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices()];
+    public IReadOnlyList<string> Method =>
+        [.. new[] { Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), _warmupChange }.OfType<string>()];
 
     public RoundKind? NextExcept(IEnumerable<RoundKind> kinds) =>
         series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, kinds);
@@ -106,9 +108,25 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         {
             var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.DurationNanos;
             _runs.Add((kind, nanos, [.. runs.Select(run => run.Summary)]));
+            if (kind == RoundKind.Soak)
+            {
+                WarmUpLongerIfCold(runs[0].Summary);
+            }
         }
 
         return runs;
+    }
+
+    private void WarmUpLongerIfCold(Summary soak)
+    {
+        var main = _runs.Where(round => round.Kind == RoundKind.Main).Select(round => round.Sides[0]);
+        if (_plan.NeedsLongerWarmup(main, soak))
+        {
+            _plan = _plan with { WarmupNanos = RoundPlan.LongWarmupNanos };
+            _warmupChange = "warm-up: the baseline took far less CPU time in the soak round, so later rounds warm up for "
+                + DurationText.Format(_plan.WarmupNanos) + ".";
+            series.View.Note(_warmupChange);
+        }
     }
 
     private async Task<IReadOnlyList<FinishedRun>> MakeAsync(string label, RoundKind kind)

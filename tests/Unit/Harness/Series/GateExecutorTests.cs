@@ -82,6 +82,25 @@ public sealed class GateExecutorTests : IDisposable
             Assert.True(run is { Slices: null, DurationNanos: >= 30_000_000_000, Precondition: > 0 }));
     }
 
+    [Theory]
+    [InlineData(350, "--seed=1", true)]
+    [InlineData(700, "--seed=1", false)]
+    [InlineData(350, "--warmup=500ms", false)]
+    public async Task A_store_that_needs_far_less_CPU_time_once_it_is_warm_gets_a_longer_warm_up(
+        double soakMicros, string option, bool isLonger)
+    {
+        _runs.Change = summary =>
+        {
+            double coldMicros = 600 + (_runs.Made.Count % 3 * 150);
+            var micros = _runs.Made[^1].Round == RoundKind.Soak ? soakMicros : coldMicros;
+            return summary with { Bytes = summary.Bytes with { CpuMicrosPerOperation = micros } };
+        };
+
+        await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=5m", option);
+
+        Assert.Equal(isLonger, _runs.Made.Any(run => run is { Round: RoundKind.Main, WarmupNanos: 2_000_000_000 }));
+    }
+
     [Fact]
     public async Task A_pass_names_what_was_not_measured_and_JUnit_skips_it()
     {
