@@ -62,13 +62,17 @@ internal sealed class DenseSchedules(HuntScope scope, FaultRandom random)
         }
     }
 
-    /// <summary>Only leaders whose logs diverge, again and again.</summary>
+    /// <summary>Leaders whose logs diverge, again and again. A blackout shows what reached their disks.</summary>
     public static void FillWithDivergingLogs(Schedule schedule, Pace pace)
     {
         var episodes = new Episodes(schedule, pace.FailoverNanos, pace.RestartNanos, () => null);
         for (var at = Schedule.CalmNanos; at < schedule.Limits.DurationNanos - (3 * pace.FailoverNanos);)
         {
             at = episodes.DivergingLogs(at);
+            if (schedule.OneIn(3))
+            {
+                at = episodes.Blackout(at - pace.FailoverNanos);
+            }
         }
 
         if (schedule.Faults.Count > 0 && !schedule.OneIn(4))

@@ -102,7 +102,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         }
     }
 
-    /// <summary>The node of an event restarts soon after it. Then the leader goes, so that this node may lead.</summary>
+    /// <summary>The node of an event restarts soon after it. Then the leader goes, so that the node may lead.</summary>
     public void FollowUp(FaultTrigger trigger)
     {
         foreach (var nth in (int[])[1, 3])

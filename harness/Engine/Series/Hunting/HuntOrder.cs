@@ -123,7 +123,7 @@ internal sealed class HuntOrder
             ? Variable(Loaded(cluster, known, schedule)) : null;
     }
 
-    /// <summary>Clients stay with deposed leaders, and a wrong entry is seldom overwritten before it is read.</summary>
+    /// <summary>Null: the store elects no leader, or an outage would lose its data.</summary>
     private Trial? WithDivergingLogs(HuntCluster cluster, StoreKnowledge known)
     {
         if (cluster is not { SurvivesOutage: true, Limits: { HasLeader: true, Tolerance: > 0 } })
@@ -132,16 +132,15 @@ internal sealed class HuntOrder
         }
 
         var pace = Pace.Of(known, cluster.Limits.Nodes);
-        var schedule = NewSchedule(cluster, known, 2 * pace.RunNanos, allowsOutage: true);
+        var schedule = NewSchedule(cluster, known, pace.RunNanos, allowsOutage: true);
         DenseSchedules.FillWithDivergingLogs(schedule, pace);
         if (schedule.Faults.Count == 0)
         {
             return null;
         }
 
-        var load = _scope.Loads.MaxBy(each => each.Records ?? 0)!;
         var trial = Loaded(cluster, known, schedule, "leaders whose logs diverge");
-        return Variable(trial with { Load = load, Mode = PreferredMode(load) });
+        return Variable(trial with { Mode = PreferredMode(trial.Load) });
     }
 
     /// <summary>Builds on the last run that reached a rare log line, which may be a variation itself.</summary>

@@ -127,6 +127,37 @@ public sealed class HuntOrderTests
     }
 
     [Fact]
+    public void One_leader_after_another_is_cut_off_while_clients_stay_with_it()
+    {
+        var options = Options(KnownSystems.Of("etcd"));
+
+        var trial = Trials(options.Scope, 5)[^1];
+
+        var successors = options.RunOf(trial).CompilePlan().Faults
+            .Where(fault => fault.Trigger?.Kind == EventKind.NewLeader).ToList();
+        Assert.Equal([1, 2, 3], successors.Select(fault => fault.Trigger!.Nth).Distinct().Order());
+        Assert.All(successors, fault => Assert.True(fault.Target.IsAgainstOthers, $"seed {Seed}"));
+        Assert.Equal(ClientMode.Pinned, trial.Mode);
+    }
+
+    [Fact]
+    public void A_run_that_reached_a_rare_log_line_is_varied_at_that_line()
+    {
+        var options = Options(KnownSystems.Of("etcd"));
+        var order = new HuntOrder(options.Scope, Seed);
+        var reaching = Enumerable.Range(0, 5).Select(_ => order.Next(new StoreKnowledge())).ToList()[2];
+        var run = StoreKnowledgeTests.Failover(500);
+        run = run with { Manifest = run.Manifest with { Seed = reaching.Seed } };
+
+        var varied = order.Next(new StoreKnowledge().With(run, ["became leader 1", "became leader 2", "found conflict"]));
+
+        var kept = varied.Faults.Intersect(reaching.Faults).Count();
+        Assert.InRange(kept, reaching.Faults.Count / 2, reaching.Faults.Count - 1);
+        Assert.Equal(reaching.Settings, varied.Settings);
+        Assert.Contains(options.RunOf(varied).CompilePlan().Faults, fault => fault.Trigger?.Pattern == "found conflict");
+    }
+
+    [Fact]
     public void A_store_that_lacks_operations_gets_no_warning_about_the_mix_that_the_hunt_chose()
     {
         var options = Options(KnownSystems.Of("ecc"));
