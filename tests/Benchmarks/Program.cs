@@ -278,7 +278,7 @@ internal static class Program
               unary           unary calls to the leader of our Raft cluster and to etcd's (Debian's etcd-server), fsync
                               on both, five minutes
               cluster         gets/s, puts/s and latencies of both strategies at 1, 16, 64, 256 clients
-              study DIR       data, pictures and figures of docs/STUDY.md, from the runs that study.sh left in DIR
+              study DIR       tables and charts of docs/STUDY.md, from the runs of study.sh or the data in docs/study
               machine         what all of these say of the machine, in one line
             """);
         return 64;
