@@ -34,8 +34,8 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
     public RetryReason? Decide(IReadOnlyList<Summary> runs, SeriesStep step, bool isLastAttempt)
     {
         // Runs that take turns in slices share a disturbance, so their ratio still counts.
-        var isDisturbed = runs.Any(run => run is { IsDisturbed: true, Slices: null }
-            && run.Disturbance!.Spans.Sum(span => span.UntilNs - span.FromNs) >= step.ToleratedDisturbanceNanos);
+        var isDisturbed = runs.Any(run => run is { IsDisturbed: true, Slices: null })
+            && !step.ToleratesDisturbance(runs);
         if (!isDisturbed)
         {
             _quietAttempts++;

@@ -27,8 +27,8 @@ internal sealed record SeriesStep(string Label, Func<int, IReadOnlyList<RunOptio
 
     public int MaxAttempts { get; init; } = DefaultAttempts;
 
-    /// <summary>A run that other programs disturbed for less than this in all is not repeated for it.</summary>
-    public long ToleratedDisturbanceNanos { get; init; }
+    /// <summary>Whether the runs of an attempt stand, although other programs disturbed one of them.</summary>
+    public Func<IReadOnlyList<Summary>, bool> ToleratesDisturbance { get; init; } = _ => false;
 
     /// <summary>True where no further attempt begins once the budget is spent.</summary>
     public bool EndsWithBudget { get; init; }

@@ -159,7 +159,7 @@ internal static class GateFlags
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),
-        "Time limit, which a soak round may overrun; a clear answer takes two to four minutes.")
+        "Time limit, which a soak round may overrun; a regression shows within about four minutes, and a noisy store needs all of it to pass.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> Soak = new(

@@ -54,9 +54,9 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// </summary>
     private RoundKind? Next(RoundSeries rounds)
     {
-        var isFirstDue = rounds is { CanSoak: true, Soaks: 0 } && gate.Series.Pairs >= SeriesRule.MinPairs;
+        var isNeeded = rounds.CanSoak && rounds.Soaks < rounds.MinSoaks && gate.Series.Pairs >= SeriesRule.MinPairs;
         var isRepeatDue = gate.Series.WantsSoak && !series.IsOver;
-        return isFirstDue || isRepeatDue ? RoundKind.Soak : rounds.NextExcept(gate.Series.Settled);
+        return isNeeded || isRepeatDue ? RoundKind.Soak : rounds.NextExcept(gate.Series.Settled);
     }
 
     private GateFindings Conclude(SeriesVerdict verdict)

@@ -74,6 +74,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     private bool IsLengthFree => Sides.All(side => side is { OperationCount: null, Thresholds.IsEmpty: true }
         && side.Spec.OriginOf(Flags.Duration) is null or { Kind: OriginKind.Default });
 
+    /// <summary>False: a main round is the run that the user described.</summary>
+    private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.IsEmpty));
+
     /// <summary>Some rounds with kills then kill the leader.</summary>
     private bool HitsLeader => !IsGate && Sides.Any(side => side.System.Facts.HasLeader);
 
@@ -91,7 +94,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     {
         var isOursAndShort = WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsSaid(Flags.Warmup);
         var coldMicros = main.Average(run => run.Bytes.CpuMicrosPerOperation);
-        return IsGate && isOursAndShort && coldMicros > 1.7 * soak.Bytes.CpuMicrosPerOperation;
+        return HasShortRounds && isOursAndShort && coldMicros > 1.7 * soak.Bytes.CpuMicrosPerOperation;
     }
 
     /// <summary>The run of one side in a round.</summary>
@@ -99,8 +102,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)
     {
         run = run.With(run.Context with { Round = kind }).WithoutReport();
-        var isShort = IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.IsEmpty));
-        if (kind == RoundKind.Main && !isShort)
+        if (kind == RoundKind.Main && !HasShortRounds)
         {
             return run;
         }

@@ -15,9 +15,10 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 {
     private readonly RoundSchedule _schedule = new([.. plan.Shares]);
     private readonly List<(RoundKind Kind, long DurationNanos, IReadOnlyList<Summary> Sides)> _runs = [];
+    private readonly List<string> _changes = [];
     private RoundPlan _plan = plan;
     private IReadOnlyList<Summary> _trial = [];
-    private string? _warmupChange;
+    private int _minMainRounds;
 
     public int MaxAttempts { get; init; } = SeriesStep.DefaultAttempts;
 
@@ -35,12 +36,18 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     public int Soaks => _schedule.CountOf(RoundKind.Soak);
 
+    /// <summary>No gate passes with fewer soak rounds.</summary>
+    public int MinSoaks { get; private set; } = 1;
+
     /// <summary>How the rounds were made, in sentences for the report.</summary>
     public IReadOnlyList<string> Method =>
-        [.. new[] { Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), _warmupChange }.OfType<string>()];
+        [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), .. _changes];
 
-    public RoundKind? NextExcept(IEnumerable<RoundKind> kinds) =>
-        series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, kinds);
+    public RoundKind? NextExcept(IEnumerable<RoundKind> kinds)
+    {
+        var done = kinds.Where(kind => kind != RoundKind.Main || _schedule.CountOf(kind) >= _minMainRounds);
+        return series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, done);
+    }
 
     /// <summary>
     /// Finds out whether the sides can take turns in slices. The trial round is no sample, since the harness is still
@@ -108,13 +115,24 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         {
             var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.DurationNanos;
             _runs.Add((kind, nanos, [.. runs.Select(run => run.Summary)]));
-            if (kind == RoundKind.Soak)
+            if (kind == RoundKind.Soak && _plan.IsGate)
             {
+                SeparateSidesIfStalled(runs[0].Summary);
                 WarmUpLongerIfCold(runs[0].Summary);
             }
         }
 
         return runs;
+    }
+
+    private void SeparateSidesIfStalled(Summary soak)
+    {
+        if (_plan.Soak!.IsSideBySide && SoakPlan.HasStalled(soak))
+        {
+            _plan = _plan with { Soak = _plan.Soak with { IsSideBySide = false } };
+            MinSoaks = Soaks + 1;
+            NoteChange("soak: the baseline stalled beside the candidate, so later soak rounds run one side after the other.");
+        }
     }
 
     private void WarmUpLongerIfCold(Summary soak)
@@ -123,10 +141,18 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         if (_plan.NeedsLongerWarmup(main, soak))
         {
             _plan = _plan with { WarmupNanos = RoundPlan.LongWarmupNanos };
-            _warmupChange = "warm-up: the baseline took far less CPU time in the soak round, so later rounds warm up for "
-                + DurationText.Format(_plan.WarmupNanos) + ".";
-            series.View.Note(_warmupChange);
+
+            // The compiler's time dilutes a change, so the warm rounds must outweigh the cold ones.
+            _minMainRounds = 3 * _schedule.CountOf(RoundKind.Main);
+            NoteChange("warm-up: the baseline took far less CPU time in the soak round, so later rounds warm up for "
+                + DurationText.Format(_plan.WarmupNanos) + ".");
         }
+    }
+
+    private void NoteChange(string sentence)
+    {
+        _changes.Add(sentence);
+        series.View.Note(sentence);
     }
 
     private async Task<IReadOnlyList<FinishedRun>> MakeAsync(string label, RoundKind kind)
@@ -143,7 +169,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
                 _ => null,
             },
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
-            ToleratedDisturbanceNanos = kind == RoundKind.Soak ? _plan.Soak!.ToleratedDisturbanceNanos : 0,
+            ToleratesDisturbance = runs => kind == RoundKind.Soak
+                && runs.All(_plan.Soak!.WasMostlyQuiet) && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
             IsOptional = _schedule.CountOf(kind) > 0,
             BeforeRetry = BeforeRetry,
         };

@@ -43,13 +43,18 @@ internal sealed record SoakPlan(long Nanos)
     public bool Recovers { get; init; }
 
     /// <summary>The loads run at the same time. That halves the time, and all sides meet the same machine.</summary>
-    public bool IsSideBySide { get; private init; }
-
-    /// <summary>Few machines stay quiet for a whole soak, and what looks worse in one is repeated anyway.</summary>
-    public long ToleratedDisturbanceNanos => Nanos / 10;
+    public bool IsSideBySide { get; init; }
 
     /// <summary>How many operations the slower side makes in a tenth of the measured time.</summary>
     private long Affordable { get; init; } = MaxPrecondition;
+
+    /// <summary>A baseline that has stalled raises the limits, and so can hide a stall of the candidate.</summary>
+    public static bool HasStalled(Summary run) =>
+        run.Operations.Any(each => each is { Phase: PhaseNames.Steady, LatencyP999Us: > 50_000 });
+
+    /// <summary>Few machines stay quiet for a whole soak.</summary>
+    public bool WasMostlyQuiet(Summary run) =>
+        (run.Disturbance?.Spans ?? []).Sum(span => span.UntilNs - span.FromNs) < Nanos / 10;
 
     /// <summary>Fits the plan to what the rounds so far have shown, each a run of every side.</summary>
     public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunOptions> sides, int cpus)

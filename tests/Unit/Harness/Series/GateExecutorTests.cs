@@ -101,6 +101,38 @@ public sealed class GateExecutorTests : IDisposable
         Assert.Equal(isLonger, _runs.Made.Any(run => run is { Round: RoundKind.Main, WarmupNanos: 2_000_000_000 }));
     }
 
+    [Theory]
+    [InlineData(false, 1, 5, 1)]
+    [InlineData(false, 9, 5, 2)]
+    [InlineData(false, 1, 90, 2)]
+    [InlineData(true, 0, 5, 1)]
+    [InlineData(true, 0, 90, 2)]
+    public async Task A_soak_round_is_repeated_where_the_machine_or_the_candidate_may_have_slowed_the_baseline(
+        bool isSideBySide, long disturbedSeconds, double tailMillis, int soaks)
+    {
+        Summary? first = null;
+        _runs.Change = summary =>
+        {
+            first ??= summary;
+            if (_runs.Made[^1].Round != RoundKind.Soak)
+            {
+                return isSideBySide ? first with { Slices = new(40, 50_000_000, 0) } : first;
+            }
+
+            return _runs.Made.Count(run => run.Round == RoundKind.Soak) > 1 ? first : first with
+            {
+                Disturbance = isSideBySide ? null : new(2, 1, 0, [new(0, disturbedSeconds * 1_000_000_000, 1, 0)]),
+                Operations = [.. first.Operations.Select(each => each with { LatencyP999Us = tailMillis * 1000 })],
+            };
+        };
+
+        await GateAsync(WithoutCounters, _ => [], "--kill=0", "--rate=1");
+
+        var made = _runs.Made.FindAll(IsSoakOfCandidate);
+        Assert.Equal(soaks, made.Count);
+        Assert.Equal(isSideBySide ? 1 : 0, made.Count(run => run.Context.SideBySide is not null));
+    }
+
     [Fact]
     public async Task A_pass_names_what_was_not_measured_and_JUnit_skips_it()
     {

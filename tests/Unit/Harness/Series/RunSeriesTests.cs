@@ -78,17 +78,6 @@ public sealed class RunSeriesTests : IDisposable
     }
 
     [Theory]
-    [InlineData(500_000_000, 2)]
-    [InlineData(3_000_000_000, 1)]
-    public async Task A_step_is_not_repeated_for_a_disturbance_that_it_tolerates(long toleratedNanos, int made)
-    {
-        _runs.Change = Disturbed;
-        using var series = Begin(_ => []);
-
-        Assert.Equal(made, (await series.MakeAsync(Step with { ToleratedDisturbanceNanos = toleratedNanos })).Attempts);
-    }
-
-    [Theory]
     [InlineData(CauseKind.AllowedAnomaly, 0, 2)]
     [InlineData(CauseKind.AllowedAnomaly, 1, 1)]
     [InlineData(CauseKind.PromiseBroken, 0, 1)]
