@@ -93,11 +93,11 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     /// <summary>Slows every link a little, so that a fault can come between two steps of a new leader.</summary>
     public void SlowAllLinks()
     {
-        var nodes = Enumerable.Range(0, schedule.Limits.Nodes).Select(FaultTarget.Node).ToList();
-        var delay = "delay " + Time(Failovers(0.04, 0.1));
-        for (var next = 1; next < nodes.Count; next++)
+        // A link gets the delay of both its nodes, and a write must still be answered within its timeout.
+        var delay = "delay " + Time(Math.Min(Failovers(0.02, 0.05), 50 * Milli));
+        for (var node = 0; node < schedule.Limits.Nodes; node++)
         {
-            var links = $"{nodes[next - 1]}|{string.Join(',', nodes[next..])}";
+            var links = FaultTarget.Apart(node, schedule.Limits.Nodes).ToString();
             schedule.Add(schedule.AnyKind(SlowLink), links, 0, schedule.Limits.DurationNanos, delay);
         }
     }
