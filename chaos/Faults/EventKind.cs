@@ -39,7 +39,7 @@ public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
         var subject = string.Concat(Subject.Take(MaxSubjectLength).Select(c => char.IsControl(c) ? '?' : c));
         var clause = Kind switch
         {
-            EventKind.NewLeader => $"{node} became the leader",
+            EventKind.NewLeader => $"{node} was seen to lead",
             EventKind.NodeStart => $"{node} was started",
             EventKind.FaultStart => $"a {subject} began",
             EventKind.FaultEnd => $"a {subject} ended",

@@ -30,13 +30,15 @@ internal sealed class EventWait : IDisposable
     {
         get
         {
+            // Such a wait ends before the phase does, so the event may have come later.
+            var inTime = _trigger is { WithinNanos: null, AfterNanos: 0 } ? "" : " in time";
             if (_matches == 0)
             {
-                return $"its event never came ({_trigger.Event})";
+                return $"its event never came{inTime} ({_trigger.Event})";
             }
 
             return _matches < _trigger.Nth
-                ? FormattableString.Invariant($"its event came only {_matches} of {_trigger.Nth} times ({_trigger.Event})")
+                ? FormattableString.Invariant($"its event came only {_matches} of {_trigger.Nth} times{inTime} ({_trigger.Event})")
                 : $"its event came only while the node could not take the fault ({_trigger.Event})";
         }
     }
