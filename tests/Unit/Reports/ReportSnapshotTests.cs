@@ -240,7 +240,8 @@ public sealed partial class ReportSnapshotTests : IDisposable
 
     private async Task Files(params string[] names) => await Verify(string.Concat(names.Select(name =>
     {
-        string text = File.ReadAllText(_temporary.In(name));
+        string text = File.ReadAllText(_temporary.In(name))
+            .Replace(Path.DirectorySeparatorChar + "\n", "/\n", StringComparison.Ordinal);
         return $"======== {name}\n"
             + (name == "index.html" ? Blocks().Replace(Drawings().Replace(text, ""), "\n")
             : Path.GetExtension(name) == ".csv" ? Regex.Replace(text, @"(?<=\.\d{4})\d+", "") : text);

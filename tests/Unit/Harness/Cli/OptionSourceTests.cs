@@ -217,7 +217,7 @@ public sealed class OptionSourceTests
             Path.GetFullPath("/set/node", cli.DirectoryPath),
             (await RunAsync(cli, "run", "--options", "my.options")).NodeProgram);
         Assert.Equal(
-            Path.GetFullPath("/file/node"),
+            Path.GetFullPath("/file/node", cli.DirectoryPath),
             (await RunAsync(cli, "run", "--options", "my.options", "--system", "etcd")).System.Program);
     }
 

@@ -117,7 +117,7 @@ public sealed class HuntOrderTests
         var known = new StoreKnowledge().With(StoreKnowledgeTests.Failover(500), log);
         var options = Options(KnownSystems.Of("etcd"), spec => spec with { Nodes = 3 });
 
-        var aims = Trials(options.Scope, 10, known: known)
+        var aims = Trials(options.Scope, 30, known: known)
             .Select(trial => options.RunOf(trial).CompilePlan().Faults.Select(fault => fault.Trigger)
                 .Where(trigger => trigger?.Kind == EventKind.LogLine).Select(trigger => trigger!.Pattern).ToHashSet())
             .Where(patterns => patterns.Count > 0).ToList();
@@ -201,5 +201,7 @@ public sealed class HuntOrderTests
     }
 
     private static HuntOptions Options(SystemDescription store, Func<RunSpec, RunSpec>? change = null) =>
-        new((change ?? (spec => spec))(RunSpec.Empty.With(Flags.Strategy, store)), new RunContext("/", "/results", Seed));
+        new(
+            (change ?? (spec => spec))(RunSpec.Empty.With(Flags.Strategy, store)),
+            new RunContext("/", "/results", Seed) { Os = HostOs.Linux });
 }

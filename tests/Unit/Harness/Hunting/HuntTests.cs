@@ -34,6 +34,8 @@ public sealed class HuntTests : IDisposable
 
     private string Hunt => Assert.Single(Directory.GetDirectories(_results.FullPath));
 
+    private RunContext Context => new("/", _results.FullPath, 7) { Os = HostOs.Linux };
+
     public void Dispose()
     {
         _ctrlC.Dispose();
@@ -203,7 +205,7 @@ public sealed class HuntTests : IDisposable
             Operations = { [OperationType.Delete] = "no", [OperationType.Scan] = "no" },
             WhyNoLeader = "no", WhyOneWriter = "no",
         };
-        var options = new HuntOptions(RunSpec.Empty, new RunContext("/", _results.FullPath, 7)).Within(limits);
+        var options = new HuntOptions(RunSpec.Empty, Context).Within(limits);
         var order = new HuntOrder(options.Scope, 7);
 
         var trials = Enumerable.Range(0, 12).Select(_ => order.Next(new StoreKnowledge())).ToList();
@@ -359,7 +361,7 @@ public sealed class HuntTests : IDisposable
 
         await using var view = new PlainView(_out, TextWriter.Null);
         var host = new SeriesHost(view, _ctrlC.Token) { MakeRun = Make, Time = _time };
-        return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, new RunContext("/", _results.FullPath, 7)), host)
+        return await HuntExecutor.ExecuteAsync(new HuntOptions(spec, Context), host)
             .ConfigureAwait(false);
 
         Task<FinishedRun> Make(RunOptions run, IRunView seen, CancellationToken cancel)

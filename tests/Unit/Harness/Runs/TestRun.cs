@@ -99,6 +99,7 @@ internal sealed record TestRun
         };
         var context = new RunContext("", ResultsRoot, Seed)
         {
+            Os = HostOs.Linux,
             RunningCluster = cluster, QuietNanos = QuietNanos, RoomOf = RoomOf,
         };
         return new RunOptions(Spec, context);

@@ -80,7 +80,10 @@ public sealed class NodeLogTests
         for (var record = 1; record <= 20; record++)
         {
             await writer.AppendAsync();
-            Assert.Equal(record, File.ReadAllBytes(Path.Combine(directory.FullPath, WriteAheadLog.ExtentFile))[24]);
+            using var extent = File.Open(
+                directory.In(WriteAheadLog.ExtentFile), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            extent.Position = 24;
+            Assert.Equal(record, extent.ReadByte());
         }
 
         writer.Log.Stop();

@@ -15,7 +15,7 @@ public sealed class LogFormatterTests
         Assert.Matches(
             @"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z fail: Grpc\.\S+\[6\] it failed System\.Inv.*: odd",
             line);
-        Assert.Equal(Environment.NewLine, line[^Environment.NewLine.Length..]);
+        Assert.Equal('\n', line[^1]);
         Assert.Equal(1, line.Count(c => c == '\n'));
     }
 

@@ -90,7 +90,8 @@ public sealed class RunDirectoryTests
         File.WriteAllText(temporary.In("file"), "");
         var e = Assert.Throws<ResultsException>(
             () => RunDirectory.Create(temporary.In("file", "runs"), Noon, "ecc", "b", "none"));
-        Wording.Hold(e.Message);
+        // The reason is in the words of the operating system.
+        Wording.Hold(e.Message.Replace(e.InnerException!.Message, "{reason}", StringComparison.Ordinal));
         Assert.DoesNotContain('\n', e.Message);
     }
 

@@ -69,6 +69,7 @@ public sealed class StartRightsTests : IDisposable
     [Fact]
     public void Where_no_copy_can_be_made_the_owner_is_told_what_to_do()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no right to execute");
         File.WriteAllText(Program, "");
         var noDirectory = Path.Combine(_directory, "file");
         File.WriteAllText(noDirectory, "");
