@@ -161,7 +161,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
     /// <summary>A sync never ends, while the node's other threads go on and may acknowledge what it was for.</summary>
     public long LostSync(long atNanos)
     {
-        var wait = Invariant($"on sync * nth {schedule.Any(1, 2, 5)} within {Time(failoverNanos + restartNanos)} losing 50ms");
+        var wait = Invariant($"on sync * nth {schedule.Any(1, 2, 5)} within {Time(failoverNanos + restartNanos)} {Losing()}");
         schedule.Add(schedule.AnyKind(PowerOff), "same", atNanos, 50 * Milli, wait);
         return atNanos + restartNanos + failoverNanos;
     }
@@ -207,7 +207,7 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
 
         // Work that begins at an event often has its dangerous moment a little later.
         var after = schedule.OneIn(3) ? schedule.Between(1, 30, Milli) / Milli * Milli : 0;
-        var losing = kind == PowerOff ? " losing 50ms" : "";
+        var losing = kind == PowerOff ? " " + Losing() : "";
         var wait = trigger with { Nth = schedule.Any(1, 1, 2, 3), AfterNanos = after };
         var first = fromNanos + schedule.Between(0, 0.5, every);
         TakeAway(kind, "same", first, lasts, $"{wait} every {Time(every)}{losing}");
@@ -219,6 +219,9 @@ internal sealed class Episodes(Schedule schedule, long failoverNanos, long resta
         var target = kind == Partition && schedule.Limits.AllowOutage ? role + "|others" : role;
         schedule.Add(kind, target, atNanos, lastsNanos, words);
     }
+
+    /// <summary>At an event a write is often under way, and only then can it be torn.</summary>
+    private string Losing() => schedule.Any("losing 50ms", "losing 50ms tearing 50%");
 
     private string ArgumentsOf(FaultKind? kind)
     {
