@@ -123,6 +123,19 @@ public sealed class PromiseCheck
         _ => null,
     };
 
+    /// <summary>Null where the promise was not broken, or no wrong answer shows that.</summary>
+    public Counterexample? CounterexampleOf(Promise promise)
+    {
+        if (!Findings.Any(finding => finding.Promise == promise && finding.Held == false))
+        {
+            return null;
+        }
+
+        string? explanation = ExampleOf(promise)?.Explanation;
+        return check.Examples.Values.Concat(check.Counterexamples)
+            .FirstOrDefault(each => each.Violation.Explanation == explanation);
+    }
+
     /// <summary>The gravest kind of anomaly that there is, with its number.</summary>
     public string Anomalies()
     {

@@ -10,20 +10,16 @@ namespace Testbed.Harness.Series.Hunting;
 internal static class FindingEvidence
 {
     /// <summary>Null where no wrong answer shows the cause.</summary>
-    public static Counterexample? ExampleOf(Cause cause, PromiseCheck promises)
+    public static Counterexample? ExampleOf(Cause cause, PromiseCheck promises) => cause switch
     {
-        // The smallest example of a store that has lost data is often a read that merely looks stale.
-        var text = cause switch
-        {
-            { Kind: CauseKind.CorruptRead } => promises.Example,
-            { Promise: Promise.Linearizable } => TextOf(Promise.NoLostWrites) ?? TextOf(Promise.Linearizable),
-            { Promise: { } broken } => TextOf(broken),
-            _ => null,
-        };
-        return promises.Counterexamples.FirstOrDefault(each => each.Violation.Explanation == text);
+        { Kind: CauseKind.CorruptRead } => promises.CounterexampleOf(Promise.Linearizable),
 
-        string? TextOf(Promise promise) => promises.Findings.FirstOrDefault(each => each.Promise == promise)?.Example;
-    }
+        // The smallest example of a store that has lost data is often a read that merely looks stale.
+        { Promise: Promise.Linearizable } =>
+            promises.CounterexampleOf(Promise.NoLostWrites) ?? promises.CounterexampleOf(Promise.Linearizable),
+        { Promise: { } broken } => promises.CounterexampleOf(broken),
+        _ => null,
+    };
 
     /// <summary>
     /// The checker calls a write lost only if nothing can have overwritten it since. But a stale read also shows a loss

@@ -1,6 +1,7 @@
 using Testbed.Checker;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Operations;
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -73,8 +74,22 @@ public sealed class FindingNameTests
         var fault = new FaultRow(1, "power-off", "n0", 30, 30, 31, 32, 33, "", "");
 
         Assert.Equal(kind, FindingEvidence.AsLossIfGone(stale, history, [fault], nodes).Kind);
-
-        static HistoryOperation At(long nanos, HistoryKind kind, ulong value) =>
-            new(0, kind, 0, value, nanos, nanos + 1, Outcome.Ok);
     }
+
+    [Theory]
+    [InlineData(Promise.Linearizable, ViolationKind.LostAcknowledgedWrite)]
+    [InlineData(Promise.NoLostWrites, ViolationKind.LostAcknowledgedWrite)]
+    [InlineData(Promise.Staleness, ViolationKind.StaleRead)]
+    public void A_read_that_breaks_several_promises_is_the_example_of_each(Promise promise, ViolationKind kind)
+    {
+        var check = HistoryCheck.Run([At(10, HistoryKind.Write, 1), At(20, HistoryKind.Read, 0)]);
+        var cause = new Cause(CauseKind.PromiseBroken, "") { Promise = promise };
+
+        var example = FindingEvidence.ExampleOf(cause, new PromiseCheck(check, Promises.Linearizable, null, null));
+
+        Assert.Equal(kind, example?.Violation.Kind);
+    }
+
+    private static HistoryOperation At(long nanos, HistoryKind kind, ulong value) =>
+        new(0, kind, 0, value, nanos, nanos + 1, Outcome.Ok);
 }
