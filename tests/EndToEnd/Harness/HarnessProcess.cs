@@ -14,11 +14,21 @@ internal sealed class HarnessProcess : IAsyncDisposable
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
     private readonly Process _process;
+    private readonly Task<int> _exitCode;
     private readonly StringBuilder _out = new();
     private readonly StringBuilder _error = new();
     private readonly Dictionary<string, TaskCompletionSource> _awaited = [];
 
-    private HarnessProcess(Process process) => _process = process;
+    private HarnessProcess(ProcessStartInfo info)
+    {
+        _process = new Process { StartInfo = info };
+        _process.OutputDataReceived += (_, e) => Take(_out, e.Data);
+        _process.ErrorDataReceived += (_, e) => Take(_error, e.Data);
+        _process.Start();
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+        _exitCode = ReadExitCodeAsync();
+    }
 
     /// <summary>
     /// The harness in its own output directory: beside the tests its dependencies would be mixed with those of
@@ -93,13 +103,7 @@ internal sealed class HarnessProcess : IAsyncDisposable
             info.ArgumentList.Add(argument);
         }
 
-        var harness = new HarnessProcess(new Process { StartInfo = info });
-        harness._process.OutputDataReceived += (_, e) => harness.Take(harness._out, e.Data);
-        harness._process.ErrorDataReceived += (_, e) => harness.Take(harness._error, e.Data);
-        harness._process.Start();
-        harness._process.BeginOutputReadLine();
-        harness._process.BeginErrorReadLine();
-        return harness;
+        return new HarnessProcess(info);
     }
 
     /// <summary>Runs the harness to its end.</summary>
@@ -161,14 +165,7 @@ internal sealed class HarnessProcess : IAsyncDisposable
     }
 
     /// <summary>Waits for the end; the exit code.</summary>
-    public async Task<int> WaitAsync()
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(
-            TestContext.Current.CancellationToken);
-        limit.CancelAfter(WaitTimeout);
-        await _process.WaitForExitAsync(limit.Token);
-        return _process.ExitCode;
-    }
+    public Task<int> WaitAsync() => _exitCode.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
 
     /// <summary>Sends a signal by name (INT, KILL, ...).</summary>
     public async Task SignalAsync(string name)
@@ -181,7 +178,7 @@ internal sealed class HarnessProcess : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
-        if (!_process.HasExited)
+        if (!_exitCode.IsCompleted)
         {
             _process.Kill();
         }
@@ -197,6 +194,16 @@ internal sealed class HarnessProcess : IAsyncDisposable
         var configuration = framework.Parent!;
         var root = configuration.Parent!.Parent!.Parent!.Parent!;
         return Path.Combine(root.FullName, "harness", "bin", configuration.Name, framework.Name);
+    }
+
+    /// <summary>
+    /// Only this task asks the process. <see cref="Process"/> notes the exit before it notes the code, so a second
+    /// thread that asks at the same moment can read 0.
+    /// </summary>
+    private async Task<int> ReadExitCodeAsync()
+    {
+        await _process.WaitForExitAsync(CancellationToken.None);
+        return _process.ExitCode;
     }
 
     private void Take(StringBuilder target, string? line)
