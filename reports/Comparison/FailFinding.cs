@@ -45,9 +45,11 @@ internal sealed record FailFinding(FailRule Rule, FailState State, string Senten
     public static FailFinding Of(FailRule rule, SoakOutcome outcome)
     {
         string limit = outcome.Limit is null ? "" : $"; with its floor, the limit is {outcome.Check.Format(outcome.Limit)}";
-        return Of(rule, outcome.State ?? FailState.Open, outcome.Sentence + limit) with
+        FailState state = outcome is { State: { } judged, IsTooNoisy: false } ? judged : FailState.Open;
+        return Of(rule, state, outcome.Sentence + limit) with
         {
-            Soak = outcome, WantsPairs = outcome is { State: FailState.Open, Check.Topic: SoakTopic.Start },
+            Soak = outcome,
+            WantsPairs = state == FailState.Open && outcome is { State: not null, Check.Topic: SoakTopic.Start },
         };
     }
 

@@ -3,9 +3,6 @@ namespace Testbed.Reports;
 /// <summary>What some pairs say of a check.</summary>
 internal sealed class SoakOutcome
 {
-    /// <summary>Elections make starts vary widely, and every round has one, so more pairs must agree.</summary>
-    private const int MinStarts = 6;
-
     private readonly RepeatRule rule;
 
     public SoakOutcome(SoakCheck check, double margin, IEnumerable<RunPair> pairs)
@@ -36,12 +33,19 @@ internal sealed class SoakOutcome
             }
         }
 
-        Values = RepeatRule.WithNoise(values);
-        State = values.Count > 0 ? rule.Judge(Values) : null;
-        bool isHasty = check.Topic == SoakTopic.Start && State == FailState.Failed && values.Count < MinStarts;
-        if (isHasty || (isOneSided && State is null))
+        Values = values;
+        if (values.Count == 0)
         {
-            State = FailState.Open;
+            State = isOneSided ? FailState.Open : null;
+        }
+        else if (check.Topic == SoakTopic.Start)
+        {
+            State = rule.JudgeAgainstChance(values);
+        }
+        else
+        {
+            Values = RepeatRule.WithNoise(values);
+            State = rule.Judge(Values);
         }
     }
 
@@ -60,6 +64,9 @@ internal sealed class SoakOutcome
     /// <summary>It is open, and only a further soak round can decide it.</summary>
     public bool WantsSoak => State == FailState.Open && Check.Topic != SoakTopic.Start;
 
+    /// <summary>Many pairs were beyond the limit, but chance explains them. Nothing is ruled out then.</summary>
+    public bool IsTooNoisy => State == FailState.Kept && rule.Judge(Values) != FailState.Kept;
+
     public int Beyond => rule.CountBeyond(Values);
 
     public double? Baseline => Median(pair => pair.Baseline);
@@ -73,6 +80,7 @@ internal sealed class SoakOutcome
         null => "not measured",
         FailState.Failed => "worse",
         FailState.Open => "inconclusive",
+        _ when IsTooNoisy => "too noisy",
         _ => "within",
     };
 

@@ -94,7 +94,7 @@ internal static class GateDocument
             gate.Verdict == GateVerdict.Undecided && o.LooksWorse ? "not decided: " + Changed(o) : null)));
         cases.AddRange(gate.Series.Checks.Select(o => new JUnitCase(
             "checks", o.Check.Name, 0, o.State == FailState.Failed ? o.Sentence : null,
-            o.State is null or FailState.Open ? "not decided: " + o.Sentence : null)));
+            o.State is null or FailState.Open || o.IsTooNoisy ? "not decided: " + o.Sentence : null)));
         cases.AddRange(gate.Series.Limits.Select(l => new JUnitCase(
             "limits", l.Limit, 0, l.IsMissed ? Kept(l) : null, null)));
         cases.Add(new JUnitCase("gate", "verdict", gate.Seconds,

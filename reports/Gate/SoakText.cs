@@ -16,7 +16,7 @@ internal static class SoakText
             return $"; without a soak round, the store was watched for only {Life(model.Candidate[0])}";
         }
 
-        SoakOutcome[] kept = [.. series.Checks.Where(each => each.State == FailState.Kept)];
+        SoakOutcome[] kept = [.. series.Checks.Where(each => each is { State: FailState.Kept, IsTooNoisy: false })];
         string[] topics = [.. kept.Select(each => WordOf(each.Check.Topic)).Distinct()];
 
         // On a busy machine the baseline stalls too, and the reader must see how much that leaves open.
@@ -24,7 +24,8 @@ internal static class SoakText
         return (topics.Length > 0 ? $"; no large one in {PlainAnswer.List(topics)}" : "; the store was watched")
             + $" over {Life(soak.Candidate)}"
             + (stall is null ? "" : $", with stalls of up to {Units.Micros(stall.Values.Max(pair => pair.Candidate))}")
-            + Clause("seen too seldom to count", Names(each => each.Beyond > 0))
+            + Clause("seen too seldom to count", Names(each => each is { Beyond: > 0, IsTooNoisy: false }))
+            + Clause("too noisy to judge", Names(each => each.IsTooNoisy))
             + Clause("not measured", Names(each => each.State is null))
             + Clause("switched off", [.. SoakChecks.Names.Except(Names(_ => true))]);
 

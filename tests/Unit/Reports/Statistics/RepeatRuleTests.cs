@@ -22,20 +22,66 @@ public sealed class RepeatRuleTests
         Assert.Equal(expected, new RepeatRule(Direction.LowerIsBetter, Margin: 0.2).Judge(pairs));
     }
 
+    [Fact]
+    public void What_the_baseline_varies_by_raises_the_floors()
+    {
+        FlooredPair[] pairs = [new(100, 0, Floor: 10), new(130, 0, Floor: 10), new(400, 0, Floor: 10)];
+
+        Assert.Equal([70, 70, 70], RepeatRule.WithNoise(pairs).Select(pair => pair.Floor));
+    }
+
     [Theory]
-    [InlineData(0, FailState.Kept)]
-    [InlineData(1500, FailState.Failed)]
-    public void Starts_that_wait_for_a_random_election_are_judged_right(double added, FailState right)
+    [InlineData(new[] { 500.0, 510, 490, 500, 505, 495 }, new[] { 990.0, 970, 980, 990, 980, 999 }, FailState.Failed)]
+    [InlineData(new[] { 500.0, 510, 490, 500, 505, 4500 }, new[] { 990.0, 970, 980, 990, 980, 999 }, FailState.Open)]
+    [InlineData(new[] { 500.0, 510, 490, 500, 505, 495 }, new[] { 740.0, 740, 730, 770, 770, 770 }, FailState.Open)]
+    [InlineData(new[] { 90.0, 90, 90, 4300, 90, 2300 }, new[] { 4300.0, 2300, 1300, 90, 90, 90 }, FailState.Kept)]
+    public void A_start_fails_where_most_pairs_are_beyond_the_limit_and_chance_does_not_explain_it(
+        double[] baseline, double[] candidate, FailState expected)
+    {
+        FlooredPair[] pairs = [.. baseline.Zip(candidate, (before, now) => new FlooredPair(before, now, Floor: 250))];
+
+        Assert.Equal(expected, new RepeatRule(Direction.LowerIsBetter, Margin: 0.25).JudgeAgainstChance(pairs));
+    }
+
+    /// <summary>Members of etcd that start at once wait for each other in half of all starts, a second each.</summary>
+    [Theory]
+    [InlineData(0, 0, FailState.Kept)]
+    [InlineData(0, 1500, FailState.Failed)]
+    [InlineData(0.5, 0, FailState.Kept)]
+    [InlineData(0.5, 3000, FailState.Failed)]
+    public void Starts_that_wait_for_random_elections_and_retries_are_judged_right(
+        double shareWithRetries, double addedMillis, FailState right)
     {
         const int seed = 1;
         Random random = new(seed);
         RepeatRule rule = new(Direction.LowerIsBetter, Margin: 0.25);
-        FlooredPair Pair(int _) => new(random.Next(200, 1200), random.Next(200, 1200) + added, Floor: 250);
 
-        int count = Enumerable.Range(0, 1000)
-            .Count(_ => rule.Judge(RepeatRule.WithNoise([.. Enumerable.Range(0, 15).Select(Pair)])) == right);
+        int count = Enumerable.Range(0, 1000).Count(_ => Gate() == right);
 
-        Assert.True(count >= 970, $"seed {seed}: {count} of 1,000");
+        Assert.True(count >= 980, $"seed {seed}: {count} of 1,000");
+
+        // A gate looks after every round. It ends at a failure, and with default options seldom passes before 15.
+        FailState Gate()
+        {
+            List<FlooredPair> pairs = [];
+            while (pairs.Count < 50)
+            {
+                pairs.Add(new FlooredPair(StartMillis(), StartMillis() + addedMillis, Floor: 250));
+                FailState state = rule.JudgeAgainstChance(pairs);
+                if (state == FailState.Failed || (state == FailState.Kept && pairs.Count >= 15))
+                {
+                    return state;
+                }
+            }
+
+            return FailState.Open;
+        }
+
+        double StartMillis()
+        {
+            int retries = random.NextDouble() < shareWithRetries ? random.Next(1, 5) : 0;
+            return random.Next(250, 750) + (retries * 1000);
+        }
     }
 
     [Theory]
