@@ -27,7 +27,11 @@ internal static class GateCommand
                 Help = "Measured time of each round at the fixed rate. If it is given, each of them kills nodes.",
                 DefaultText = "2s; 6s with thresholds, or where the builds cannot take turns in slices",
             },
-            Flags.Warmup with { DefaultText = "300ms; 2s without slices; 1s in a soak, or with --duration or thresholds" },
+            Flags.Warmup with
+            {
+                DefaultText = "300ms; 2s without slices, or for a store that warms up slowly; 1s in a soak, or with "
+                    + "--duration or thresholds",
+            },
             Flags.MaxLag, Flags.Kill, Flags.Seed, Flags.Results,
         ];
         var plainDefaults = GateOptions.Defaults.Without(Flags.Duration, Flags.Warmup);

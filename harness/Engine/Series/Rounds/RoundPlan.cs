@@ -87,15 +87,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     public IEnumerable<RoundKind> Kinds =>
         Shares.Select(share => share.Kind).Concat(Soak is null ? [] : [RoundKind.Soak]);
 
-    /// <summary>A just-in-time compiler takes a large and varying part of the CPU time of a short round.</summary>
-    /// <param name="main">The baseline's runs in main rounds.</param>
-    /// <param name="soak">Its run in a soak round.</param>
-    public bool NeedsLongerWarmup(IEnumerable<Summary> main, Summary soak)
-    {
-        var isOursAndShort = WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsSaid(Flags.Warmup);
-        var coldMicros = main.Average(run => run.Bytes.CpuMicrosPerOperation);
-        return HasShortRounds && isOursAndShort && coldMicros > 1.7 * soak.Bytes.CpuMicrosPerOperation;
-    }
+    /// <summary>The rounds have the short warm-up, and the user did not choose it.</summary>
+    public bool CanWarmUpLonger =>
+        HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsSaid(Flags.Warmup);
 
     /// <summary>The run of one side in a round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
@@ -111,7 +105,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         var healthy = run.Spec.Without([.. Flags.Schedule, .. Flags.In(Flags.OfThresholds)]);
         if (!run.Spec.IsSaid(Flags.Warmup))
         {
-            healthy = healthy.With(Flags.Warmup, isSliced ? WarmupNanos : LongWarmupNanos);
+            // A gate's trial round finds out with the long warm-up whether the short one would do.
+            var isLong = !isSliced || (IsGate && kind == RoundKind.Trial);
+            healthy = healthy.With(Flags.Warmup, isLong ? LongWarmupNanos : WarmupNanos);
         }
 
         var spec = kind switch

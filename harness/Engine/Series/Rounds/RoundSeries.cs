@@ -18,7 +18,6 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private readonly List<string> _changes = [];
     private RoundPlan _plan = plan;
     private IReadOnlyList<Summary> _trial = [];
-    private int _minMainRounds;
 
     public int MaxAttempts { get; init; } = SeriesStep.DefaultAttempts;
 
@@ -43,15 +42,13 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     public IReadOnlyList<string> Method =>
         [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), .. _changes];
 
-    public RoundKind? NextExcept(IEnumerable<RoundKind> kinds)
-    {
-        var done = kinds.Where(kind => kind != RoundKind.Main || _schedule.CountOf(kind) >= _minMainRounds);
-        return series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, done);
-    }
+    public RoundKind? NextExcept(IEnumerable<RoundKind> kinds) =>
+        series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, kinds);
 
     /// <summary>
-    /// Finds out whether the sides can take turns in slices. The trial round is no sample, since the harness is still
-    /// compiling itself. Returns its runs by side if one has failed, which ends the series; otherwise none.
+    /// Finds out whether the sides can take turns in slices, and how long a gate must warm them up. The trial round is
+    /// no sample, since the harness is still compiling itself. Returns its runs by side if one has failed, which ends
+    /// the series; otherwise none.
     /// </summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeTrialAsync()
     {
@@ -73,6 +70,13 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         {
             _plan = _plan with { WhyWhole = why };
             series.View.Note(WholeRuns(why));
+        }
+
+        if (_plan is { IsGate: true, CanWarmUpLonger: true } && runs.Any(run => ColdStart.ShowsIn(run.Run)))
+        {
+            _plan = _plan with { WarmupNanos = RoundPlan.LongWarmupNanos };
+            NoteChange("warm-up: the nodes were still warming up in the trial round, so the short rounds warm up for "
+                + DurationText.Format(_plan.WarmupNanos) + ".");
         }
 
         return [];
@@ -118,7 +122,6 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             if (kind == RoundKind.Soak && _plan.IsGate)
             {
                 SeparateSidesIfStalled(runs[0].Summary);
-                WarmUpLongerIfCold(runs[0].Summary);
             }
         }
 
@@ -132,20 +135,6 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
             _plan = _plan with { Soak = _plan.Soak with { IsSideBySide = false } };
             MinSoaks = Soaks + 1;
             NoteChange("soak: the baseline stalled beside the candidate, so later soak rounds run one side after the other.");
-        }
-    }
-
-    private void WarmUpLongerIfCold(Summary soak)
-    {
-        var main = _runs.Where(round => round.Kind == RoundKind.Main).Select(round => round.Sides[0]);
-        if (_plan.NeedsLongerWarmup(main, soak))
-        {
-            _plan = _plan with { WarmupNanos = RoundPlan.LongWarmupNanos };
-
-            // The compiler's time dilutes a change, so the warm rounds must outweigh the cold ones.
-            _minMainRounds = 3 * _schedule.CountOf(RoundKind.Main);
-            NoteChange("warm-up: the baseline took far less CPU time in the soak round, so later rounds warm up for "
-                + DurationText.Format(_plan.WarmupNanos) + ".");
         }
     }
 

@@ -28,6 +28,9 @@ internal sealed class FakeRuns : IDisposable
     /// <summary>Changes each summary after its verdict is known.</summary>
     public Func<Summary, Summary> Change { get; set; } = summary => summary;
 
+    /// <summary>Gives the samples of each run's nodes; by default it has none.</summary>
+    public Func<RunData, IReadOnlyList<NodeRow>> Samples { get; set; } = _ => [];
+
     public void Dispose() => _results.Dispose();
 
     public SeriesHost Host(Func<RunOptions, CauseKind[]> causesOf, bool isVerbose = false)
@@ -57,7 +60,7 @@ internal sealed class FakeRuns : IDisposable
             Round = options.Round,
         });
         directory.Write(summary with { RunId = $"{Made.Count}", VerdictReason = string.Join(", ", kinds) });
-        run = RunData.Load(directory.FullPath);
+        run = RunData.Load(directory.FullPath) with { Nodes = Samples(run) };
         return new FinishedRun(directory.FullPath, run.Summary, "", "", run);
     }
 }

@@ -83,22 +83,30 @@ public sealed class GateExecutorTests : IDisposable
     }
 
     [Theory]
-    [InlineData(350, "--seed=1", true)]
-    [InlineData(700, "--seed=1", false)]
-    [InlineData(350, "--warmup=500ms", false)]
-    public async Task A_store_that_needs_far_less_CPU_time_once_it_is_warm_gets_a_longer_warm_up(
-        double soakMicros, string option, bool isLonger)
+    [InlineData(1.7, "--seed=1", 2_000)]
+    [InlineData(1.1, "--seed=1", 300)]
+    [InlineData(1.7, "--warmup=500ms", 500)]
+    public async Task A_store_that_is_still_warming_up_in_the_trial_round_gets_a_longer_warm_up_in_every_short_round(
+        double warmupCpus, string option, long warmupMillis)
     {
-        _runs.Change = summary =>
+        _runs.Samples = run =>
         {
-            double coldMicros = 600 + (_runs.Made.Count % 3 * 150);
-            var micros = _runs.Made[^1].Round == RoundKind.Soak ? soakMicros : coldMicros;
-            return summary with { Bytes = summary.Bytes with { CpuMicrosPerOperation = micros } };
+            var warmup = run.Summary.Phases.Single(phase => phase.Name == PhaseNames.WarmUp);
+            var steady = run.Summary.Phases.Single(phase => phase.Name == PhaseNames.Steady);
+            var warmupSeconds = warmupCpus * (warmup.EndNs - warmup.StartNs) / 1e9;
+            var steadySeconds = (steady.EndNs - steady.StartNs) / 1e9;
+            return
+            [
+                run.Nodes[0] with { TNs = warmup.StartNs, CpuSeconds = 0 },
+                run.Nodes[0] with { TNs = steady.StartNs, CpuSeconds = warmupSeconds },
+                run.Nodes[0] with { TNs = steady.EndNs, CpuSeconds = warmupSeconds + steadySeconds },
+            ];
         };
 
-        await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=5m", option);
+        await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=3m", option);
 
-        Assert.Equal(isLonger, _runs.Made.Any(run => run is { Round: RoundKind.Main, WarmupNanos: 2_000_000_000 }));
+        var counted = _runs.Made.Where(run => run.Round is RoundKind.Main or RoundKind.Saturation);
+        Assert.Equal([warmupMillis], counted.Select(run => run.WarmupNanos / 1_000_000).Distinct());
     }
 
     [Theory]
@@ -140,6 +148,25 @@ public sealed class GateExecutorTests : IDisposable
 
         Assert.Matches("not measured: .*disk-kept.*; switched off: stall", Read("gate.json"));
         Assert.Matches("name=\"disk-kept\".*\n *<skipped", Read("junit.xml"));
+    }
+
+    [Theory]
+    [InlineData(new[] { 300, 310 }, new[] { 1800, 1790 }, ExitCodes.Missed, "REGRESSION: time to start")]
+    [InlineData(new[] { 300, 4300 }, new[] { 4300, 300 }, ExitCodes.Ok, "too noisy to judge: start")]
+    public async Task A_slower_start_is_a_regression_and_a_pass_names_starts_that_vary_too_much(
+        int[] baselineMillis, int[] candidateMillis, int exitCode, string words)
+    {
+        Summary? first = null;
+        _runs.Change = summary =>
+        {
+            first ??= summary;
+            var millis = Path.GetFileName(_runs.Made[^1].NodeProgram) == "new" ? candidateMillis : baselineMillis;
+            var round = (_runs.Made.Count - 1) / 2;
+            return first with { Footprint = new Footprint(millis[(round + 1) % 2] * 1_000_000L) };
+        };
+
+        Assert.Equal(exitCode, await GateAsync(WithoutCounters, _ => [], "--kill=0"));
+        Assert.Contains(words, Read("gate.json"), StringComparison.Ordinal);
     }
 
     [Fact]
