@@ -73,9 +73,8 @@ internal static class Program
             or "coverage")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
-            || (command == "promises" && (args.Length < 2 || !TryNumber(args[1..], 1, MaxStoreKeys, out _)))
+            || (command == "promises" && !TryNumber(args, 1, MaxStoreKeys, out _))
             || (command == "soak" && (args.Length < 3 || !TryNumber(args[1..3], 1, MaxSoakOperations, out _)))
-            || (command == "clients" && !File.Exists(args.ElementAtOrDefault(1)))
             || (command is "study" or "coverage" && !Directory.Exists(args.ElementAtOrDefault(1)))
             || (command == "isal" && IsalOptions.Parse(args.AsSpan(1)) is null)
             || (command == "stream" && !TryNumber(args, StreamCommand.DefaultValueBytes, MaxStreamedBytes, out _)))
@@ -120,8 +119,8 @@ internal static class Program
         command switch
         {
             "soak" => 4,
-            "store" or "isal" or "promises" => 3,
-            "containers" or "recovery" or "unary" or "stream" or "clients" or "study" or "coverage" => 2,
+            "store" or "isal" => 3,
+            "containers" or "recovery" or "unary" or "stream" or "promises" or "study" or "coverage" => 2,
             _ => 1,
         };
 
@@ -168,8 +167,8 @@ internal static class Program
                 TransactionsCommand.Run(Console.Out, 1, cancel);
                 break;
             case "promises":
-                TryNumber(args[1..], 10_000_000, MaxStoreKeys, out var operations);
-                PromisesCommand.Run(Console.Out, args[1], operations, cancel);
+                TryNumber(args, 10_000_000, MaxStoreKeys, out var operations);
+                PromisesCommand.Run(Console.Out, operations, cancel);
                 break;
             case "containers":
                 await ContainersCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
@@ -183,7 +182,7 @@ internal static class Program
                     .ConfigureAwait(false);
                 break;
             case "clients":
-                await ClientsCommand.RunAsync(Console.Out, args[1], cancel).ConfigureAwait(false);
+                await ClientsCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
             case "gateway":
                 await GatewayCommand.RunAsync(Console.Out, new GatewayOptions(), cancel).ConfigureAwait(false);
@@ -259,9 +258,7 @@ internal static class Program
               load            operations/s and cost per operation of the load generator without a cluster
               checker         seconds to the verdict on histories of 1 and 10 million operations, and the most memory
               transactions    time and memory for files of 1 and 10 million transactions, against one of operations
-              promises HARNESS [N]
-                              time and memory of all checkers against HARNESS, the program of release 0.1.0, on
-                              histories of N operations (10000000) with and without stale reads
+              promises [N]    time and memory of all checkers on N operations (10000000), with and without stale reads
               tail            the latency that whole runs measure of one Redis, beside what a bare client measures
               coverage DIR    how often the intervals of tails and stalls cover 1, on the rounds of equal builds in DIR
               soak WORKLOAD N [HARNESS]
@@ -272,8 +269,7 @@ internal static class Program
               syncs           what it costs etcd that its writes and syncs are watched for a power-off
               gateway         unary calls to a node that carries operations out against the client's own streams
               adapters        what the clients of other stores cost, against a process that answers at once
-              clients HARNESS whole runs beside redis-benchmark, and CPU per call to etcd against HARNESS, the
-                              program of an earlier release
+              clients         whole runs beside redis-benchmark
               containers      gets/s and start of containers against processes
               unary           unary calls to the leader of our Raft cluster and to etcd's (Debian's etcd-server), fsync
                               on both, five minutes

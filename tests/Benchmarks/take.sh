@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Takes the measurements and charts of the two pages of benchmarks anew, on a Linux machine that does nothing else:
+# Takes the measurements of the two pages of benchmarks anew, on a Linux machine that does nothing else:
 #   tests/Benchmarks/take.sh                     all sections, in about an hour
 #   tests/Benchmarks/take.sh codec isal          these alone
 #   tests/Benchmarks/take.sh --anyway codec      on a busy machine, too, to see that it works; the page says so
@@ -11,14 +11,12 @@ set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 1
 pages=(docs/design/benchmarks.md tests/Benchmarks/README.md)
 kept=artifacts/bench # all that was printed, and the runs
-released=artifacts/releases/b8afb92/harness
 most_busy=10         # percent of CPU time that others may take
 export TESTBED_NODE_PROGRAM=$PWD/artifacts/node/testbed-node TESTBED_RESULTS=$PWD/$kept/runs
 trap 'exit 130' INT
 
 # Rows that the page has no room for. One that begins with blanks goes with the one above it.
 declare -A without=(
-  [timeline]='/runs/'
   [codec]=' (342|4,096|65,536)  |^.6,4'
   [isal]='rebuild one|^4[+]2|^The loop|^wrote'
   [store]='^Bytes/key'
@@ -102,12 +100,6 @@ take() {
   echo "$((SECONDS - begun)) s"
 }
 
-# picture PATTERN: the newest such file of the runs goes to the page.
-picture() {
-  # shellcheck disable=SC2012,SC2086 # no name has a blank, and the pattern is one
-  cp "$(ls -t "$TESTBED_RESULTS"/$1 | head -n 1)" docs/images/
-}
-
 anyway='' failed=''
 [ "$(uname -s)" = Linux ] || fail "this needs Linux"
 if [ "${1-}" = --anyway ]; then
@@ -129,12 +121,6 @@ echo "building ..."
   dotnet publish nodes/Node -c Release -r "$platform" -p:PublishAot=true -o artifacts/node &&
     dotnet build tests/Benchmarks -c Release
 } >"$kept/build.log" 2>&1 || fail "the build failed (Native AOT needs gcc or clang); all it said is in $kept/build.log"
-if [[ " ${chosen:-clients} " =~ \ (clients|promises)\  && ! -x $released/harness ]]; then
-  source=$(mktemp -d)
-  { git archive b8afb92 | tar -x -C "$source" && dotnet build "$source/harness" -c Release &&
-    mkdir -p "$released" && cp -r "$source"/harness/bin/Release/net10.0/. "$released"; } >>"$kept/build.log" 2>&1
-  rm -rf "$source"
-fi
 dotnet build-server shutdown >>"$kept/build.log" 2>&1 # they go on working after the build
 
 commit=$(git rev-parse --short HEAD)
@@ -142,18 +128,17 @@ git diff --quiet HEAD -- . ':!docs' ':!*.md' || commit="$commit with changes"
 machine=$(benchmark machine) || fail "the benchmarks do not start"
 taken="Taken on $(date +%F) at commit $commit${anyway:+, beside other work}: $machine."
 
-take timeline harness run --strategy ecc --workload b --kill 2 --quiet && picture '*-ecc-*/report/timeline.png'
 take stream benchmark stream
 take cluster benchmark cluster
 take gateway benchmark gateway
 take tail benchmark tail
 take load benchmark load
 take checker benchmark checker
-take promises benchmark promises "$released/harness"
+take promises benchmark promises
 take soak benchmark soak a 100000000
 take transactions benchmark transactions
 take adapters benchmark adapters
-take clients benchmark clients "$released/harness"
+take clients benchmark clients
 take containers benchmark containers
 take links benchmark links
 take syncs benchmark syncs

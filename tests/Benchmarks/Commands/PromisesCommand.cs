@@ -5,49 +5,42 @@ using Testbed.Benchmarks.Support;
 using Testbed.Checker;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Operations;
+using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Commands;
 
-/// <summary>
-/// <c>promises</c>: what all checkers together cost against the check of linearizability alone, which is
-/// <c>harness check</c> of a release before them. The two take turns on the same files.
-/// </summary>
+/// <summary><c>promises</c>: what <c>harness check</c> costs with all checkers, as more reads are stale.</summary>
 internal static partial class PromisesCommand
 {
     private const int Rounds = 3;
 
-    public static void Run(TextWriter output, string baseline, int operations, CancellationToken cancel)
+    public static void Run(TextWriter output, int operations, CancellationToken cancel)
     {
-        var table = new MetricTable(
-            1, "history", "stale %", "check s", "check ratio", "process s", "process ratio", "peak MB", "MB ratio");
+        var table = new MetricTable(1, "history", "stale %", "check s", "process s", "peak MB");
         foreach (var (name, keys, lag) in (ReadOnlySpan<(string, int, int)>)
             [("linearizable", 10_000, 0), ("stale", 10_000, 20_000), ("stale, 10 keys", 10, 200)])
         {
             var (history, stale) = Draw(operations, keys, lag);
             CheckerCommand.WithFile(history, path =>
             {
-                string[][] programs = [[baseline], [.. NodeProgram.In(AppContext.BaseDirectory, "harness")]];
-                var rounds = Enumerable.Range(0, Rounds)
-                    .Select(_ => programs.Select(program => Check(program, path, cancel)).ToList()).ToList();
-                double Median(int side, int metric) =>
-                    rounds.Select(round => round[side][metric]).Order().ElementAt(Rounds / 2);
-                table.Add([name, MetricTable.Number(100 * stale), .. Enumerable.Range(0, 3).SelectMany(metric => new[]
-                {
-                    MetricTable.Number(Median(1, metric), metric == 2 ? 0 : 2),
-                    MetricTable.Number(Median(1, metric) / Median(0, metric), 2),
-                })]);
+                var rounds = Enumerable.Range(0, Rounds).Select(_ => Check(path, cancel)).ToList();
+                string Median(Func<Cost, double> value, int decimals) =>
+                    MetricTable.Number(Quantiles.Median([.. rounds.Select(value)]), decimals);
+                table.Add(
+                    name, MetricTable.Number(100 * stale), Median(cost => cost.CheckSeconds, 2),
+                    Median(cost => cost.ProcessSeconds, 2), Median(cost => cost.PeakMegabytes, 0));
             });
         }
 
         output.WriteLine($"Promises: harness check on {MetricTable.Number(operations)} operations of 120 sessions at 3 "
             + "nodes, half of them reads; medians of three.");
-        output.WriteLine("Ratios are to the check of linearizability alone. Check: without reading the file.");
+        output.WriteLine("Check: without reading the file.");
         table.Print(output);
     }
 
-    /// <summary>Seconds of the check and of the process, and its most megabytes.</summary>
-    private static double[] Check(string[] program, string path, CancellationToken cancel)
+    private static Cost Check(string path, CancellationToken cancel)
     {
+        string[] program = [.. NodeProgram.In(AppContext.BaseDirectory, "harness")];
         var begun = Stopwatch.GetTimestamp();
         using var process = Process.Start(
             new ProcessStartInfo(program[0], [.. program[1..], "check", path]) { RedirectStandardOutput = true })!;
@@ -67,7 +60,7 @@ internal static partial class PromisesCommand
 
         var seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds;
         return Checked().Match(said.GetAwaiter().GetResult()) is { Success: true } match
-            ? [double.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture), seconds, bytes / 1e6]
+            ? new Cost(double.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture), seconds, bytes / 1e6)
             : throw new InvalidOperationException($"{program[0]} gave no verdict");
     }
 
@@ -94,4 +87,6 @@ internal static partial class PromisesCommand
 
     [GeneratedRegex(@"checked in ([\d.]+) s")]
     private static partial Regex Checked();
+
+    private sealed record Cost(double CheckSeconds, double ProcessSeconds, double PeakMegabytes);
 }

@@ -14,9 +14,7 @@ public sealed class TakeTests : IDisposable
     private const string OldFigures = "    old figures";
 
     private const string Harness = """
-        mkdir -p "$TESTBED_RESULTS/1-ecc-2/report"
-        echo picture >"$TESTBED_RESULTS/1-ecc-2/report/timeline.png"
-        printf 'VALID  ECC\n%s\n\nratio = what explains a table\n' "$TESTBED_RESULTS/1-ecc-2"
+        printf 'ECC takes more\nworkload a, which the page leaves out\n\nratio = what explains a table\n'
         """;
 
     private const string Dotnet = """
@@ -26,10 +24,10 @@ public sealed class TakeTests : IDisposable
         esac
         """;
 
-    private const string Timeline = """
-            harness run --strategy ecc --workload b --kill 2 --quiet
+    private const string Tls = """
+            harness compare --systems ecc --side "ecc tls=true" --workload a --budget 2m
 
-            VALID  ECC
+            ECC takes more
         """;
 
     private const string Codec = """
@@ -49,7 +47,6 @@ public sealed class TakeTests : IDisposable
         Write("tests/Benchmarks/take.sh", File.ReadAllText(Script));
         Write("docs/design/benchmarks.md", Page(Before, OldFigures, OldFigures));
         Write("tests/Benchmarks/README.md", "<!-- take isal -->\n\n<!-- end -->\n");
-        Write("docs/images/timeline.png", "old picture");
         WriteProgram("harness.sh", Harness);
         WriteProgram("bin/dotnet", Dotnet);
         WriteProgram("bin/git", "[ \"$1\" != rev-parse ] || echo abc1234");
@@ -66,12 +63,10 @@ public sealed class TakeTests : IDisposable
         var taken = Taken();
         Assert.EndsWith(" at commit abc1234, beside other work: a machine.", taken, StringComparison.Ordinal);
         Assert.Equal(Page(Before, OldFigures, $"{Codec}\n\n{taken}"), Read("docs/design/benchmarks.md"));
-        Assert.Equal("old picture", Read("docs/images/timeline.png"));
 
-        (code, said) = await TakeAsync("timeline codec");
+        (code, said) = await TakeAsync("tls codec");
         Assert.True(code == 0, said);
-        Assert.Equal(Page(Taken(), Timeline, Codec), Read("docs/design/benchmarks.md"));
-        Assert.Equal("picture\n", Read("docs/images/timeline.png"));
+        Assert.Equal(Page(Taken(), Tls, Codec), Read("docs/design/benchmarks.md"));
     }
 
     [Fact]
@@ -90,7 +85,7 @@ public sealed class TakeTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "take.sh needs Linux");
         var (code, said) = await TakeAsync("codex");
         Assert.Equal(1, code);
-        Assert.Equal("take: there is no section 'codex'; choose from timeline codec isal\n", said);
+        Assert.Equal("take: there is no section 'codex'; choose from tls codec isal\n", said);
     }
 
     [Fact]
@@ -105,7 +100,7 @@ public sealed class TakeTests : IDisposable
                 .Select(line => line.Split(' ')[word]);
     }
 
-    private static string Page(string top, string timeline, string codec) => $"""
+    private static string Page(string top, string tls, string codec) => $"""
         # Benchmarks
 
         <!-- taken -->
@@ -114,9 +109,9 @@ public sealed class TakeTests : IDisposable
 
         <!-- end -->
 
-        <!-- take timeline -->
+        <!-- take tls -->
 
-        {timeline}
+        {tls}
 
         <!-- end -->
 
