@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;
 
@@ -12,6 +13,11 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
         ("ecc", "ecc-copies"), ("raft-grpc", "raft"), ("ecc-grpc", "raft-grpc"),
     ];
 
+    private string Workload => Name.Split('-')[1];
+
+    /// <summary>It gives curves, where the other cells give ratios.</summary>
+    private bool VariesRate => Sides.First().DistinctBy(run => run.Manifest.OfferedRate).Count() > 1;
+
     public static StudyCell Load(string directory)
     {
         // A run's name begins with its date. Trial rounds and replaced runs lie in the comparison's own directory.
@@ -20,7 +26,7 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
     }
 
     public IEnumerable<RatioRow> Ratios() => Compared
-        .Where(pair => Sides.Contains(pair.Candidate) && Sides.Contains(pair.Baseline))
+        .Where(pair => !VariesRate && Sides.Contains(pair.Candidate) && Sides.Contains(pair.Baseline))
         .SelectMany(pair => Compare(pair.Candidate, pair.Baseline));
 
     public IEnumerable<StudyRunRow> Runs() =>
@@ -32,12 +38,28 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
             findings.Disturbed.Count > 0, run.Summary.Disturbance?.StolenCpus, findings.Attempted,
             findings.Attempted - findings.Good, run.Summary.Verdict.ToString().ToUpperInvariant());
 
-    public IEnumerable<MemoryRow> MemoryOfContainers() =>
+    public IEnumerable<CurveRow> Rates() =>
         from side in Sides
-        where side.First().Manifest.Cluster == "docker"
-        let runs = side.Select(run => new Findings(run)).OrderBy(StudyMetrics.PeakWorkingSetBytes).ToList()
-        from sample in StudyMetrics.WorkingSet(runs[runs.Count / 2])
-        select new MemoryRow(Name, side.Key, Math.Round(sample.Seconds, 2), sample.Bytes);
+        where VariesRate
+        from rate in side.GroupBy(run => run.Manifest.OfferedRate!.Value).OrderBy(runs => runs.Key)
+        select RowOf(side.Key, rate);
+
+    public Findings FirstRunOf(string side) => new(Sides[side].First());
+
+    private CurveRow RowOf(string side, IGrouping<double, RunData> rate)
+    {
+        var valid = rate.Where(run => run.Summary.Verdict == VerdictKind.Valid).ToList();
+        var isSustained = 2 * valid.Count > rate.Count();
+        double? Median(string operation, LatencyPoint point)
+        {
+            var values = valid.Select(run => point.Of(new Findings(run).Of(PhaseNames.Measured, operation)!));
+            return isSustained ? Rounded(Quantiles.Median([.. values.OfType<double>()])) : null;
+        }
+
+        return new CurveRow(
+            Workload, side, rate.Key, isSustained, Median("read", LatencyPoint.P50), Median("read", LatencyPoint.P99),
+            Median("update", LatencyPoint.P50), Median("update", LatencyPoint.P99));
+    }
 
     private IEnumerable<RatioRow> Compare(string candidate, string baseline)
     {
@@ -50,20 +72,23 @@ internal sealed record StudyCell(string Name, ILookup<string, RunData> Sides)
             [.. Sides[baseline]], [.. Sides[candidate]], new ComparisonRules(), (baseline, candidate));
         foreach (var outcome in comparison.Compare(StudyMetrics.For(comparison)))
         {
-            if (outcome is not { Ratio: { } ratio, CandidateMedian: { } ofCandidate, BaselineMedian: { } ofBaseline })
+            if (outcome is not { Ratio: not null, CandidateMedian: { } ofCandidate, BaselineMedian: { } ofBaseline })
             {
                 continue;
             }
 
+            // No result decides the number of pairs, so Student's t holds.
+            var change = outcome.RawChange with { IsJudgedOnce = true };
             var row = new RatioRow(
                 Name, outcome.Metric.Key, $"{candidate}/{baseline}", outcome.Pairs, Rounded(ofCandidate),
-                Rounded(ofBaseline), Rounded(ratio), Low: null, High: null);
-
-            // With too few pairs a comparison shows the range of their ratios, which is no interval.
-            var hasInterval = outcome.Pairs >= PairedComparison.MinPairs && double.IsFinite(outcome.HalfWidth);
-            if (hasInterval && outcome.RatioInterval is { } interval)
+                Rounded(ofBaseline), Rounded(Math.Exp(change.Mean)), Low: null, High: null);
+            if (outcome.Pairs >= PairedComparison.MinPairs)
             {
-                row = row with { Low = Rounded(interval.Low), High = Rounded(interval.High) };
+                var reach = change.Reach(PairedComparison.IntervalEvidence);
+                row = row with
+                {
+                    Low = Rounded(Math.Exp(change.Mean - reach)), High = Rounded(Math.Exp(change.Mean + reach)),
+                };
             }
 
             yield return row;

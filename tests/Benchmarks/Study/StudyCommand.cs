@@ -19,11 +19,8 @@ internal static partial class StudyCommand
         }
 
         var ratios = Read<RatioRow>("ratios.csv");
-        var charts = StudyCharts.All(ratios, Read<MemoryRow>("memory.csv"));
-        ChartPainter.Write(new PngRenderer(), charts, DataDirectory);
-
-        var tables = new StudyTables(ratios, Read<StudyRunRow>("runs.csv"));
-        EditPages(tables.Update);
+        Paint(SizesChart.Draw(ratios), RatesChart.Draw(Read<CurveRow>("rates.csv")));
+        EditPages(new StudyTables(ratios).Update);
         output.WriteLine("See: git diff README.md docs. StudyTests names the sentences that the data do not support.");
     }
 
@@ -33,15 +30,18 @@ internal static partial class StudyCommand
             .Select(StudyCell.Load).ToList();
         var taken = Taken(cells);
         var ratios = cells.SelectMany(cell => cell.Ratios()).ToList();
-        var memory = cells.SelectMany(cell => cell.MemoryOfContainers()).ToList();
         Directory.CreateDirectory(DataDirectory);
         Replace("ratios.csv", ratios);
-        Replace("memory.csv", memory);
+        Replace("rates.csv", cells.SelectMany(cell => cell.Rates()));
         Replace("runs.csv", cells.SelectMany(cell => cell.Runs()));
 
-        // Only the runs know their commit and machine.
+        // Only the runs know their course over time, their commit and their machine.
+        var kills = cells.Single(cell => cell.Name == "kills-a");
+        Paint(KillsChart.Draw(kills.FirstRunOf("raft"), kills.FirstRunOf("ecc")));
         EditPages(page => TakenLine().Replace(page, _ => taken));
     }
+
+    private static void Paint(params Chart[] charts) => ChartPainter.Write(new PngRenderer(), charts, DataDirectory);
 
     private static void EditPages(Func<string, string> edit)
     {
@@ -64,13 +64,13 @@ internal static partial class StudyCommand
     private static string Taken(List<StudyCell> cells)
     {
         var runs = cells.SelectMany(cell => cell.Sides).SelectMany(side => side).ToList();
-        if (runs.DistinctBy(run => run.Manifest.NodeSource).Count() != 1)
+        if (runs.DistinctBy(run => (run.Manifest.Commit, run.Manifest.NodeSource)).Count() != 1)
         {
             throw new InvalidOperationException("the runs are not of one build; remove them and measure again");
         }
 
         var first = runs[0].Manifest;
-        var commit = string.Concat(first.NodeSource.Take(8));
+        var commit = string.Concat(first.Commit.Take(8));
         return $"Taken on {first.StartedUtc[..10]} at commit {commit}: {runs.Count} runs on "
             + $"{first.Machine["cores"]} CPUs of {first.Machine["cpu"]}.";
     }

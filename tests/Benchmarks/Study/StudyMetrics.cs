@@ -13,15 +13,13 @@ internal static class StudyMetrics
     public const string UpdateP99 = "update_latency_p99_us";
     public const string WriteStall = "write_stall_us";
     public const string Sent = "sent_bytes_per_op";
-    public const string PeakMemory = "working_set_bytes";
+    public const string StallAtKill = "stall_at_kill_us";
     public const string CatchUp = "catch_up_us";
-    public const string RecoveryReadP99 = "recovery_read_p99_us";
-    public const string RecoveryUpdateP99 = "recovery_update_p99_us";
 
     private static readonly string[] OfComparisons =
     [
         Metrics.TotalCpu, Metrics.NodeCpu, Metrics.GeneratorCpu, Metrics.Goodput, ReadP50, ReadP99, UpdateP50,
-        UpdateP99, "read_stall_us", WriteStall, Sent, Metrics.StoredTotal,
+        UpdateP99, "read_stall_us", WriteStall, Sent, Metrics.StoredTotal, Metrics.Memory,
     ];
 
     public static IEnumerable<Metric> For(ComparisonModel comparison)
@@ -34,31 +32,9 @@ internal static class StudyMetrics
         return
         [
             .. comparison.Metrics.Where(metric => OfComparisons.Contains(metric.Key)),
-            Own(PeakMemory, run => PeakWorkingSetBytes(run)),
-            Own(CatchUp, CatchUpMicros),
-            Own(RecoveryReadP99, run => run.Of(PhaseNames.Recovery, "read")?.OfferedP99Us),
-            Own(RecoveryUpdateP99, run => run.Of(PhaseNames.Recovery, "update")?.OfferedP99Us),
+            Own(StallAtKill, run => LongestMicros(run, kill => kill.ReadStallNs, kill => kill.WriteStallNs)),
+            Own(CatchUp, run => LongestMicros(run, kill => kill.CaughtUpNs - kill.HealedNs)),
         ];
-    }
-
-    /// <summary>The working set of all nodes, on the report's clock, until the measured time ends.</summary>
-    public static IEnumerable<(double Seconds, long Bytes)> WorkingSet(Findings run)
-    {
-        var endSeconds = run.Run.Summary.MeasuredNs / 1e9;
-        Dictionary<string, long> sample = [];
-        foreach (var row in run.Run.Nodes.Where(row => run.Clock.Seconds(row.TNs) <= endSeconds))
-        {
-            if (row.WorkingSetBytes is not null || row.IsDown)
-            {
-                sample[row.Node] = row.WorkingSetBytes ?? 0;
-            }
-
-            if (sample.Count == run.Run.Manifest.Nodes)
-            {
-                yield return (run.Clock.Seconds(row.TNs), sample.Values.Sum());
-                sample.Clear();
-            }
-        }
     }
 
     /// <summary>
@@ -77,19 +53,11 @@ internal static class StudyMetrics
         return answered * 1e9 / ((end - first) * window);
     }
 
-    public static long? PeakWorkingSetBytes(Findings run) =>
-        WorkingSet(run).Where(sample => sample.Seconds >= 0).Max(sample => (long?)sample.Bytes);
-
-    /// <summary>From the first restart until the last node has caught up; null without a restart under load.</summary>
-    private static double? CatchUpMicros(Findings run)
+    /// <summary>The longest of these times over all kills of a run; null without a kill.</summary>
+    private static double? LongestMicros(Findings run, params Func<FaultMetrics, long?>[] times)
     {
-        var faults = run.Run.Summary.Faults;
-        if (!run.Phases.Contains(PhaseNames.Recovery) || faults.Any(fault => fault.CaughtUpNs is null))
-        {
-            return null;
-        }
-
-        return (faults.Max(fault => fault.CaughtUpNs) - faults.Min(fault => fault.HealedNs)) / 1e3;
+        var kills = run.Run.Summary.Faults.Where(fault => fault.Kind == FaultKinds.Kill.Name);
+        return kills.SelectMany(kill => times.Select(time => time(kill))).Max() / 1e3;
     }
 
     private static Metric Own(string key, Func<Findings, double?> value) =>

@@ -56,10 +56,15 @@ internal sealed partial record StudyRunRow(
     [CsvColumn("not_ok")] long NotOk,
     [CsvColumn("verdict")] string Verdict);
 
-/// <summary>A row of <c>memory.csv</c>: the working set of all nodes at one time of a side's median run.</summary>
+/// <summary>A row of <c>rates.csv</c>: one side's median latencies at one offered rate.</summary>
+/// <param name="IsSustained">Most of its runs were VALID. Otherwise there are no latencies.</param>
 [CsvRecord]
-internal sealed partial record MemoryRow(
-    [CsvColumn("cell")] string Cell,
+internal sealed partial record CurveRow(
+    [CsvColumn("workload")] string Workload,
     [CsvColumn("side")] string Side,
-    [CsvColumn("t_s")] double Seconds,
-    [CsvColumn("working_set_bytes")] long Bytes);
+    [CsvColumn("offered_per_s")] double Offered,
+    [CsvColumn("sustained")] bool IsSustained,
+    [CsvColumn("read_p50_us")] double? ReadP50,
+    [CsvColumn("read_p99_us")] double? ReadP99,
+    [CsvColumn("update_p50_us")] double? UpdateP50,
+    [CsvColumn("update_p99_us")] double? UpdateP99);

@@ -8,73 +8,60 @@ namespace Testbed.Benchmarks.Study;
 /// <summary>
 /// Writes the study's tables, each between the lines <c>&lt;!-- study NAME --&gt;</c> and <c>&lt;!-- end --&gt;</c>.
 /// </summary>
-internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios, IReadOnlyList<StudyRunRow> runs)
+internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios)
 {
+    private const string RatioHeader = "ratio (95 % interval)";
+
+    private static readonly string[] Workloads = ["a", "b"];
+
+    private static readonly StudyLine[] Headline =
+    [
+        new("memory", "healthy-*", Metrics.Memory),
+        new("CPU", "healthy-*", Metrics.TotalCpu),
+        new("read p50", "healthy-*", ReadP50),
+        new("update p50", "healthy-*", UpdateP50),
+        new("read p99", "healthy-*", ReadP99),
+        new("update p99", "healthy-*", UpdateP99),
+        new("two kills: memory", "kills-*", Metrics.Memory),
+        new("two kills: CPU", "kills-*", Metrics.TotalCpu),
+        new("two kills: update p50", "kills-*", UpdateP50),
+        new("two kills: update p99", "kills-*", UpdateP99),
+        new("stall at a kill", "kills-*", StallAtKill),
+        new("time to catch up", "kills-*", CatchUp),
+        new("peak throughput", "peak-*", Metrics.Goodput),
+        new("CPU at the peak", "peak-*", Metrics.TotalCpu),
+    ];
+
     private static readonly Dictionary<string, StudyLine[]> LinesByTable = new()
     {
-        ["headline"] =
+        ["parts"] =
         [
-            new("50,000 records: memory", "memory-a", PeakMemory),
-            new("500 records: memory", "base-a", PeakMemory),
-            new("500 records: update p50", "base-a", UpdateP50),
-            new("500 records: CPU", "base-a", Metrics.TotalCpu),
-            new("500 records, saturated: CPU", "rate-a-max", Metrics.TotalCpu),
-            new("500 records, saturated: throughput", "rate-a-max", Metrics.Goodput),
+            new("stored bytes per byte of data", "healthy-a", Metrics.StoredTotal),
+            new("CPU of the nodes", "healthy-a", Metrics.NodeCpu),
+            new("CPU of the client", "healthy-a", Metrics.GeneratorCpu),
+            new("CPU of the nodes at the peak", "peak-a", Metrics.NodeCpu),
         ],
-        ["memory"] =
+        ["short"] =
         [
-            new("stored bytes per byte of data", "memory-a", Metrics.StoredTotal),
-            new("memory, workload b", "memory-b", PeakMemory),
-            new("memory, three nodes each", "memory-a", PeakMemory, "ecc-3/raft-3"),
-        ],
-        ["cost"] =
-        [
-            new("CPU of the nodes", "base-a", Metrics.NodeCpu),
-            new("CPU of the client", "base-a", Metrics.GeneratorCpu),
-            new("read p50", "base-a", ReadP50),
-            new("update p99", "base-a", UpdateP99),
-        ],
-        ["rates"] =
-        [
-            new("12,000/s: update p50", "rate-a-12000", UpdateP50),
-            new("12,000/s: CPU", "rate-a-12000", Metrics.TotalCpu),
-            new("saturated: CPU of the nodes", "rate-a-max", Metrics.NodeCpu),
-            new("saturated: throughput, workload b", "rate-b-max", Metrics.Goodput),
-        ],
-        ["rivals"] =
-        [
-            new("lease reads: read p50", "lease-a", ReadP50, "ecc/raft-lease"),
-            new("three copies, 50,000 records: memory", "memory-a", PeakMemory, "ecc/raft-3"),
-            new("three copies: update p50", "three-a", UpdateP50, "ecc/raft-3"),
-        ],
-        ["sizes"] =
-        [
-            new("16 KiB: bytes sent per operation", "size-a-16KiB", Sent),
-            new("16 KiB: update p50", "size-a-16KiB", UpdateP50),
-            new("64 KiB: CPU", "size-a-64KiB", Metrics.TotalCpu),
+            new("memory", "short-a", Metrics.Memory),
+            new("CPU", "short-a", Metrics.TotalCpu),
+            new("read p50", "short-a", ReadP50),
+            new("update p50", "short-a", UpdateP50),
         ],
         ["bandwidth"] =
         [
-            new("1 KiB", "cards-a-1KiB", Metrics.Goodput),
-            new("16 KiB", "cards-a-16KiB", Metrics.Goodput),
-            new("16 KiB, code (5,1)", "cards-a-16KiB", Metrics.Goodput, "ecc-copies/raft"),
-            new("16 KiB, workload b", "cards-b-16KiB", Metrics.Goodput),
-        ],
-        ["failures"] =
-        [
-            new("pause", "pause-a", WriteStall),
-            new("pause, workload b", "pause-b", WriteStall),
-            new("one kill", "kill-a-1", WriteStall),
-            new("two kills", "kill-a-2", WriteStall),
-        ],
-        ["rebuild"] =
-        [
-            new("50,000 records: time to catch up", "rebuild-a-50MB", CatchUp),
-            new("a million: time to catch up", "rebuild-a-1GB", CatchUp),
-            new("a million: update p99 meanwhile", "rebuild-a-1GB", RecoveryUpdateP99),
+            new("128 B", "bandwidth-a-128B", Metrics.Goodput),
+            new("1 KiB", "bandwidth-a-1KiB", Metrics.Goodput),
+            new("16 KiB", "bandwidth-a-16KiB", Metrics.Goodput),
+            new("16 KiB, code (5,1)", "bandwidth-a-16KiB", Metrics.Goodput, "ecc-copies/raft"),
+            new("16 KiB, workload b", "bandwidth-b-16KiB", Metrics.Goodput),
         ],
         ["options"] =
         [
+            new("lease reads in Raft: read p50", "lease-a", ReadP50, "ecc/raft-lease"),
+            new("three nodes of Raft: memory", "three-a", Metrics.Memory, "ecc/raft-3"),
+            new("three nodes each: memory", "three-a", Metrics.Memory, "ecc-3/raft-3"),
+            new("a pause: longest write stall", "pause-a", WriteStall),
             new("`fsync`: update p50", "fsync-a", UpdateP50),
             new("gRPC: update p50", "grpc-a", UpdateP50, "ecc-grpc/raft-grpc"),
         ],
@@ -91,31 +78,48 @@ internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios, IReadO
         ratio.ToString(ratio < 0.1 ? "G2" : "0.00", CultureInfo.InvariantCulture);
 
     /// <summary>Returns the page with the tables that the data give.</summary>
-    public string Update(string page) => MarkedTable().Replace(page, found => FormatTable(found.Groups["name"].Value));
+    public string Update(string page) => MarkedTable().Replace(page, found =>
+    {
+        var name = found.Groups["name"].Value;
+        var rows = name == "headline" ? HeadlineRows() : RowsOf(name);
+        return $"<!-- study {name} -->\n\n{string.Join('\n', rows)}\n\n<!-- end -->";
+    });
 
-    private string FormatTable(string name)
+    private IEnumerable<string> HeadlineRows()
+    {
+        yield return $"| | ECC, workload a | Raft | {RatioHeader} | ECC, workload b | Raft | {RatioHeader} |";
+        yield return "|---|--:|--:|--:|--:|--:|--:|";
+        foreach (var line in Headline)
+        {
+            var columns = Workloads.Select(workload => FormatValues(line.Under(workload).Find(ratios)));
+            yield return $"| {line.Label} | {string.Join(" | ", columns)} |";
+        }
+    }
+
+    private IEnumerable<string> RowsOf(string name)
     {
         if (!LinesByTable.TryGetValue(name, out var lines))
         {
             throw new InvalidOperationException($"the study has no table '{name}'");
         }
 
-        var sides = name == "transport" ? "gRPC | raw frames" : "ECC | Raft";
-        var header = $"| | {sides} | ratio | 95 % interval | pairs | disturbed runs |\n|---|--:|--:|--:|--:|--:|--:|";
-        var body = string.Join('\n', lines.Select(FormatLine));
-        return $"<!-- study {name} -->\n\n{header}\n{body}\n\n<!-- end -->";
+        var titles = name == "transport" ? "gRPC | raw frames" : "ECC | Raft";
+        yield return $"| | {titles} | {RatioHeader} | pairs |";
+        yield return "|---|--:|--:|--:|--:|";
+        foreach (var line in lines)
+        {
+            var row = line.Find(ratios);
+            yield return $"| {line.Label} | {FormatValues(row)} | {row.Pairs} |";
+        }
     }
 
-    private string FormatLine(StudyLine line)
+    /// <summary>Three columns: both medians, and their ratio with its interval.</summary>
+    private static string FormatValues(RatioRow row)
     {
-        var row = line.Find(ratios) ?? throw new InvalidOperationException($"ratios.csv has no row for {line}");
-        var sides = row.Sides.Split('/');
-        var disturbed = runs.Count(run => run.IsDisturbed && run.Cell == row.Cell && sides.Contains(run.Side));
         var candidate = FormatMedian(row.Metric, row.Candidate);
         var baseline = FormatMedian(row.Metric, row.Baseline);
-        var ratio = FormatRatio(row.Ratio);
         var interval = row is { Low: { } low, High: { } high } ? $"{FormatRatio(low)} to {FormatRatio(high)}" : "none";
-        return $"| {line.Label} | {candidate} | {baseline} | {ratio} | {interval} | {row.Pairs} | {disturbed} |";
+        return $"{candidate} | {baseline} | {FormatRatio(row.Ratio)} ({interval})";
     }
 
     /// <summary>A metric's name holds its unit.</summary>

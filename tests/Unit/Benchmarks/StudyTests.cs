@@ -9,9 +9,11 @@ namespace Testbed.Tests.Unit.Benchmarks;
 /// <summary>The study says no more than its committed data show.</summary>
 public sealed class StudyTests
 {
-    private static readonly RatioRow Example = new("base-a", "stall_us", "ecc/raft", 4, 500, 2_000, 0.25, 0.2, 0.3);
+    private static readonly RatioRow Example = new("short-a", "stall_us", "ecc/raft", 4, 500, 2_000, 0.25, 0.2, 0.3);
 
     private static readonly IReadOnlyList<RatioRow> Ratios = Read<RatioRow>("ratios.csv");
+
+    private static readonly IReadOnlyList<StudyRunRow> Runs = Read<StudyRunRow>("runs.csv");
 
     public static TheoryData<string> Pages => [.. StudyTables.Pages];
 
@@ -20,51 +22,44 @@ public sealed class StudyTests
     public void The_tables_are_what_the_data_give(string path)
     {
         var page = ReadPage(path);
-        var tables = new StudyTables(Ratios, Read<StudyRunRow>("runs.csv"));
+        var tables = new StudyTables(Ratios);
 
         // Spoiling every table first shows one that the generator skips, such as for a broken marker.
-        var stale = page.Replace("| 95 % interval |", "| stale |", StringComparison.Ordinal);
+        var stale = page.Replace("(95 % interval) |", "(stale) |", StringComparison.Ordinal);
 
         Assert.NotEqual(page, stale);
         Assert.Equal(page, tables.Update(stale));
     }
 
     [Theory]
-    [InlineData("Erasure coding saves memory", "Lower", PeakMemory, "memory-a memory-b")]
-    [InlineData("a lower peak throughput", "Lower", Metrics.Goodput, "rate-a-max rate-b-max")]
-    [InlineData("the code (3,2) saves memory", "Lower", PeakMemory, "memory-a", "ecc-3/raft-3")]
-    [InlineData("nodes use less CPU time", "Lower", Metrics.NodeCpu, "base-a base-b")]
-    [InlineData("its client uses more", "Higher", Metrics.GeneratorCpu, "base-a base-b")]
-    [InlineData("median read is quicker", "Lower", ReadP50, "base-a base-b")]
-    [InlineData("median update is slower", "Higher", UpdateP50, "base-a base-b")]
-    [InlineData("The tails are inconclusive", "Inconclusive", ReadP99, "base-a base-b")]
-    [InlineData("The tails are inconclusive", "Inconclusive", UpdateP99, "base-a base-b")]
-    [InlineData("even its nodes use more", "Higher", Metrics.NodeCpu, "rate-a-max rate-b-max")]
-    [InlineData("Lease reads reverse", "Higher", ReadP50, "lease-a lease-b", "ecc/raft-lease")]
-    [InlineData("still needs less memory", "Lower", PeakMemory, "memory-a", "ecc/raft-3")]
-    [InlineData("On 500 it needs more memory", "Higher", PeakMemory, "three-a", "ecc/raft-3")]
-    [InlineData("more CPU time and longer", "Higher", Metrics.TotalCpu, "three-a", "ecc/raft-3")]
-    [InlineData("longer for an update", "Higher", UpdateP50, "three-a", "ecc/raft-3")]
-    [InlineData("saves CPU time from 64 KiB on", "Lower", Metrics.TotalCpu, "size-a-64KiB size-a-256KiB")]
-    [InlineData("median update is inconclusive", "Inconclusive", UpdateP50, "size-a-64KiB size-a-256KiB")]
-    [InlineData("sends fewer bytes", "Lower", Sent, "size-a-16KiB")]
+    [InlineData("stalls less at a kill", "Lower", StallAtKill, "kills-a kills-b")]
+    [InlineData("pays with slower updates", "Higher", UpdateP50, "healthy-a healthy-b kills-a kills-b")]
+    [InlineData("a longer time to catch up", "Higher", CatchUp, "kills-a kills-b")]
+    [InlineData("a lower peak throughput", "Lower", Metrics.Goodput, "peak-a peak-b")]
+    [InlineData("Its client uses more", "Higher", Metrics.GeneratorCpu, "healthy-a healthy-b")]
+    [InlineData("its nodes make up for that", "Lower", Metrics.NodeCpu, "healthy-b")]
+    [InlineData("the sums are equal", "Equal", Metrics.TotalCpu, "healthy-b")]
+    [InlineData("even its nodes use more", "Higher", Metrics.NodeCpu, "peak-a peak-b")]
+    [InlineData("So is its p99", "Higher", UpdateP99, "healthy-a healthy-b")]
+    [InlineData("reads quicker under workload b", "Lower", ReadP50, "healthy-b")]
+    [InlineData("reads quicker under workload b", "Lower", ReadP99, "healthy-b")]
+    [InlineData("under workload a they are inconclusive", "Inconclusive", ReadP50, "healthy-a")]
+    [InlineData("under workload a they are inconclusive", "Inconclusive", ReadP99, "healthy-a")]
+    [InlineData("fewer bytes at every size", "Lower", Sent, "short-a size-a-16KiB size-a-64KiB size-a-256KiB")]
     [InlineData("updates are still slower", "Higher", UpdateP50, "size-a-16KiB")]
-    [InlineData("at 256 KiB is inconclusive", "Inconclusive", Metrics.TotalCpu, "size-b-256KiB")]
-    [InlineData("higher throughput from 1 KiB on", "Higher", Metrics.Goodput, "cards-a-1KiB cards-a-16KiB")]
-    [InlineData("16 KiB under few", "Higher", Metrics.Goodput, "cards-b-16KiB")]
-    [InlineData("128 B is inconclusive", "Inconclusive", Metrics.Goodput, "cards-a-128B")]
-    [InlineData("wins with whole copies", "Higher", Metrics.Goodput, "cards-a-16KiB", "ecc-copies/raft")]
-    [InlineData("Coding adds to that", "Higher", Metrics.Goodput, "cards-a-16KiB", "ecc/ecc-copies")]
-    [InlineData("stalls less than Raft after a pause", "Lower", WriteStall, "pause-a pause-b")]
-    [InlineData("the stalls are inconclusive", "Inconclusive", WriteStall, "kill-a-1 kill-a-2 kill-b-2")]
-    [InlineData("median update stays slower", "Higher", UpdateP50, "kill-a-1 kill-a-2 kill-b-2")]
-    [InlineData("takes longer to catch up", "Higher", CatchUp, "rebuild-a-50MB")]
-    [InlineData("p99 meanwhile is inconclusive", "Inconclusive", RecoveryUpdateP99, "rebuild-a-50MB")]
-    [InlineData("as is the single pair", "Inconclusive", CatchUp, "rebuild-a-1GB")]
-    [InlineData("Raft's updates stay quicker", "Higher", UpdateP50, "fsync-a fsync-b")]
-    [InlineData("Raft's updates stay quicker", "Higher", UpdateP50, "grpc-a grpc-b", "ecc-grpc/raft-grpc")]
-    [InlineData("CPU time is equal", "Equal", Metrics.TotalCpu, "grpc-a grpc-b", "ecc-grpc/raft-grpc")]
-    [InlineData("the transport itself is costly", "Higher", Metrics.TotalCpu, "transport-a", "raft-grpc/raft")]
+    [InlineData("saves CPU time from 64 KiB on", "Lower", Metrics.TotalCpu, "size-a-64KiB size-a-256KiB")]
+    [InlineData("updates are quicker too", "Lower", UpdateP50, "size-a-256KiB")]
+    [InlineData("higher peak throughput at every size", "Higher", Metrics.Goodput, "bandwidth-a-128B bandwidth-a-1KiB")]
+    [InlineData("higher peak throughput at every size", "Higher", Metrics.Goodput, "bandwidth-a-16KiB bandwidth-b-16KiB")]
+    [InlineData("wins with whole copies", "Higher", Metrics.Goodput, "bandwidth-a-16KiB", "ecc-copies/raft")]
+    [InlineData("Coding adds to that", "Higher", Metrics.Goodput, "bandwidth-a-16KiB", "ecc/ecc-copies")]
+    [InlineData("make Raft's reads quicker", "Higher", ReadP50, "lease-a", "ecc/raft-lease")]
+    [InlineData("the saving of ECC (5,3) is", "Inconclusive", Metrics.Memory, "three-a", "ecc/raft-3")]
+    [InlineData("the code (3,2) saves memory", "Lower", Metrics.Memory, "three-a", "ecc-3/raft-3")]
+    [InlineData("ECC stalls less", "Lower", WriteStall, "pause-a")]
+    [InlineData("Raft's updates stay quicker", "Higher", UpdateP50, "fsync-a")]
+    [InlineData("Raft's updates stay quicker", "Higher", UpdateP50, "grpc-a", "ecc-grpc/raft-grpc")]
+    [InlineData("gRPC itself is costly", "Higher", Metrics.TotalCpu, "transport-a", "raft-grpc/raft")]
     public void The_intervals_support_what_the_text_says(
         string words, string relation, string metric, string cells, string sides = RatioRow.MainSides)
     {
@@ -76,23 +71,68 @@ public sealed class StudyTests
     [Fact]
     public void The_data_support_what_the_text_says_of_the_size_of_a_difference()
     {
-        AssertClaim("saves little memory", RowOf("base-a", PeakMemory) is { Low: > 0.8, High: < 1 });
-        AssertClaim("more than the third", RowOf("memory-a", PeakMemory).Low > 1.0 / 3);
-        AssertClaim("fall further behind", RowOf("rate-a-max", UpdateP50).Low > RowOf("base-a", UpdateP50).High);
+        AssertClaim("two fifths of the memory", RowOf("healthy-a", Metrics.Memory) is { Low: > 0.55, High: < 0.65 });
+        AssertClaim("two fifths of the memory", RowOf("healthy-b", Metrics.Memory) is { Low: > 0.55, High: < 0.65 });
+        AssertClaim("more than the third", RowOf("healthy-a", Metrics.StoredTotal).Low > 1.0 / 3);
         AssertClaim(
-            "A killed leader costs less",
-            RowOf("kill-a-1", WriteStall).Baseline < RowOf("pause-a", WriteStall).Baseline);
+            "longer than a killed one",
+            RowOf("pause-a", WriteStall).Baseline > RowOf("kills-a", WriteStall).Baseline);
+    }
+
+    [Theory]
+    [InlineData("they agree with it on CPU time and medians", Metrics.TotalCpu, true)]
+    [InlineData("they agree with it on CPU time and medians", ReadP50, true)]
+    [InlineData("they agree with it on CPU time and medians", UpdateP50, true)]
+    [InlineData("They do not agree on memory", Metrics.Memory, false)]
+    public void The_text_says_where_the_intervals_of_short_and_long_runs_overlap(
+        string words, string metric, bool overlap)
+    {
+        var brief = RowOf("short-a", metric);
+        var main = RowOf("healthy-a", metric);
+
+        AssertClaim(words, overlap == (brief.Low <= main.High && main.Low <= brief.High));
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("b")]
+    public void The_curves_over_the_rate_reach_saturation_as_the_text_says(string workload)
+    {
+        var sides = Read<CurveRow>("rates.csv").Where(row => row.Workload == workload).ToLookup(row => row.Side);
+        var peak = RowOf($"peak-{workload}", Metrics.Goodput);
+        double HighestOf(string side) => sides[side].Where(row => row.IsSustained).Max(row => row.Offered);
+
+        Assert.All(sides, side => Assert.False(side.MaxBy(row => row.Offered)!.IsSustained));
+        AssertClaim("ECC saturates first", HighestOf("ecc") < HighestOf("raft"));
+        AssertClaim("ECC's end well below it", HighestOf("ecc") < 0.8 * peak.Candidate);
+        AssertClaim("under workload a Raft's goes beyond it", workload != "a" || HighestOf("raft") > peak.Baseline);
+    }
+
+    [Fact]
+    public void The_runs_are_what_the_text_says_of_them()
+    {
+        static bool IsOf(StudyRunRow run, string question) => run.Cell.StartsWith(question, StringComparison.Ordinal);
+        string[] headline = ["healthy-", "kills-", "peak-"];
+        var sidesOfHeadline = Runs.Where(run => headline.Any(question => IsOf(run, question)))
+            .CountBy(run => (run.Cell, run.Side));
+
+        AssertClaim("four pairs of runs", sidesOfHeadline.Count(side => side.Value == 4) == 12);
+        AssertClaim("No operation failed", Runs.Where(run => IsOf(run, "kills-")).All(run => run.NotOk == 0));
+        AssertClaim("No run was disturbed", !Runs.Any(run => run.IsDisturbed));
+        AssertClaim(
+            "all were VALID, except at rates",
+            Runs.All(run => run.Verdict == "VALID" || (run.Verdict == "VOID" && IsOf(run, "rates-"))));
     }
 
     [Fact]
     public void Every_ratio_rests_on_all_runs_of_its_sides_and_these_are_valid()
     {
-        var runs = Read<StudyRunRow>("runs.csv");
-
-        Assert.NotEmpty(runs);
-        Assert.All(runs, run => Assert.Equal("VALID", run.Verdict));
-        Assert.All(Ratios, row => Assert.Equal(
-            2 * row.Pairs, runs.Count(run => run.Cell == row.Cell && row.Sides.Split('/').Contains(run.Side))));
+        Assert.NotEmpty(Ratios);
+        Assert.All(Ratios, row =>
+        {
+            var own = Runs.Where(run => run.Cell == row.Cell && row.Sides.Split('/').Contains(run.Side));
+            Assert.Equal(Enumerable.Repeat("VALID", 2 * row.Pairs), own.Select(run => run.Verdict));
+        });
     }
 
     [Theory]
@@ -115,7 +155,7 @@ public sealed class StudyTests
     [InlineData("<!-- study headline -->\n<!-- end -->")]
     public void A_table_that_is_unknown_or_lacks_data_is_refused(string page)
     {
-        var tables = new StudyTables([Example], []);
+        var tables = new StudyTables([Example]);
 
         Assert.Throws<InvalidOperationException>(() => tables.Update(page));
     }
