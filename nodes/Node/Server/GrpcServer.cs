@@ -63,6 +63,7 @@ internal static class GrpcServer
             context.RequestServices = app.Services;
             return BoundedBody.AroundAsync(context, next, node.ClientFrames);
         });
+        app.Use(UnaryAnswer.AroundAsync);
         app.Use(StatusText.ExplainAsync);
         app.UseRouting();
         app.MapGrpcService<KvStoreService>();

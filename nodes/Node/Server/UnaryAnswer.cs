@@ -41,7 +41,30 @@ internal sealed class UnaryAnswer : IAnswerReader
     {
         if (bytes > 0)
         {
-            _ = new UnaryAnswer(room, call.GetHttpContext(), bytes, time.GetTimestamp());
+            var http = call.GetHttpContext();
+            http.Features.Set(new UnaryAnswer(room, http, bytes, time.GetTimestamp()));
+        }
+    }
+
+    /// <summary>
+    /// Keeps a call open until its large answer has left. Kestrel calls a response completed as soon as it is
+    /// buffered, so the room would count out bytes that a client has never read.
+    /// </summary>
+    public static async Task AroundAsync(HttpContext context, RequestDelegate next)
+    {
+        await next(context).ConfigureAwait(false);
+        if (context.Features.Get<UnaryAnswer>() is null)
+        {
+            return;
+        }
+
+        try
+        {
+            await context.Response.BodyWriter.FlushAsync().ConfigureAwait(false);
+        }
+        catch (InvalidOperationException)
+        {
+            // gRPC has ended the response already, at its deadline.
         }
     }
 

@@ -24,6 +24,9 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
 
     private readonly ScratchDirectory _directory = new();
 
+    // The collector would cancel a call whose response nobody holds.
+    private readonly List<Task> _unread = [];
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public void Dispose() => _directory.Dispose();
@@ -35,7 +38,8 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData("streams")]
     [InlineData("streams over gRPC")]
-    [InlineData("unary calls")]
+    [InlineData("unary calls at once")]
+    [InlineData("unary calls in turn")]
     public async Task A_client_that_does_not_read_takes_bounded_memory_from_nobody_and_not_for_long(string way)
     {
         var nodes = StartedNode.FreeAddresses(1);
@@ -52,7 +56,8 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         {
             for (var i = 0; i < Clients; i++)
             {
-                await (way == "unary calls" ? AskUnaryAsync(nodes[0], leaving.Token)
+                await (way.StartsWith("unary", StringComparison.Ordinal)
+                    ? AskUnaryAsync(nodes[0], inTurn: way == "unary calls in turn", leaving.Token)
                     : AskOnStreamAsync(nodes[0], isRaw: way == "streams", leaving.Token));
             }
 
@@ -143,7 +148,7 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
         await stream.WriteAsync(StreamFrame.Of(frame.ToArray()));
     }
 
-    private static Task AskUnaryAsync(string address, CancellationToken leaving)
+    private async Task AskUnaryAsync(string address, bool inTurn, CancellationToken leaving)
     {
         var client = new HttpClient(new SocketsHttpHandler
         {
@@ -161,10 +166,15 @@ public sealed class SilentClientTests(ITestOutputHelper output) : IDisposable
             };
             request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/grpc");
             request.Headers.TE.ParseAdd("trailers");
-            _ = client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, leaving);
+            Task headers = client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, leaving);
+            _unread.Add(headers);
+            if (inTurn)
+            {
+                // The node may cut the call off first.
+                await headers.ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            }
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>A client that is disposed of stays connected while it has an answer left to read.</summary>
