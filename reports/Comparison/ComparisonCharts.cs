@@ -129,7 +129,8 @@ internal static class ComparisonCharts
             Goodput(model, frame, "reads", f => f.Reads), Goodput(model, frame, "writes", f => f.Writes),
             P99(model, frame, "reads", f => f.Reads), P99(model, frame, "writes", f => f.Writes),
         ];
-        return new Chart("compare-timeline", GapFinding(model), "One pair · " + Subtitle(model), panels);
+        string subtitle = model.Pairs > 1 ? $"One of {Subtitle(model)}" : Subtitle(model);
+        return new Chart("compare-timeline", GapFinding(model), subtitle, panels);
     }
 
     /// <summary>Stored and sent bytes side by side; first pair.</summary>

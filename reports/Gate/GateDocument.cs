@@ -60,7 +60,8 @@ internal static class GateDocument
         };
         return Of(gate) with
         {
-            Subtitle = comparison.Subtitle, Word = "GATE", Look = look,
+            Subtitle = $"{gate.Store}: {gate.Candidate.Name} against {gate.Baseline.Name} · {comparison.Subtitle}",
+            Word = "GATE", Look = look,
             Blocks = [.. chart, HowToSee(gate), SoakText.TableOf(gate.Series), .. comparison.Blocks],
         };
     }
@@ -103,8 +104,7 @@ internal static class GateDocument
     }
 
     private static LabelledList HowToSee(GateFindings gate) => Command(gate) is not { } command ? new() : new(
-        new Labelled("next", "The gate's index.html draws both sides. This command runs the candidate by itself; repeat it "
-            + "with the baseline as --node-program."),
+        new Labelled("next", "This command runs the candidate by itself; repeat it with the baseline as --node-program."),
         new Labelled("command", command) { IsCommand = true });
 
     private static IEnumerable<string> Checks(GateFindings gate, FailState state) =>
@@ -215,6 +215,11 @@ internal static class GateDocument
         foreach (GateThreshold threshold in gate.Series.Limits)
         {
             yield return $"limit: {Kept(threshold)}";
+        }
+
+        if (GateLead.Of(gate).Count > 0)
+        {
+            yield return "charts: the gate's index.html draws what has become worse";
         }
 
         yield return $"time: {Units.Seconds(gate.Seconds)} of {Units.Seconds(gate.BudgetSeconds)}; changes "

@@ -9,7 +9,12 @@ internal sealed record GateLead(
     string Label, RunPair Pair, IReadOnlyList<double?> Baseline, IReadOnlyList<double?> Candidate,
     Func<double?, string> Format, Func<SoakRun, IEnumerable<TimedValue>>? Curve)
 {
+    private static readonly LegendEntry LimitEntry = new("limit", Tone.Vermilion, LegendShape.Dashed);
+
     private bool IsOfRecovery { get; init; }
+
+    /// <summary>Null: the metric is judged by its ratio.</summary>
+    private double? Limit { get; init; }
 
     public static IReadOnlyList<GateLead> Of(GateFindings gate) =>
     [
@@ -21,7 +26,7 @@ internal sealed record GateLead(
     public static Chart ChartOf(IReadOnlyList<GateLead> leads, ComparisonModel model) => new(
         "gate-regression", "What has become worse", RunWords.Workload(leads[0].Pair.Candidate.Run.Manifest),
         [.. leads.SelectMany(lead => lead.Panels())
-            .Select(panel => panel with { Legend = ComparisonCharts.Legend(model) })]);
+            .Select(panel => panel with { Legend = [.. ComparisonCharts.Legend(model), .. panel.Legend] })]);
 
     /// <summary>Makes the candidate's run again by itself, with its report.</summary>
     public string Command(GateBuild candidate)
@@ -57,6 +62,7 @@ internal sealed record GateLead(
         [.. outcome.Values.Select(pair => pair.Candidate)], outcome.Check.Format, outcome.Check.Curve)
     {
         IsOfRecovery = outcome.Check.Topic == SoakTopic.Recovery,
+        Limit = Units.Finite(outcome.Limit),
     };
 
     private static GateLead Of(ComparisonModel model, MetricOutcome outcome)
@@ -93,7 +99,14 @@ internal sealed record GateLead(
         }
 
         Axis pairs = AxisScales.Linear("pair", 0.5, Baseline.Count + 0.5, 12, minStep: 1);
-        yield return PanelOf($"{title}: pair by pair", pairs, Numbered(Baseline), Numbered(Candidate), dotRadius: 3);
+        Panel all = PanelOf($"{title}: pair by pair", pairs, Numbered(Baseline), Numbered(Candidate), dotRadius: 3);
+        if (Limit is double limit && limit <= all.Y.Max)
+        {
+            RuleMark rule = new(Horizontal: true, limit, LimitEntry.Tone) { Name = LimitEntry.Label };
+            all = all with { Marks = [.. all.Marks, rule], Legend = [LimitEntry] };
+        }
+
+        yield return all;
 
         static TimedValue[] Numbered(IEnumerable<double?> values) =>
             [.. values.Select((value, i) => new TimedValue(i + 1, value ?? double.NaN))];

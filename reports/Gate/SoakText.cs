@@ -48,7 +48,14 @@ internal static class SoakText
         .Number("candidate", each => each.Check.Format(each.Candidate))
         .Number("limit", each => each.Check.Format(each.Limit))
         .Number("pairs beyond", each => $"{each.Beyond} of {each.Values.Count}")
-        .Text("verdict", each => each.Word);
+        .Verdict("verdict", each => each.Word, ToneOf);
+
+    private static Tone ToneOf(SoakOutcome outcome) => outcome switch
+    {
+        { State: FailState.Failed } => Tone.Vermilion,
+        { State: FailState.Kept, IsTooNoisy: false } => Tone.Blue,
+        _ => Tone.Muted,
+    };
 
     private static string Life(Findings run) => $"{Units.Seconds(new SoakRun(run).Seconds)} of load and "
         + Units.Count(run.Run.Summary.Check.AcknowledgedWrites, "write");
