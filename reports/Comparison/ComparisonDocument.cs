@@ -94,13 +94,14 @@ internal static class ComparisonDocument
         return saysNothing ? "too wide" : $"{Units.Times(i.Low)} .. {Units.Times(i.High)}";
     }
 
+    private static string PValueText(double p) => p < 0.001 ? "<0.001" : Units.Three(p);
+
     private static Table Metrics(ComparisonModel model, IEnumerable<MetricOutcome> outcomes) =>
         Ratios(model, outcomes).Number("noise", o => o.Metric.IsSliced ? "" : Units.Times(o.Metric.NoiseRatio))
             .Number("ops needed",
                 o => model.Rules.HasBudget && model.OperationsLacking(o) is long n ? Units.Count(n) : "")
             .Number("lower in", o => model.Rules.HasBudget ? "" : $"{o.Lower}/{o.Pairs}")
             .Number("pairs", o => model.Rules.HasBudget ? $"{o.Pairs}" : "", Media.Page)
-            .Number("p", o => model.Pairs > 1 && !o.Metric.IsCounted ? Units.Three(o.AdjustedPValue) : "",
-                Media.Page)
+            .Number("p", o => model.Pairs > 1 && !o.Metric.IsCounted ? PValueText(o.AdjustedPValue) : "", Media.Page)
             .Verdict("verdict", o => CompareText.Word(o.Verdict), ComparisonCharts.VerdictTone);
 }
