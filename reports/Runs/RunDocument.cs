@@ -241,7 +241,7 @@ internal static class RunDocument
             with { In = Media.Page };
         return new Section("Faults and availability",
             new LabelledList(
-                new Labelled("faults", faults.Count == 0 ? ["none planned"] :
+                new Labelled("faults", faults.Count == 0 ? ["none"] :
                 [
                     .. FaultLines(findings, MaxSentences),
                     .. FaultSentences.Around(findings),
