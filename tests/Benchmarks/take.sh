@@ -27,9 +27,9 @@ declare -A without=(
   [checker]='^growing|,000 +5 '
   [unary]=' 256  '
   [load]='^[ace] |open 20,000'
-  [tls]='^(workload|goodput|stor|heap|RSS|largest|[a-z]+ p99)'
-  [leader]='^(workload|goodput|bytes|stor|heap|RSS|largest|[a-z]+ p99[.]9|[a-z]+ p99, )'
-  [paused]='^(etcd |workload|(node |client )?CPU|goodput|reads|updates|bytes|stor|heap|RSS|largest)'
+  [tls]='^(workload|goodput|stored)'
+  [leader]='^(workload|goodput)'
+  [paused]='^(etcd |workload|(node )?CPU|goodput|memory|reads|updates)'
 )
 
 fail() {
