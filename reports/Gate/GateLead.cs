@@ -9,7 +9,7 @@ internal sealed record GateLead(
     string Label, RunPair Pair, IReadOnlyList<double?> Baseline, IReadOnlyList<double?> Candidate,
     Func<double?, string> Format, Func<SoakRun, IEnumerable<TimedValue>>? Curve)
 {
-    private static readonly LegendEntry LimitEntry = new("limit", Tone.Vermilion, LegendShape.Dashed);
+    private static readonly LegendEntry LimitEntry = new("median limit", Tone.Vermilion, LegendShape.Dashed);
 
     private bool IsOfRecovery { get; init; }
 
