@@ -18,10 +18,12 @@ internal static class PlainAnswer
             return null;
         }
 
+        // Rounded as the table's ratio is, so that the two agree.
+        string change = Units.Percent(Math.Abs(Math.Round(ratio, 2, MidpointRounding.AwayFromZero) - 1));
         string amount = cpu.Verdict switch
         {
-            MetricVerdict.Worse => $"{Units.WholePercent(ratio - 1)} more {cpu.Metric.Label} than",
-            MetricVerdict.Better => $"{Units.WholePercent(1 - ratio)} less {cpu.Metric.Label} than",
+            MetricVerdict.Worse => $"{change} more {cpu.Metric.Label} than",
+            MetricVerdict.Better => $"{change} less {cpu.Metric.Label} than",
             MetricVerdict.Equivalent => $"the same {cpu.Metric.Label} as",
             _ => $"{Units.Times(cpu.RatioInterval?.Low)} to {Units.Times(cpu.RatioInterval?.High)} the "
                 + $"{cpu.Metric.Label} of",

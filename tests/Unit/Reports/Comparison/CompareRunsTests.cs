@@ -110,6 +110,19 @@ public sealed class CompareRunsTests : IDisposable
             CompareText.Headline(Model(Side(126, 99), Side(121, 169))), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(137.2, "37 % more")]
+    [InlineData(137.8, "38 % more")]
+    [InlineData(69.8, "30 % less")]
+    [InlineData(69.2, "31 % less")]
+    public void The_answer_rounds_a_change_to_the_nearest_percent(double candidateCpu, string change)
+    {
+        static RunData[] Side(double cpu) => [.. Enumerable.Range(0, 4).Select(i => Run(i, cpu + (0.01 * i)))];
+
+        Assert.StartsWith($"candidate takes {change} node CPU per operation than baseline. ",
+            CompareText.Headline(Model(Side(100), Side(candidateCpu))), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Kills_that_hit_the_leader_and_kills_that_spare_it_are_separate_rows()
     {
