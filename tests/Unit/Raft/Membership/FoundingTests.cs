@@ -235,6 +235,13 @@ public sealed class FoundingTests
         int nodes, ulong seed, int lost, int kills) =>
         Live(nodes, seed, lost, kills);
 
+    [Theory]
+    [InlineData(2, 180_380_694_240_604, 57, 6)]
+    [InlineData(2, 9_085_886_588_830_197_637, 48, 5)]
+    public void A_cluster_that_ends_before_its_first_election_can_be_founded_again_within_one_tick(
+        int nodes, ulong seed, int lost, int kills) =>
+        Live(nodes, seed, lost, kills);
+
     private static TestCluster Signing(Func<int, int, RaftMessage, bool> loses) =>
         new(3, isVolatile: true) { KeepsSigns = true, Loses = loses };
 
@@ -251,6 +258,9 @@ public sealed class FoundingTests
         var founded = false;
         var leaders = new Dictionary<ulong, int>();
         var committed = new Dictionary<ulong, byte[]>();
+
+        // Between two ticks, the last founder can give up its part and all can found another cluster.
+        cluster.Sees = (_, _, _) => ForgetEndedCluster();
         for (var step = 0; step < 400; step++)
         {
             cluster.Run(5_000);
@@ -296,13 +306,19 @@ public sealed class FoundingTests
             return roster.Configuration.Quorum.Result(alive, ~alive) == VoteResult.Won;
         }
 
-        void Look()
+        void ForgetEndedCluster()
         {
             if (cluster.Alive.All(a => a.Process.Raft.Incarnation == 0))
             {
-                (leaders, holders, committed) = ([], [], []);
+                leaders.Clear();
+                holders.Clear();
+                committed.Clear();
             }
+        }
 
+        void Look()
+        {
+            ForgetEndedCluster();
             foreach (var (node, process) in cluster.Alive.Where(a => a.Process.Raft.Incarnation > 0))
             {
                 var holder = holders.GetValueOrDefault((node, process.Raft.Incarnation)) ?? process;
