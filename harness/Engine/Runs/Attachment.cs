@@ -186,7 +186,7 @@ internal static class Attachment
         return first.Length > 0
             ? first
             : throw new UsageException(
-                $"--nodes: {addresses[0]} does not say its {name}; is it a node of this version?");
+                $"--nodes: {addresses[0]} does not report its {name}; does it run this version of Testbed?");
     }
 
     /// <summary>

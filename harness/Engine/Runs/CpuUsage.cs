@@ -44,15 +44,15 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
         if (FillsMachine)
         {
             return nodes > Instrument
-                ? $"{system} was overloaded and the generator fell behind, as the nodes took {OfAll(nodes)}"
-                : $"the load generator was overloaded, for it took {OfAll(Instrument)}";
+                ? $"{system} was overloaded and the generator fell behind, as the nodes used {OfAll(nodes)}"
+                : $"the load generator was overloaded: it used {OfAll(Instrument)}";
         }
 
         return Disturbance switch
         {
             { Spans.Count: > 0 } => "the generator fell behind while the machine was disturbed",
             { ThrottledPeriods: > 0 } => "the generator fell behind while a CPU quota throttled the run",
-            _ => $"the generator fell behind though it and the nodes took only {OfAll(nodes + Instrument)}",
+            _ => $"the generator fell behind although it and the nodes used only {OfAll(nodes + Instrument)}",
         };
     }
 
@@ -80,8 +80,8 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
             return null;
         }
 
-        return $"the load generator, not {options.System.Facts.Title}, {(isMost ? "was" : "may have been")} the limit: "
-            + $"{(Proxy is null ? "it" : "with the link proxy it")} took {NoiseText.Cpus(Instrument)} CPUs"
+        return $"the load generator, not {options.System.Facts.Title}, {(isMost ? "was" : "may have been")} the bottleneck: "
+            + $"{(Proxy is null ? "it" : "with the link proxy it")} used {NoiseText.Cpus(Instrument)} CPUs"
             + (Nodes is { } nodes ? $", the nodes {NoiseText.Cpus(nodes)}" : "");
     }
 

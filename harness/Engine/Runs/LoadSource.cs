@@ -154,7 +154,7 @@ internal class LoadSource : IAsyncDisposable
 
         public override async Task<string?> StartAsync(IRunView view, CancellationToken cancel)
         {
-            view.Detail(FormattableString.Invariant($"{group.Count} generators start"));
+            view.Detail(FormattableString.Invariant($"starting {group.Count} generators"));
             try
             {
                 await group.StartAsync(job, cancel).ConfigureAwait(false);

@@ -30,7 +30,7 @@ internal static class NodeBuild
         {
             throw new UsageException(
                 $"the baseline's node program is {BuildWords.Of(one)}, the candidate's "
-                + $"{BuildWords.Of(other)}: that would distort the results. Build both alike, or add "
+                + $"{BuildWords.Of(other)}: that would distort the results. Build both the same way, or add "
                 + "--force");
         }
     }

@@ -40,7 +40,7 @@ internal static class FaultEffects
     }
 
     public static string WhyNoEffect(FaultRecord record) =>
-        record.Evidence.Length > 0 ? record.Evidence : "the run was over before its turn came";
+        record.Evidence.Length > 0 ? record.Evidence : "the run ended before the fault was due";
 
     /// <summary>
     /// What a reader must know of faults that could not be done and need not; null: nothing. Those whose turn
@@ -51,7 +51,7 @@ internal static class FaultEffects
         var without = faults.Where(record =>
             record.Fault.IfPossible && (record.State == FaultState.NotApplied || record.IsRefuted)).ToList();
         return without.Count == 0 ? null : string.Create(CultureInfo.InvariantCulture,
-            $"of the faults that were to come if possible, {without.Count} had no effect: ") + Reasons(without);
+            $"of the optional faults, {without.Count} had no effect: ") + Reasons(without);
     }
 
     private static string Reasons(List<FaultRecord> faults)

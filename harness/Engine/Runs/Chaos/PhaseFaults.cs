@@ -102,7 +102,7 @@ internal sealed class PhaseFaults(
                 Fault = fault,
                 State = fault.IfPossible ? FaultState.Requested : FaultState.NotApplied,
                 RequestedNanos = originNanos + fault.AtNanos,
-                Evidence = $"{FaultPhases.NameOf(fault.Phase)} was over before its turn came",
+                Evidence = $"{FaultPhases.NameOf(fault.Phase)} ended before the fault was due",
             });
         }
     }

@@ -23,7 +23,7 @@ internal static class Reactions
             if (failure is { During: NodeActivity.Stopping, IsCrash: false })
             {
                 // Correct servers answer SIGTERM with all sorts of exit codes.
-                var note = $"{LinkPlan.NodeName(failure.Node)} ended with {failure.Exit} when it was stopped; see its log";
+                var note = $"{LinkPlan.NodeName(failure.Node)} exited with {failure.Exit} when it was stopped; see its log";
                 found = found with { Notes = [.. found.Notes.Union([note])] };
             }
             else if (NodeStops.FaultBehind(failure, faults, options) is { } fault)
@@ -71,7 +71,7 @@ internal static class Reactions
         if (found.IsLost || counts.LostWrites > 0)
         {
             reactions.Add(new(ReactionKind.LostWrites, [], kinds, counts.LostWrites > 0
-                ? Invariant($"at least {counts.LostWrites:N0}, without saying so") : "it says so, and refuses requests"));
+                ? Invariant($"at least {counts.LostWrites:N0}, without reporting it") : "it reports the loss and rejects requests"));
         }
 
         var (hit, wrong) = (Names(damaged), Names(check.WrongData.Select(read => read.Offending?.Node).OfType<int>())
@@ -97,7 +97,7 @@ internal static class Reactions
         var back = damaged.FindAll(found.CaughtUp.ElementAtOrDefault);
         back.RemoveAll(node => stops.Exists(stop => stop.IsUnfair && stop.Nodes.Contains(LinkPlan.NodeName(node))));
         return reactions.Count > 0 || back.Count == 0 || found.FinalRead is not { Unfinished: 0 } ? reactions
-            : [new(ReactionKind.Healed, Names(back), kinds, "caught up, and no answer showed a loss")];
+            : [new(ReactionKind.Healed, Names(back), kinds, "caught up, and no response showed data loss")];
     }
 
     private static string[] Names(IEnumerable<int> nodes) => [.. nodes.Order().Select(LinkPlan.NodeName)];

@@ -51,12 +51,12 @@ internal static class FaultSupport
         var word = EventKinds.WordOf(kind);
         if (kind == EventKind.NodeStart && run.Kind == ClusterKind.Attach)
         {
-            return $"{word} is seen only of nodes that the run starts; wait for end-of kill instead";
+            return $"{word} can be observed only on nodes that the run starts; wait for end-of kill instead";
         }
 
         if ((kind == EventKind.LogLine || kind.IsOnFile()) && run.Kind != ClusterKind.Process)
         {
-            return $"the event {word} is seen only of nodes that are processes of the run; leave --cluster out";
+            return $"the event {word} can be observed only on nodes that run as local processes; leave --cluster out";
         }
 
         return kind.IsOnFile() ? run.Context.Os.WhyNot(OsFeature.SyncWatch) ?? SyncFilter.Refusal : null;
@@ -67,11 +67,11 @@ internal static class FaultSupport
         FaultKind kind, SystemDescription system, ClusterKind cluster, Durability? level = null) => kind switch
         {
             { IsAction: true } when cluster == ClusterKind.Attach || system.MaxNodes == 0 =>
-                $"the action {kind} is for nodes that the run starts",
+                $"the action {kind} works only on nodes that the run starts",
             { IsAction: true } => null,
             _ when cluster == ClusterKind.Attach => WhyNoCommand(kind, system),
-            { IsDescribed: true } => $"the commands of {kind} are for nodes that run already; add --cluster attach",
-            _ when system.MaxNodes == 0 => $"the description of {system.Name} has no start, so there are no nodes for faults",
+            { IsDescribed: true } => $"the commands of {kind} are for nodes that are already running; add --cluster attach",
+            _ when system.MaxNodes == 0 => $"the description of {system.Name} has no \"start\", so there are no nodes to inject faults into",
             _ when system.IsEmbedded && (kind.NeedsLinkProxy || kind.ActsOnPackets) =>
                 "an embedded store has no network; use kill, pause or power-off",
             _ when (kind.IsMembership && !system.UsesBundledNode)
@@ -80,18 +80,18 @@ internal static class FaultSupport
             _ when NeedsFilter(kind, system) && cluster == ClusterKind.Kubernetes =>
                 $"the syncs of {system.Name} cannot be watched in a Pod; use --cluster process or docker",
             { IsMembership: true } when !system.ChangesMembers =>
-                $"the nodes of {system.Name} are fixed, and none leads; use replace",
+                $"{system.Name} has fixed membership and no leader; use replace",
             _ when NeedsRedirect(kind, system) && cluster != ClusterKind.Process =>
                 $"in containers, the nodes of {system.Name} must reach each other by {{reach}} or {{peers}}; "
                 + "put these into its description, or leave --cluster out",
             { NeedsLinkProxy: true } when !system.UsesBundledNode && cluster == ClusterKind.Kubernetes =>
-                $"links of {system.Name} can be cut between processes or containers; use --cluster docker",
+                $"links of {system.Name} can be cut only between processes or containers; use --cluster docker",
             _ when cluster != ClusterKind.Simulated && Platforms.TryGetValue(kind, out var platforms)
                 && !platforms.Contains(cluster) => cluster switch
                 {
                     ClusterKind.Process => $"{kind} needs containers; add --cluster docker",
                     ClusterKind.Docker => $"{kind} needs processes; leave --cluster out",
-                    _ => $"{kind} cannot be done to a Pod; use --cluster {platforms[^1].Name()}",
+                    _ => $"{kind} is not supported for Pods; use --cluster {platforms[^1].Name()}",
                 },
             _ when level < MinLevel(kind, system) && system.DurabilityLevels.Max() < MinLevel(kind, system) =>
                 $"{kind} needs a log on disk; add {LevelsFor(kind, system)} to the levels in the description of {system.Name}",
@@ -131,7 +131,7 @@ internal static class FaultSupport
         : system.UsesBundledNode ? "faults cannot be injected into an attached cluster; leave faults out"
         : system.FaultCommands.Count > 0
             ? $"the description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
-        : $"an attached cluster gets faults by commands of yours; add them to the description of {system.Name} as \"faults\"";
+        : $"faults in an attached cluster need your own commands; add them to the description of {system.Name} as \"faults\"";
 
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.PeersUseProxy;

@@ -19,7 +19,7 @@ internal static class RandomFaults
         UsageException.ThrowIf(!options.Faults.IsEmpty,
             "--chaos chooses all faults; leave out --kill, --pause and --fault", Flags.Schedule);
         UsageException.ThrowIf(options.UpgradeTo is not null,
-            "--upgrade-to ends every node once; leave --chaos out", Flags.UpgradeTo, Flags.Chaos);
+            "--upgrade-to already restarts every node; leave --chaos out", Flags.UpgradeTo, Flags.Chaos);
         var faults = Draw(level, options, options.FaultLimits);
         var note = $"--chaos {level}: {faults.Count} random faults from seed {options.Seed}";
         return options.With(options.Spec.Derive(Flags.Fault, faults).WithNotes([.. options.Notes, note]));
@@ -54,7 +54,7 @@ internal static class RandomFaults
 
         var faults = RandomSchedule.Draw(level, kinds, limits, options.Seed);
         UsageException.ThrowIf(faults.Count == 0,
-            kinds.Count == 0 ? $"--chaos: no fault can come here; {why}" : "--chaos needs a longer --duration",
+            kinds.Count == 0 ? $"--chaos: no fault can be injected here; {why}" : "--chaos needs a longer --duration",
             Flags.Chaos, Flags.Duration);
         return [.. faults.Select(FaultText.Of)];
     }
