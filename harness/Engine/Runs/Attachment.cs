@@ -9,8 +9,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Finds out what the cluster at the given addresses is. Its nodes know; what the user typed is only
-/// compared with what they say.
+/// Discovers the configuration of a running cluster. The nodes are authoritative; the user's options are only checked
+/// against their reports.
 /// </summary>
 internal static class Attachment
 {
@@ -19,9 +19,9 @@ internal static class Attachment
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// The options with strategy, code, durability and build as the nodes have them, and the addresses in
-    /// node order. Throws <see cref="AttachException"/> when a node does not answer and
-    /// <see cref="UsageException"/> when the nodes contradict each other or what was typed; both one line.
+    /// Returns the options with the strategy, code, durability and build that the nodes report, and with the addresses
+    /// in node order. Throws <see cref="AttachException"/> if a node does not respond, and <see cref="UsageException"/>
+    /// if the nodes contradict each other or the user's options. Both messages are one line.
     /// </summary>
     public static async Task<RunOptions> ResolveAsync(RunOptions options, CancellationToken cancel)
     {
@@ -38,7 +38,7 @@ internal static class Attachment
         return resolved;
     }
 
-    /// <summary>The same with another way to ask the nodes, for tests.</summary>
+    /// <summary>Resolves the options with the given probe, which tests can replace.</summary>
     internal static async Task<RunOptions> ResolveAsync(
         RunOptions options, INodeProbe probe, TimeSpan timeout, CancellationToken cancel)
     {
@@ -76,7 +76,8 @@ internal static class Attachment
     }
 
     /// <summary>
-    /// Nodes of others do not say what they are: what was typed holds, once all of them are ready.
+    /// Waits until all nodes of an external store are ready. They do not report their configuration, so the user's
+    /// options are trusted.
     /// </summary>
     private static async Task<RunOptions> ResolveExternalAsync(RunOptions options, CancellationToken cancel)
     {
@@ -147,8 +148,8 @@ internal static class Attachment
     }
 
     /// <summary>
-    /// What was typed for the options of systems, and for the others what the nodes say. Throws
-    /// <see cref="UsageException"/> where the cluster has no such option or is otherwise.
+    /// Merges the user's store-specific settings over those that the nodes report. Throws <see cref="UsageException"/>
+    /// if the cluster lacks an option or has a different value for it.
     /// </summary>
     private static SystemSettings Agreed(
         SystemDescription system, SystemSettings typed, SystemSettings said)
@@ -190,8 +191,9 @@ internal static class Attachment
     }
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> unless all founders were named. Some systems may have taken in
-    /// more nodes since: not every node knows how many, and clients learn of those that were not named.
+    /// Throws <see cref="UsageException"/> unless there is an address for every founding member. Extra addresses are
+    /// allowed for stores that can add members: not every node knows the current count, and clients discover members
+    /// that were not listed.
     /// </summary>
     internal static void MatchCount(IReadOnlyList<string> addresses, string strategy, long? founders)
     {
@@ -205,9 +207,7 @@ internal static class Attachment
         }
     }
 
-    /// <summary>
-    /// Throws <see cref="UsageException"/> when something else was typed than the cluster is.
-    /// </summary>
+    /// <summary>Throws <see cref="UsageException"/> if the user gave a value that differs from the cluster's.</summary>
     internal static void Match(string option, string? typed, string actual)
     {
         if (typed is not null && typed != actual)
@@ -221,7 +221,7 @@ internal static class Attachment
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
 
     /// <summary>
-    /// Nodes refuse clients that take them for another, so each address goes to its own place.
+    /// Sorts the addresses by node index, because a node rejects a client that mistakes it for another node.
     /// </summary>
     private static string[] InNodeOrder(
         IReadOnlyList<string> addresses, IReadOnlyList<NodeStatus> statuses)

@@ -3,15 +3,13 @@ using Testbed.Harness.Clusters;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>
-/// Watches nodes that came back until their own status says that they have what they missed.
-/// </summary>
+/// <summary>Polls nodes after a fault is healed, until they report that they have caught up.</summary>
 internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
     private const long TimeoutNanos = 5_000_000_000;
 
-    // By fault and node; null while a node has not.
+    // The value is null until the node has caught up.
     private readonly ConcurrentDictionary<(int Fault, int Node), long?> _caughtUpNanos = new();
     private readonly ConcurrentDictionary<int, bool> _bySnapshot = new();
     private readonly ConcurrentDictionary<int, RebuildStatus> _rebuilds = new();
@@ -21,7 +19,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     private volatile bool _isLost;
 
     /// <summary>
-    /// When the last node of the fault with this id had caught up after it; null when one has not.
+    /// Returns the time at which the last node affected by the fault caught up, or null if any has not.
     /// </summary>
     public long? CaughtUpNanos(int faultId)
     {
@@ -30,28 +28,30 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         return nodes.Contains(null) ? null : nodes.Max();
     }
 
-    /// <summary>Since when no node that came back lacks anything; null while one does.</summary>
+    /// <summary>
+    /// Returns the time at which the last watched node caught up, or null while any is still being watched.
+    /// </summary>
     public long? AllCaughtUpNanos() =>
         _watches.All(watch => watch.IsCompleted) ? _caughtUpNanos.Values.Max() ?? 0 : null;
 
-    /// <summary>True when the node's process had taken over a snapshot when it had caught up.</summary>
+    /// <summary>Returns true if the node's process had installed a snapshot by the time it caught up.</summary>
     public bool IsBySnapshot(int faultId) => _bySnapshot.GetValueOrDefault(faultId);
 
     /// <summary>
-    /// How far the node was, when it was last asked, with what it had lost when it came back from the fault
-    /// with this id; null when it had lost nothing.
+    /// Returns the last known rebuild progress of the node after the given fault, or null if it lost no data.
     /// </summary>
     public RebuildStatus? Rebuild(int faultId) => _rebuilds.GetValueOrDefault(faultId);
 
     /// <summary>
-    /// False for a fault under which a node answered: it goes on catching up from the one before.
+    /// Returns whether a fault made its node unavailable. If it did not, the node's catch-up from the previous fault
+    /// continues.
     /// </summary>
     public Func<int, bool> TookAway { get; init; } = _ => true;
 
-    /// <summary>When the fault with this id was injected; null: not known.</summary>
+    /// <summary>Returns the injection time of the fault with the given id, or null if it is unknown.</summary>
     public Func<int, long?> AppliedNanos { get; init; } = _ => null;
 
-    /// <summary>True when all nodes were back and one said that the cluster is LOST.</summary>
+    /// <summary>True if a node reported the cluster as LOST after all nodes were back up.</summary>
     public bool IsLost => _isLost;
 
     /// <summary>Begins to watch a node after its fault was healed.</summary>
@@ -70,8 +70,8 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     }
 
     /// <summary>
-    /// Waits until every watched node has caught up, or the token is cancelled. Every node is back by now, so
-    /// a cluster that is LOST stays so: its nodes are not waited for.
+    /// Waits until every watched node has caught up or the token is cancelled. Does not wait for a LOST cluster: all
+    /// nodes are back up by now, so it cannot recover.
     /// </summary>
     public Task WaitAsync()
     {
@@ -80,8 +80,8 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     }
 
     /// <summary>
-    /// True when the node says that it lacks nothing; asked again for a while, for on a busy machine one
-    /// probe may go without an answer in time.
+    /// Returns true if the node reports that it has caught up. Retries for a few seconds, because a single probe can
+    /// time out on a busy machine.
     /// </summary>
     public async Task<bool> IsCaughtUpSoonAsync(int node, CancellationToken cancel)
     {
@@ -104,7 +104,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
     {
         try
         {
-            // A node that was taken away again since then never caught up after this one.
+            // If a later fault takes the node down again, it counts as never having caught up from this fault.
             while (_lastTakenNanos.GetValueOrDefault(node) <= backNanos)
             {
                 var status = await cluster.StatusAsync(node, cancel).ConfigureAwait(false);
@@ -132,7 +132,7 @@ internal sealed class CatchUpWatch(ICluster cluster, RunClock clock)
         }
         catch (OperationCanceledException)
         {
-            // Not caught up in time: the metric stays empty and the summary says so.
+            // The node did not catch up in time. The metric stays empty, and the summary reports that.
         }
     }
 }

@@ -5,7 +5,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>The records that a run has written to a store that outlives it.</summary>
+/// <summary>Deletes the records that a run wrote to a store that outlives the run.</summary>
 internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos)
 {
     private const int KeysAtOnce = 64;
@@ -15,22 +15,22 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
 
     private readonly TimeSpan _timeout = TimeSpan.FromMicroseconds(timeoutNanos / 1000);
 
-    /// <summary>Returns why it failed, or null.</summary>
+    /// <summary>Processes one key. Returns the reason for a failure, or null on success.</summary>
     private delegate Task<string?> KeyStep(byte[] key);
 
-    /// <summary>The note of a run that leaves its records.</summary>
+    /// <summary>The note shown when the run leaves its records in the store.</summary>
     public string Left => $"the run leaves {Keys} in the store; a run with --clean-up deletes its own";
 
     private string Keys =>
         $"{Units.Count(load.Own.WrittenKeyCount, "key")} with the prefix '{load.Own.Spec.KeyPrefix}'";
 
     /// <summary>
-    /// Deletes each key that the run tried to write, by its name, so that no other can be hit. The deletes are neither
-    /// measured nor part of the history. Returns a note on what became of the records.
+    /// Deletes each key that the run tried to write, by exact name, so that no other key is affected. The deletes are
+    /// neither measured nor recorded in the history. Returns a note that describes the outcome.
     /// </summary>
     public async Task<string> DeleteAsync()
     {
-        // The answer to a delete proves little: a server that lacks the route says "not found", too.
+        // Confirm the deletes by reading: a server that lacks the delete route also responds with "not found".
         return await ForAllKeysAsync(DeleteKeyAsync).ConfigureAwait(false)
             ?? await ForAllKeysAsync(ConfirmAbsenceAsync).ConfigureAwait(false)
             ?? $"--clean-up deleted the run's {Keys}";
@@ -50,7 +50,7 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
             left -= batch.Length - failures.Count;
             why ??= failures.FirstOrDefault();
 
-            // A store that takes no delete would keep the harness for hours.
+            // Give up if a whole batch fails. Retrying every key could take hours.
             if (failures.Count == batch.Length)
             {
                 break;

@@ -11,8 +11,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// What goes on beside the load of a run: faults and their phases, samples of the nodes, who has caught up,
-/// how many may still fail. Tells the view a few times per second.
+/// Coordinates the background work of a run: faults, phases, node sampling, catch-up tracking and the fault budget.
+/// Updates the view a few times per second.
 /// </summary>
 internal sealed class ClusterWatch : IDisposable
 {
@@ -76,13 +76,13 @@ internal sealed class ClusterWatch : IDisposable
 
     public PhaseFaults Faults { get; }
 
-    /// <summary>Null: the run does not take turns with others.</summary>
+    /// <summary>The time-slicing state, or null if the run does not alternate with other runs.</summary>
     public SlicedRun? Slices { get; }
 
-    /// <summary>The restarts with another build, in place of faults; null: there are none.</summary>
+    /// <summary>The rolling upgrade that runs instead of faults, or null if there is none.</summary>
     public RollingUpgrade? Upgrade { get; }
 
-    /// <summary>When the measured time begins; null as long as that is open.</summary>
+    /// <summary>The start time of the measurement, or null until it is known.</summary>
     public long? MeasuredFromNanos { get; set; }
 
     public void Start(LoadSource load)
@@ -98,14 +98,14 @@ internal sealed class ClusterWatch : IDisposable
         }
     }
 
-    /// <summary>Waits until nodes that were away have caught up; then nobody is watched any more.</summary>
+    /// <summary>Waits until the recovering nodes have caught up. Catch-up tracking stops at the timeout.</summary>
     public Task WaitForCatchUpAsync(TimeSpan timeout, CancellationToken cancel)
     {
         _catchUpEnd.CancelAfter(timeout);
         return CatchUp.WaitAsync().WaitAsync(cancel);
     }
 
-    /// <summary>Ends, and adds what it has seen.</summary>
+    /// <summary>Stops monitoring and adds the observations to the findings.</summary>
     public async Task<RunFindings> StopAsync(RunFindings found)
     {
         await _catchUpEnd.CancelAsync().ConfigureAwait(false);

@@ -4,36 +4,41 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>How many CPUs were busy with what, over the measured time, and who was the limit. Pure.</summary>
-/// <param name="All">CPUs that the run may use; under a quota it may be a fraction.</param>
-/// <param name="Nodes">Null: not all of them tell.</param>
-/// <param name="Generator">The harness with its generators and client programs.</param>
+/// <summary>The average CPU usage of each component during the measurement, used to identify the bottleneck.</summary>
+/// <param name="All">The number of CPUs available to the run. May be fractional under a quota.</param>
+/// <param name="Nodes">The CPUs used by the nodes, or null if any node's usage is unknown.</param>
+/// <param name="Generator">The CPUs used by the harness, its generators and client programs.</param>
 internal sealed record CpuUsage(double All, double? Nodes, double Generator)
 {
-    /// <summary>Of one CPU. A generator sends from one thread at a time, and so do many stores answer.</summary>
+    /// <summary>
+    /// The fraction of one CPU that counts as saturated. A generator sends from one thread at a time, and many stores
+    /// also respond from a single thread.
+    /// </summary>
     private const double Saturated = 0.9;
 
-    /// <summary>A load that is so late at p99 was held up, whatever <c>--max-lag</c> lets pass.</summary>
+    /// <summary>A p99 schedule lag above this counts as late, even if <c>--max-lag</c> allows more.</summary>
     private const long LateNanos = 50_000_000;
 
     public double Seconds { get; init; }
 
     public double BusiestNode { get; init; }
 
-    /// <summary>Null: there is no link proxy, or it is not seen.</summary>
+    /// <summary>The CPUs used by the link proxy, or null if there is no proxy or it cannot be measured.</summary>
     public double? Proxy { get; init; }
 
-    /// <summary>They share this machine's CPUs with the generator.</summary>
+    /// <summary>True if the nodes share this machine's CPUs with the generator.</summary>
     public bool AreNodesHere { get; init; } = true;
 
-    /// <summary>Null: not measured.</summary>
+    /// <summary>The interference from outside the run, or null if it was not measured.</summary>
     public DisturbanceMetrics? Disturbance { get; init; }
 
     private double Instrument => Generator + (Proxy ?? 0);
 
     private bool FillsMachine => AreNodesHere && Nodes + Instrument >= DisturbanceRule.BusyShare * All;
 
-    /// <summary>Why the generator fell behind: whoever had the CPUs was the limit. Null: that is not known.</summary>
+    /// <summary>
+    /// Explains why the generator fell behind, based on which component used the CPUs. Returns null if that is unknown.
+    /// </summary>
     public string? WhyLate(string system)
     {
         if (!AreNodesHere || Nodes is not { } nodes)
@@ -56,21 +61,23 @@ internal sealed record CpuUsage(double All, double? Nodes, double Generator)
         };
     }
 
-    /// <summary>Null: no operation was sent.</summary>
+    /// <summary>
+    /// Computes the CPU cost per operation of the generator and proxy. Returns null if no operation was sent.
+    /// </summary>
     public InstrumentMetrics? Of(RunOptions options, RunMetrics metrics) => metrics.Attempted == 0 ? null : new(
         Generator * Seconds * 1e6 / metrics.Attempted, Proxy * Seconds * 1e6 / metrics.Attempted,
         Warning(options, metrics.ScheduleLagP99Ns));
 
     /// <summary>
-    /// A load that came on time had no limit. A store without nodes may lie within its client, and one with a
-    /// saturated node is a limit itself.
+    /// Returns a warning if the load generator may have been the bottleneck, or null. There is no warning if the load
+    /// kept to its schedule, if the store has no nodes (it may run inside its client), or if a node was saturated.
     /// </summary>
     internal string? Warning(RunOptions options, long? lagNanos)
     {
         var (isClosed, isLate) = (options.RatePerSecond is null, lagNanos > Math.Min(options.MaxLagNanos, LateNanos));
         var isSaturated = Generator >= Saturated * Math.Max(1, options.Generators);
 
-        // Each client of a closed loop is either worked for or waits.
+        // In a closed loop, each client is either using the generator's CPU or waiting for the store.
         var isMost = Instrument > Nodes
             && (isSaturated || FillsMachine || (isClosed && Instrument > options.Clients / 2.0));
         var isMostOfRest = isClosed && Instrument > Nodes && Disturbance?.OtherCpus >= All / 2.0;

@@ -6,10 +6,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Samples who has the machine's CPUs: the run, other programs, or the host. From any thread.</summary>
+/// <summary>Samples how CPU time is split between the run, other programs and the hypervisor. Thread-safe.</summary>
 internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
 {
-    /// <summary>Counters have steps of 10 ms, so a shorter window would show their rounding.</summary>
+    /// <summary>CPU counters have a resolution of 10 ms, so a shorter window would show rounding errors.</summary>
     private const long MinWindowNanos = 200_000_000;
 
     private readonly Lock _lock = new();
@@ -18,20 +18,22 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
     private Timed? _begin;
     private Timed? _end;
 
-    /// <summary>The measured time begins.</summary>
+    /// <summary>Marks the start of the measurement.</summary>
     public void Begin() => _begin = ReadOwnShare();
 
     public void End() => _end = ReadOwnShare();
 
     public void Sample() => Read();
 
-    /// <summary>What the harness has started besides the cluster, as of now.</summary>
+    /// <summary>Returns the ids of the harness's current child processes that are not part of the cluster.</summary>
     public IReadOnlyList<int> OtherProcesses() => Read().Cpu.OtherProcesses;
 
-    /// <summary>Adds what it has seen, once the findings have what nodes and generators used.</summary>
+    /// <summary>
+    /// Adds the CPU usage to the findings, which must already contain the usage of nodes and generators.
+    /// </summary>
     public RunFindings AddTo(RunFindings found, RunOptions options)
     {
-        // What happens on this machine does not touch a load that is made and served on others.
+        // Activity on this machine is irrelevant if both generators and nodes run elsewhere.
         var isHere = options.Kind != ClusterKind.Kubernetes || options.Generators == 0;
         found = found with { CpuRows = isHere ? [.. _rows] : [] };
         if (_begin is not { } begin || _end is not { } end || end.Nanos <= begin.Nanos)
@@ -68,7 +70,9 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         };
     }
 
-    /// <summary>Null where the machine does not tell. Pure.</summary>
+    /// <summary>
+    /// Computes the CPU usage between two readings. Returns null if machine-wide counters are unavailable.
+    /// </summary>
     internal static CpuRow? Between(CpuReading before, CpuReading now, long nanos, long windowNanos)
     {
         if (before.Machine is not { } from || now.Machine is not { } to || from.Cpus != to.Cpus)
@@ -80,13 +84,14 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         var (cpus, run) = ((double)to.Cpus, (now.Run - before.Run) / seconds);
         var (idle, stolen) = ((to.Idle - from.Idle) / seconds, (to.Stolen - from.Stolen) / seconds);
 
-        // The first is sampled and scatters; the second is timed, but holds the interrupts that ended a sleep.
+        // Take the lower estimate. The first is sampled and noisy; the second is derived from timed idle periods, but
+        // includes the interrupts that woke a CPU.
         var programs = Math.Min(
             (to.Programs - from.Programs) / seconds,
             cpus - idle - stolen - ((to.Interrupts - from.Interrupts) / seconds));
         if (to.Quota is var (limit, total) && (total - from.Quota?.Used) / seconds is { } used && limit - used < idle)
         {
-            // The control group runs out before the machine does, and only those in it take from its quota.
+            // The cgroup quota is the tighter limit, and only processes in the cgroup count against it.
             (cpus, programs, idle, stolen) = (limit, used, limit - used, stolen * limit / cpus);
         }
 
@@ -97,7 +102,10 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
         static double Rounded(double value) => Math.Round(Math.Max(0, value), 3);
     }
 
-    /// <summary>Runs that take turns share the harness; each is charged what it used in that run's turns.</summary>
+    /// <summary>
+    /// Reads the CPU counters. Time-sliced runs share the harness process, so each is charged only for the CPU time
+    /// used during its own slices.
+    /// </summary>
     private Timed ReadOwnShare()
     {
         var now = Read();

@@ -5,8 +5,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Judges the history while it grows and asks the run to stop at the first violation. Works on the thread
-/// that writes the history, so that no operation waits for it.
+/// Checks the history as it is recorded, and stops the run at the first violation. Runs on the history writer's thread,
+/// so it never delays an operation.
 /// </summary>
 internal sealed class FailFast(Func<HistoryEvent, StreamingViolation?> watch) : IHistoryWatch, IDisposable
 {
@@ -15,10 +15,10 @@ internal sealed class FailFast(Func<HistoryEvent, StreamingViolation?> watch) : 
     /// <summary>Cancelled at the first violation.</summary>
     public CancellationToken Stop => _stop.Token;
 
-    /// <summary>What was found; null for nothing. Read it once the history is complete.</summary>
+    /// <summary>The first violation, or null if there was none. Read this only after the history is complete.</summary>
     public StreamingViolation? Found { get; private set; }
 
-    /// <summary>A violation for people, on the clock of the charts.</summary>
+    /// <summary>Formats a violation for display, using the same time origin as the charts.</summary>
     public static string Describe(StreamingViolation violation, long? measuredFromNanos)
     {
         var entry = OperationEntry.From(violation.Operation);
@@ -34,7 +34,7 @@ internal sealed class FailFast(Func<HistoryEvent, StreamingViolation?> watch) : 
         {
             if (Found is null && (Found = watch(e)) is not null)
             {
-                // From a timer: what the stop sets going must not run on the thread that writes the history.
+                // Cancel from a timer so that the cancellation callbacks do not run on the history writer's thread.
                 _stop.CancelAfter(TimeSpan.Zero);
             }
         }

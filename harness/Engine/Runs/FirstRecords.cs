@@ -9,8 +9,8 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Reads the first records back before the others are loaded. If none comes back as it was written, a wrong description
-/// is far likelier than a wrong store. These reads are not in the history.
+/// Reads the first records back before loading the rest. If none is returned intact, a mistake in the description is
+/// far more likely than a bug in the store. These reads are not recorded in the history.
 /// </summary>
 internal sealed class FirstRecords(RunOptions options, IKvClient client, RunClock clock)
 {
@@ -19,10 +19,12 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
     private const long PatienceNanos = 15_000_000_000;
     private const long PauseNanos = 100_000_000;
 
-    /// <summary>A long value shows so many characters of its end, and twice as many of its start.</summary>
+    /// <summary>
+    /// The number of trailing characters shown for a long value. Twice as many leading ones are shown.
+    /// </summary>
     private const int ShownCharacters = 16;
 
-    /// <summary>Why the run cannot go on; null: it can.</summary>
+    /// <summary>Reads the records back. Returns the reason why the run must stop, or null if it can continue.</summary>
     public async Task<Cause?> ReadBackAsync(IReadOnlyList<LoadedRecord> records, CancellationToken cancel)
     {
         var timeout = TimeSpan.FromTicks(options.TimeoutNanos / TimeSpan.NanosecondsPerTick);
@@ -35,11 +37,11 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
             var garbled = Array.Find(reads, read => read.IsGarbled);
             if (Array.Exists(reads, read => read.IsRecord))
             {
-                // The description works, so a wrong value is the store's.
+                // The description works, so the store is responsible for any corrupt value.
                 return garbled is null ? null : new Cause(CauseKind.CorruptRead, "a value is corrupt: " + Describe(garbled));
             }
 
-            // A cache, and a store that promises nothing, need not keep anything.
+            // Caches and stores without consistency promises are allowed to drop records.
             var mayForget = options.Promises.AllowsMisses || !options.Promises.All.Any();
             if (mayForget && Array.TrueForAll(reads, read => read.Answer.Outcome == Outcome.NotFound))
             {
@@ -69,7 +71,10 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
         return $"{Encoding.UTF8.GetString(read.Record.Key)} was written as {Quote(read.Record.Value)}, and {answer}";
     }
 
-    /// <summary>Binary values are shown as text clients send them, so that what a store has added stands out.</summary>
+    /// <summary>
+    /// Quotes a value. Binary values are shown in base64, as text clients send them, so that anything the store added
+    /// stands out.
+    /// </summary>
     private string Quote(ReadOnlySpan<byte> value)
     {
         var text = System.Text.Unicode.Utf8.IsValid(value) && !value.Contains((byte)0)
@@ -85,7 +90,7 @@ internal sealed class FirstRecords(RunOptions options, IKvClient client, RunCloc
 
     private sealed record Read(LoadedRecord Record, KvResult Answer)
     {
-        /// <summary>Any whole record will do: whether it is the right one is for the checker to say.</summary>
+        /// <summary>True for any intact record. The checker decides whether it is the right version.</summary>
         public bool IsRecord => Answer.Outcome == Outcome.Ok
             && RecordValue.Check(Answer.Value.Span, RecordValue.HashKey(Record.Key), out _) != RecordCheck.Corrupt;
 

@@ -8,7 +8,7 @@ namespace Testbed.Harness.Runs;
 /// <summary>Collects the <see cref="Footprint"/> of a run.</summary>
 internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeSampler sampler, RunClock clock)
 {
-    /// <summary>Compaction makes the size of files rise and fall, so a single sample of a soak would be luck.</summary>
+    /// <summary>Compaction makes file sizes fluctuate, so a soak needs several samples.</summary>
     private const int SoakSamples = 15;
 
     private static readonly EnumerationOptions s_allFiles = new()
@@ -16,7 +16,7 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
         RecurseSubdirectories = true, IgnoreInaccessible = false, AttributesToSkip = FileAttributes.ReparsePoint,
     };
 
-    /// <summary>Null where the run started no nodes.</summary>
+    /// <summary>The footprint measured so far, or null if the run started no nodes.</summary>
     public Footprint? Found { get; private set; } =
         cluster is { Count: > 0, StartTime: { } start } ? new Footprint((long)start.TotalNanoseconds) : null;
 
@@ -39,10 +39,10 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
         }
     }
 
-    /// <summary>Sizes the data directories once the load has ended, and in a soak round while it runs.</summary>
+    /// <summary>Measures the data directories after the load ends, and periodically during a soak round.</summary>
     public async Task WatchDataAsync(Task load)
     {
-        // In a sliced round, listing files would disturb the side that still has its load.
+        // In a sliced round, listing files would disturb the side that is still under load.
         if (Found is null || options.Kind != ClusterKind.Process || options.Slices is not null)
         {
             return;
@@ -61,7 +61,7 @@ internal sealed class FootprintMeter(RunOptions options, ICluster cluster, NodeS
         while (!load.IsCompleted);
     }
 
-    /// <summary>Null where a directory cannot be read.</summary>
+    /// <summary>Returns the total size of the data files, or null if a directory cannot be read.</summary>
     private long? DataBytes()
     {
         try

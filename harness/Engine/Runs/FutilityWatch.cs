@@ -5,7 +5,7 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Ends a long load that can only be void, so that the user need not wait for its end.</summary>
+/// <summary>Stops a long run early when it is certain to be VOID, so that the user does not have to wait.</summary>
 internal sealed class FutilityWatch(
     RunOptions options, ICluster cluster, LoadSource load, PhaseTracker faults, RunRecording recording)
 {
@@ -16,8 +16,8 @@ internal sealed class FutilityWatch(
     private const int MinFailures = 20;
 
     /// <summary>
-    /// Null: the load went on to its end. Otherwise <paramref name="end"/> is cancelled, for the causes returned or for
-    /// a client or nodes that have ended, which report themselves.
+    /// Returns null if the load ran to completion. Otherwise cancels <paramref name="end"/> and returns the causes. The
+    /// list is empty if the client or nodes exited, since those failures are reported elsewhere.
     /// </summary>
     public async Task<IReadOnlyList<Cause>?> WatchAsync(Task running, CancellationTokenSource end)
     {
@@ -47,7 +47,7 @@ internal sealed class FutilityWatch(
             return [];
         }
 
-        // What a fault has taken away may come back.
+        // After a fault, the failures may be temporary.
         if (faults.Records.Any(fault => fault.TookEffect))
         {
             return null;

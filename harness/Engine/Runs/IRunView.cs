@@ -3,78 +3,78 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>
-/// What a person watches while a run goes on. Calls come from one thread at a time and never block for long.
-/// </summary>
+/// <summary>Displays the progress of a run. Calls come from one thread at a time and must not block for long.</summary>
 internal interface IRunView : IAsyncDisposable
 {
-    /// <summary>Columns that a summary may have.</summary>
+    /// <summary>The maximum width of the summary, in columns.</summary>
     int Width => 100;
 
-    /// <summary>The summary goes to a terminal, where a long one would scroll its verdict away.</summary>
+    /// <summary>
+    /// True if the summary goes to a terminal, where a long summary would scroll the verdict out of view.
+    /// </summary>
     bool IsScreen => false;
 
-    /// <summary>Draws the charts of reports as PNG files; null: only the pages have them.</summary>
+    /// <summary>Renders report charts as PNG files. If null, charts appear only in the HTML pages.</summary>
     ChartPainter? Painter => null;
 
-    /// <summary>True where the view shows phases and status even of the runs of a series.</summary>
+    /// <summary>True if the view shows phases and status for each run of a series.</summary>
     bool FollowsEachRun => false;
 
-    /// <summary>A step of a series begins: one run, or a round of them.</summary>
+    /// <summary>Called when a step of a series begins. A step is one run or one round of runs.</summary>
     void StepBegins(string label)
     {
     }
 
-    /// <summary>A step of a series is over, and gets its one line.</summary>
+    /// <summary>Called when a step of a series ends, to print its outcome in one line.</summary>
     void StepEnds(string label, string outcome) => Note($"{label}: {outcome}");
 
     void RunBegins(RunDirectory directory, ulong seed) =>
         Note(FormattableString.Invariant($"run {directory.RunId}, seed {seed}"));
 
-    /// <summary>A phase begins: start, one of <see cref="PhaseNames"/>, check, report.</summary>
+    /// <summary>Called when a phase begins: start, one of <see cref="PhaseNames"/>, check or report.</summary>
     void Phase(string name);
 
-    /// <summary>Where the run stands; called a few times per second.</summary>
+    /// <summary>Updates the live status. Called a few times per second.</summary>
     void Status(LiveStatus status);
 
-    /// <summary>A fault was applied or healed.</summary>
-    /// <param name="seconds">When, on the clock of <see cref="LiveStatus.Seconds"/>.</param>
+    /// <summary>Called when a fault is applied or healed.</summary>
+    /// <param name="seconds">The time of the event, with the same origin as <see cref="LiveStatus.Seconds"/>.</param>
     void FaultEvent(double seconds, string text);
 
-    /// <summary>A line worth keeping on the screen: a seed, a warning, a directory.</summary>
+    /// <summary>Prints a line that stays on the screen, such as a seed, a warning or a directory.</summary>
     void Note(string text);
 
-    /// <summary>What is done now and why, for whoever asked to be told everything.</summary>
+    /// <summary>Prints a progress message in verbose mode only.</summary>
     void Detail(string text)
     {
     }
 
-    /// <summary>The run is over: the live part ends, the summary goes to standard output.</summary>
-    /// <param name="path">The directory that was written; null: none.</param>
-    /// <param name="line">The same in one line, for a view that shows no more; null: the first line says it.</param>
+    /// <summary>Ends the live display and writes the summary to standard output.</summary>
+    /// <param name="path">The result directory, or null if none was written.</param>
+    /// <param name="line">A one-line summary for terse views. If null, the first line of the summary is used.</param>
     void Done(string summary, string? path, string? line = null);
 }
 
 internal sealed record LiveStatus
 {
     /// <summary>
-    /// Seconds since the measured time began, as in the summary: below 0 in the warm-up; null before it.
+    /// Seconds since the measurement began, as in the summary. Negative during the warm-up and null before it.
     /// </summary>
     public required double? Seconds { get; init; }
 
-    /// <summary>Seconds the measured time takes.</summary>
+    /// <summary>The duration of the measurement in seconds.</summary>
     public required double TotalSeconds { get; init; }
 
     public double WarmupSeconds { get; init; }
     public required string Phase { get; init; }
 
-    /// <summary>Goodput: ok per second over the last interval.</summary>
+    /// <summary>Goodput: successful operations per second over the last interval.</summary>
     public required double OkPerSecond { get; init; }
 
     /// <summary>Operations that succeeded since the run began.</summary>
     public long Ok { get; init; }
 
-    /// <summary>Offered per second; null for closed loop.</summary>
+    /// <summary>The offered load in operations per second, or null for a closed loop.</summary>
     public double? OfferedPerSecond { get; init; }
 
     /// <summary>p99 latency of reads over the last interval, in microseconds; null without reads.</summary>
@@ -91,12 +91,14 @@ internal sealed record LiveStatus
     /// <summary>State of each node: up, down, paused, starting.</summary>
     public required IReadOnlyList<string> NodeStates { get; init; }
 
-    /// <summary>How many nodes may still fail; null where that is not known.</summary>
+    /// <summary>How many more nodes may fail, or null if unknown.</summary>
     public BudgetRow? Budget { get; init; }
 
     /// <summary>The faults that were applied so far.</summary>
     public IReadOnlyList<LiveFault> Faults { get; init; } = [];
 }
 
-/// <summary>When a fault was applied and undone, on the clock of <see cref="LiveStatus.Seconds"/>.</summary>
+/// <summary>
+/// The times at which a fault was applied and healed, with the same origin as <see cref="LiveStatus.Seconds"/>.
+/// </summary>
 internal sealed record LiveFault(double Seconds, double? UndoneSeconds);

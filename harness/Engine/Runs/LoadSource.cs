@@ -11,13 +11,13 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Where the load of a run comes from: the harness itself, or generators that share it. The harness's own
-/// client loads the records and reads them back in either case.
+/// Generates the load of a run, either in the harness or in separate generator processes. In both cases the harness's
+/// own client loads the records and reads them back.
 /// </summary>
 internal class LoadSource : IAsyncDisposable
 {
-    // Records loaded or read back at once: as many as hide the round trip, fewer of large ones, which would
-    // overload a small machine and have ECC take nodes for slow.
+    // Limits on how many records are loaded or read back concurrently: enough to hide the round-trip time, but fewer
+    // for large records, which would overload a small machine and make ECC treat nodes as slow.
     private const long LoadedAtOnceBytes = 4L << 20;
     private const long MinLoadedAtOnce = 4;
     private const long MaxLoadedAtOnce = 64;
@@ -33,12 +33,12 @@ internal class LoadSource : IAsyncDisposable
 
     public LoadGenerator Own { get; }
 
-    /// <summary>Directory with the certificate that clients show; null: no TLS.</summary>
+    /// <summary>The directory of the client certificate, or null without TLS.</summary>
     public string? Certificates { get; private init; }
 
     public virtual int InFlight => Own.InFlight;
 
-    /// <summary>Bytes that all clients have sent; null: they do not count them.</summary>
+    /// <summary>The total bytes sent by all clients, or null if they do not count bytes.</summary>
     public virtual long? SentBytes =>
         Client.Counters().TryGetValue("network_tx_bytes", out var bytes) ? bytes : null;
 
@@ -74,15 +74,17 @@ internal class LoadSource : IAsyncDisposable
         return new Shared(client, own, clock, group, job) { Certificates = certificates };
     }
 
-    /// <summary>Why it did not start; null: it did.</summary>
+    /// <summary>Starts the generators, if any. Returns an error message, or null on success.</summary>
     public virtual Task<string?> StartAsync(IRunView view, CancellationToken cancel) =>
         Task.FromResult<string?>(null);
 
-    /// <summary>When the load can begin; null: never, and <see cref="Report"/> says why.</summary>
+    /// <summary>
+    /// Agrees on a start time for the load. Returns null on failure; <see cref="Report"/> then gives the cause.
+    /// </summary>
     public virtual Task<long?> AgreeAsync(CancellationToken cancel) =>
         Task.FromResult<long?>(_clock.NowNanos);
 
-    /// <summary>Runs warm-up and measured time, and waits for what is in flight.</summary>
+    /// <summary>Runs the warm-up and the measurement, then waits for in-flight operations.</summary>
     public virtual Task<LoadReport> RunAsync(
         long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel)
     {
@@ -90,7 +92,7 @@ internal class LoadSource : IAsyncDisposable
         return Own.RunAsync(durationNanos, countFromNanos, _clock is SliceClock ? startNanos : null, cancel);
     }
 
-    /// <summary>Adds what it has to say once the load is over.</summary>
+    /// <summary>Adds client failures and counters to the findings after the load ends.</summary>
     public virtual RunFindings Report(RunFindings found) =>
         found.With(CauseKind.ClientFailed, Client.Fault) with { ClientCounters = Client.Counters() };
 
@@ -106,8 +108,8 @@ internal class LoadSource : IAsyncDisposable
         DataElements = options.DataElements,
         Certificates = certificates,
 
-        // Nodes that outlive the run remember its client: another with the same identity would break what
-        // versions promise. What is offered depends on the run's seed all the same.
+        // Attached nodes remember clients from earlier runs, and reusing a client identity would break the uniqueness
+        // of versions. The offered operations still depend only on the run's seed.
         Seed = options.Kind == ClusterKind.Attach ? (ulong)Random.Shared.NextInt64() : options.Seed,
         TestPlant = options.Plant,
     };

@@ -1,10 +1,10 @@
 namespace Testbed.Harness.Runs;
 
-/// <summary>What the harness's machine has for a run.</summary>
-/// <param name="FreeDiskBytes">On the disk of the results; null if the system does not say.</param>
+/// <summary>The memory and disk space available on the harness's machine.</summary>
+/// <param name="FreeDiskBytes">The free space on the results disk, or null if unknown.</param>
 internal sealed record MachineRoom(long MemoryBytes, long? FreeDiskBytes)
 {
-    /// <param name="directory">It need not exist yet.</param>
+    /// <param name="directory">The results directory, which need not exist yet.</param>
     public static MachineRoom Now(string directory) =>
         new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, FreeBytes(directory));
 

@@ -5,12 +5,12 @@ using Testbed.Reports;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Which build of the node program a run uses; metrics of different builds are not compared.
+/// Identifies the build of the node program. Metrics from different kinds of build are not comparable.
 /// </summary>
 internal static class NodeBuild
 {
     /// <summary>
-    /// How a program was compiled, see <see cref="ProgramBuild"/>; of null the one next to the harness.
+    /// Returns how a node program was compiled; see <see cref="ProgramBuild"/>. A null path means the bundled program.
     /// </summary>
     public static string Kind(string? nodeProgram)
     {
@@ -21,8 +21,8 @@ internal static class NodeBuild
     }
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> when two programs were not compiled alike: that would be most of
-    /// what a comparison shows.
+    /// Throws <see cref="UsageException"/> if the two programs were compiled differently, since that difference would
+    /// dominate a comparison.
     /// </summary>
     public static void RequireSameKind(string? baseline, string? candidate)
     {
@@ -35,7 +35,7 @@ internal static class NodeBuild
         }
     }
 
-    /// <summary>The source the nodes of a cluster say they were built from.</summary>
+    /// <summary>Returns the source revisions that the nodes report.</summary>
     public static async Task<string> SourceAsync(ICluster cluster, CancellationToken cancel)
     {
         var statuses = await Task.WhenAll(
@@ -48,7 +48,7 @@ internal static class NodeBuild
     }
 
     /// <summary>
-    /// On a busy machine a node that has just begun may leave the first probe unanswered.
+    /// Queries the status with retries, since a newly started node may miss the first probe on a busy machine.
     /// </summary>
     private static async Task<NodeStatus?> StatusAsync(
         ICluster cluster, int node, CancellationToken cancel, int probes = 5) =>

@@ -4,9 +4,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Samples every node into <c>nodes.csv</c> and sums what each used during the measured time. A
-/// process's counters begin at zero, so a value below the one before belongs to a new process and counts
-/// whole.
+/// Samples every node into <c>nodes.csv</c> and totals its resource usage during the measurement. A counter that
+/// decreases indicates a new process, which started at zero, so its full value is added.
 /// </summary>
 internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IReadOnlyList<NodeRow>> write)
 {
@@ -21,13 +20,13 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     /// <summary>The newest sample; empty before the first.</summary>
     public IReadOnlyList<NodeRow> Last => _last;
 
-    /// <summary>When the first node was asked for the newest sample.</summary>
+    /// <summary>The time at which the latest sample began.</summary>
     public long LastBeganNanos { get; private set; }
 
-    /// <summary>While true, what nodes use is summed up.</summary>
+    /// <summary>True while resource usage is being accumulated.</summary>
     public bool Measuring { get; set; }
 
-    /// <summary>What a node used while <see cref="Measuring"/>.</summary>
+    /// <summary>Returns the resource usage of a node, accumulated while <see cref="Measuring"/> was true.</summary>
     public Usage Of(int node) => _usage[node];
 
     public async Task SampleAsync(CancellationToken cancel)
@@ -37,8 +36,8 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     }
 
     /// <summary>
-    /// Samples until every node that lives has told what it stores: a busy one may miss a sample, and a
-    /// metric that sums all nodes must not. Those of others never tell.
+    /// Samples until every live node has reported its stored size. A busy node may miss a sample, which would falsify
+    /// the cluster total. External stores never report the size and are sampled once.
     /// </summary>
     public async Task<IReadOnlyList<NodeRow>> SampleAllAsync(CancellationToken cancel)
     {
@@ -56,10 +55,10 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
     }
 
     /// <summary>
-    /// Samples until cancelled, one node after the other: asked all at once, they would take the CPUs
-    /// from the operations of that moment, and that would show in the run's p99.
+    /// Samples until cancelled. The nodes are staggered, because querying all at once would take CPU time from
+    /// concurrent operations and raise the run's p99.
     /// </summary>
-    /// <param name="interval">Tells the time that should lie between two samples now.</param>
+    /// <param name="interval">Returns the current sampling interval.</param>
     public Task RunAsync(Func<TimeSpan> interval, CancellationToken cancel) => clock.RepeatAsync(
         SamplePace.Frequent,
         async () =>
@@ -73,7 +72,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         },
         cancel);
 
-    /// <summary>Samples every node, spread over some time; there may be none.</summary>
+    /// <summary>Samples every node, staggered over the given period. The cluster may have no nodes.</summary>
     private Task SampleAsync(TimeSpan over, CancellationToken cancel)
     {
         LastBeganNanos = clock.NowNanos;
@@ -85,7 +84,9 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         }));
     }
 
-    /// <summary>Samples of a node do not overtake each other, or its counters would seem to fall.</summary>
+    /// <summary>
+    /// Samples one node. Calls are serialized per node, since reordered samples would look like a counter reset.
+    /// </summary>
     private async Task SampleNodeAsync(int node, CancellationToken cancel)
     {
         await _one[node].WaitAsync(cancel).ConfigureAwait(false);
@@ -101,7 +102,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         }
     }
 
-    /// <summary>Writes what was seen last of every node.</summary>
+    /// <summary>Writes the latest sample of every node.</summary>
     private void Keep()
     {
         lock (_keeping)
@@ -117,13 +118,13 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
         private readonly Dictionary<NodeMetric, double> _before = [];
         private readonly Dictionary<NodeMetric, double> _sums = [];
 
-        /// <summary>Growth of a counter, highest value of another metric.</summary>
+        /// <summary>The increase of a counter, or the maximum of any other metric.</summary>
         public double this[NodeMetric metric] => _sums.GetValueOrDefault(metric);
 
-        /// <summary>The same, and null where no sample had it: it is not known.</summary>
+        /// <summary>Returns the same value as the indexer, or null if no sample contained the metric.</summary>
         public double? Known(NodeMetric metric) => _sums.TryGetValue(metric, out var sum) ? sum : null;
 
-        /// <summary>What the summary has no field for; null for nothing.</summary>
+        /// <summary>The metrics that have no dedicated field in the summary, or null if there are none.</summary>
         public IReadOnlyDictionary<string, double>? More
         {
             get
@@ -134,7 +135,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
             }
         }
 
-        /// <summary>Takes the next sample; one of a node that is down changes nothing.</summary>
+        /// <summary>Adds a sample. A sample of a node that is down does not change the totals.</summary>
         public void Add(NodeRow row, bool measuring)
         {
             foreach (var metric in NodeMetric.All)
@@ -153,7 +154,7 @@ internal sealed class NodeSampler(ICluster cluster, RunClock clock, Action<IRead
 
             if (row.IsDown)
             {
-                // The next one is a new process, whose counters begin at zero.
+                // The next sample comes from a new process, whose counters start at zero.
                 _before.Clear();
             }
         }

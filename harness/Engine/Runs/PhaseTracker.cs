@@ -6,18 +6,18 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Follows the faults of a run: names the phase, tells the view, keeps <c>faults.csv</c>. Steady until the
-/// first fault is applied; fault until 1.5 s after the last one of a series; degraded until the first undo
-/// is wanted; recovery until nothing is in force, all nodes have caught up and an operation succeeded;
-/// recovered from then on.
+/// Derives the phase of a run from its faults, notifies the view and writes <c>faults.csv</c>. The phase is "steady"
+/// until the first fault is applied, "fault" until 1.5 s after the last fault of a group, and "degraded" until the
+/// first heal is requested. It is then "recovery" until no fault is active, all nodes have caught up and an operation
+/// has succeeded, and "recovered" after that.
 /// </summary>
-/// <param name="directory">Where <c>faults.csv</c> lies.</param>
-/// <param name="successes">Operations that succeeded so far.</param>
+/// <param name="directory">The directory that contains <c>faults.csv</c>.</param>
+/// <param name="successes">Returns the number of successful operations so far.</param>
 internal sealed class PhaseTracker(
     FaultPlan plan, IRunView view, Action<string, long> setPhase, RunDirectory directory,
     Action<FaultRecord> healed, Func<long> successes) : IFaultLog
 {
-    /// <summary>How long after the last fault of a series its effect counts as new.</summary>
+    /// <summary>How long the "fault" phase continues after the last fault of a group.</summary>
     public const long TransientNanos = 1_500_000_000;
 
     private readonly Lock _lock = new();
@@ -27,14 +27,17 @@ internal sealed class PhaseTracker(
     private long _untilNanos;
     private bool _isOver;
 
-    // From when on nothing is in force, as far as no success was seen since; and the successes before.
+    // The latest time at which all faults were healed but no new success had been seen, and the success count when the
+    // last fault was healed.
     private long? _silentFromNanos;
     private long _successesBefore;
 
-    /// <summary>Since when the nodes that came back have what they missed; null while one has not.</summary>
+    /// <summary>
+    /// Returns the time at which all recovering nodes had caught up, or null while any is still behind.
+    /// </summary>
     public Func<long?> AllCaughtUpNanos { get; init; } = () => 0;
 
-    /// <summary>The phase now; null outside the measured time.</summary>
+    /// <summary>The current phase, or null outside the measurement period.</summary>
     public string? Phase { get; private set; }
 
     public IReadOnlyList<FaultRecord> Records
@@ -48,7 +51,7 @@ internal sealed class PhaseTracker(
         }
     }
 
-    /// <summary>The rows of <c>faults.csv</c>, planned faults that never began included.</summary>
+    /// <summary>Returns the rows of <c>faults.csv</c>, including planned faults that never began.</summary>
     public IReadOnlyList<FaultRow> Rows(long originNanos)
     {
         lock (_lock)
@@ -57,7 +60,7 @@ internal sealed class PhaseTracker(
         }
     }
 
-    /// <summary>The measured time begins; it ends at a time that is known.</summary>
+    /// <summary>Marks the start of the measurement and sets its end time.</summary>
     public void Begin(long fromNanos, long untilNanos)
     {
         lock (_lock)
@@ -71,7 +74,7 @@ internal sealed class PhaseTracker(
     }
 
     /// <summary>
-    /// An upgrade begins or has ended. It is one phase, whatever becomes of single nodes meanwhile.
+    /// Marks the start or end of an upgrade. The upgrade is a single phase, regardless of individual restarts.
     /// </summary>
     public void Upgrade(long nowNanos, bool isOver)
     {
@@ -84,7 +87,7 @@ internal sealed class PhaseTracker(
         }
     }
 
-    /// <summary>The measured time is over, and drain begins; later events change no phase.</summary>
+    /// <summary>Ends the measurement and enters the drain phase. Later events do not change the phase.</summary>
     public void End(long nanos)
     {
         lock (_lock)
@@ -96,7 +99,7 @@ internal sealed class PhaseTracker(
         }
     }
 
-    /// <summary>Called a few times per second: ends the transient after the last fault of a series.</summary>
+    /// <summary>Performs the time-driven phase transitions. Called a few times per second.</summary>
     public void Tick(long nowNanos)
     {
         lock (_lock)
@@ -125,11 +128,11 @@ internal sealed class PhaseTracker(
 
             FollowPhase(record);
 
-            // The file is written again with the summary, and a disk that is full is said there.
+            // The file is rewritten with the summary, and a full disk is reported then.
             var rows = Rows(record.RequestedNanos - record.Fault.AtNanos);
             new DiskGuard().Try(() => CsvRows.Write(directory.FaultsPath, rows));
 
-            // Under the lock, or a tick could find the node back before anybody watches it catch up.
+            // Call this under the lock, or a tick could see the node as recovered before catch-up tracking starts.
             if (record.State == FaultState.Healed)
             {
                 healed(record);
@@ -166,7 +169,7 @@ internal sealed class PhaseTracker(
         }
     }
 
-    /// <summary>Nodes that are back, but answer nobody or still catch up, have not recovered.</summary>
+    /// <summary>Enters the "recovered" phase once an operation has succeeded and all nodes have caught up.</summary>
     private void BeginRecovered(long nowNanos)
     {
         if (Phase != PhaseNames.Recovery || _silentFromNanos is not { } silentFrom || InForce.Any())
@@ -187,9 +190,7 @@ internal sealed class PhaseTracker(
     private IEnumerable<FaultRecord> InForce =>
         _records.Values.Where(r => r.State is FaultState.Applied or FaultState.NotHealed);
 
-    /// <summary>
-    /// Recovery begins when the plan wants the first undo, which may be a little before anybody looks.
-    /// </summary>
+    /// <summary>Enters the "recovery" phase, backdated to the time at which the first heal was requested.</summary>
     private void BeginRecovery(long nowNanos)
     {
         var wanted = _records.Values.Where(
@@ -236,7 +237,7 @@ internal sealed class PhaseTracker(
         var node = r?.Node is { } n ? string.Create(CultureInfo.InvariantCulture, $"n{n}")
             : (r?.Fault ?? fault).Target.ToString();
 
-        // A restart of an upgrade is wanted when the one before it is done, which no plan knows.
+        // Prefer the recorded time: each restart of an upgrade follows the previous one and cannot be planned.
         var at = (r?.Fault ?? fault).AtNanos;
         return new FaultRow(fault.Id, fault.Kind.Name, node, originNanos + at,
             r?.AppliedNanos, r?.ObservedNanos, r?.HealRequestedNanos, r?.HealedNanos,

@@ -6,20 +6,20 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Budgets;
 
 /// <summary>
-/// Keeps how many nodes of a run may still fail, from sample to sample. Of some faults, such as cut links, it
-/// is known only seconds later since when they were in force. So what is kept is judged that much later than
-/// what is shown meanwhile.
+/// Tracks the fault budget (how many more nodes may fail) at each sample. The start time of some faults, such as cut
+/// links, becomes known only seconds later. The recorded budget is therefore computed with a delay, while the live view
+/// shows a provisional value.
 /// </summary>
-/// <param name="statuses">What its nodes said of themselves when they were sampled last.</param>
-/// <param name="faults">What became of the faults so far.</param>
+/// <param name="statuses">Returns the node statuses from the latest sample.</param>
+/// <param name="faults">Returns the current fault records.</param>
 internal sealed class BudgetWatch(
     RunOptions options, Func<IReadOnlyList<NodeStatus?>> statuses,
     Func<IReadOnlyList<FaultRecord>> faults)
 {
-    /// <summary>Samples; 10 s, and evidence is looked for at most half as long.</summary>
+    /// <summary>The delay in samples (10 s). Collecting the evidence for a fault takes at most half as long.</summary>
     private const int KnownAfter = 40;
 
-    // Nodes of others do not say what they hold.
+    // External stores do not report which data their nodes hold.
     private readonly bool _isKnown = options.System.HasStorageMetrics;
     private readonly FaultBudget _shown = new(options.System, options.Layout, IsVolatile(options));
     private readonly FaultBudget _kept = new(options.System, options.Layout, IsVolatile(options));
@@ -27,10 +27,9 @@ internal sealed class BudgetWatch(
     private readonly List<BudgetRow> _rows = [];
     private volatile BudgetRow? _last;
 
-    /// <summary>The newest, by what is known now; null before the first.</summary>
+    /// <summary>The latest provisional budget, or null before the first sample.</summary>
     public BudgetRow? Last => _last;
 
-    /// <summary>Takes the next sample of the cluster.</summary>
     public void Add(IReadOnlyList<NodeRow> sample)
     {
         var said = statuses();
@@ -45,7 +44,7 @@ internal sealed class BudgetWatch(
         Settle(KnownAfter);
     }
 
-    /// <summary>All that is kept; to be called once sampling has ended.</summary>
+    /// <summary>Returns all recorded rows. Call this after sampling has stopped.</summary>
     public IReadOnlyList<BudgetRow> Finish()
     {
         Settle(0);
@@ -64,7 +63,7 @@ internal sealed class BudgetWatch(
     {
         var inForce = faults().Where(fault =>
             fault.AppliedNanos <= sample.TNs && !(fault.HealedNanos <= sample.TNs)).ToList();
-        // Whom a ring cuts off depends on who leads; they say so themselves.
+        // Which nodes a ring partition isolates depends on the leader, so rely on the nodes' own status for it.
         return budget.Next([.. sample.States.Select((state, node) => new SeenNode(
             state, sample.Said[node],
             inForce.Exists(f => f.Fault.Kind.TakesAway && f.Fault.Target.Kind != TargetKind.Ring
@@ -74,7 +73,7 @@ internal sealed class BudgetWatch(
 
     private bool Empties(FaultKind kind) => kind.Empties || (IsVolatile(options) && kind.EndsNode);
 
-    /// <summary>A node that ends forgets all.</summary>
+    /// <summary>Returns true if a node loses all its data when it exits.</summary>
     private static bool IsVolatile(RunOptions options) => options.Level == Durability.Memory;
 
     private sealed record Sample(

@@ -4,26 +4,27 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Budgets;
 
-/// <summary>A node as one sample shows it.</summary>
-/// <param name="State">That of its process, as in <see cref="NodeRow"/>.</param>
-/// <param name="Status">What it says of itself; null: it did not answer in time.</param>
-/// <param name="IsAway">A fault is in force under which the cluster cannot count on it.</param>
-/// <param name="IsEmptied">A fault is in force after which it comes back with nothing.</param>
+/// <summary>The state of a node in one sample.</summary>
+/// <param name="State">The process state, as in <see cref="NodeRow"/>.</param>
+/// <param name="Status">The status that the node reported, or null if it did not respond in time.</param>
+/// <param name="IsAway">True if an active fault makes the node unavailable.</param>
+/// <param name="IsEmptied">True if an active fault will make the node restart without its data.</param>
 internal readonly record struct SeenNode(
     string State, NodeStatus? Status, bool IsAway = false, bool IsEmptied = false);
 
 /// <summary>
-/// How many nodes may still fail, whichever they are, by what the nodes themselves say they hold. Follows a
-/// cluster from sample to sample, since a node that does not answer holds what it held. Pure.
+/// Computes how many more arbitrary nodes may fail, based on the data that the nodes report holding. Keeps state
+/// between samples, because an unresponsive node is assumed to hold the same data as before. Does no I/O.
 /// </summary>
-/// <param name="system">The system; it is a built-in store.</param>
-/// <param name="isVolatile">At level memory a node that ends forgets.</param>
+/// <param name="system">A built-in store.</param>
+/// <param name="isVolatile">True at durability level memory, where a node loses its data when it exits.</param>
 internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout, bool isVolatile)
 {
     private const int Exhausted = -1;
 
     /// <summary>
-    /// Samples, 3 s: a cluster that has no leader for longer is not electing one, it cannot.
+    /// The maximum length of an election in samples (3 s). A cluster that stays leaderless for longer is assumed to be
+    /// unable to elect a leader.
     /// </summary>
     private const int LongestElection = 12;
 
@@ -31,7 +32,7 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
     private readonly bool[] _serves = new bool[layout.Nodes];
     private int _leaderless;
 
-    /// <summary>The budget at the next sample; its time is left 0.</summary>
+    /// <summary>Computes the budget for the next sample. The row's timestamp is left at 0.</summary>
     public BudgetRow Next(IReadOnlyList<SeenNode> nodes)
     {
         IReadOnlyList<NodeStatus?> statuses = [.. nodes.Select(node => node.Status)];
@@ -60,14 +61,16 @@ internal sealed class FaultBudget(SystemDescription system, ClusterLayout layout
             0, Math.Max(Exhausted, serving - needed), Math.Max(Exhausted, holding - picture.Needed));
     }
 
-    /// <summary>A node that says nothing lacks what it lacked, and what a fault took from it.</summary>
+    /// <summary>
+    /// Treats an unresponsive node as empty if it was empty or recovering before, or if a fault erased its data.
+    /// </summary>
     private static NodeShare ShareOf(SeenNode node, NodeShare now, NodeShare before) =>
         now is NodeShare.Stored or NodeShare.Silent
         && (node.IsEmptied || before is NodeShare.Empty or NodeShare.Recovering) ? NodeShare.Empty : now;
 
     /// <summary>
-    /// A busy node may leave one probe unanswered; one that leaves two is away. While a leader is elected
-    /// no node can say that it serves: those that did will.
+    /// Returns true if the node counts as serving. A busy node may miss one probe; after two it counts as down. No node
+    /// reports serving during an election, so nodes that served before the election still count.
     /// </summary>
     private bool Serves(int node, SeenNode seen)
     {

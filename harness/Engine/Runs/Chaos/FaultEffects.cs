@@ -4,13 +4,14 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Chaos;
 
-/// <summary>What it means for a run that faults had no effect.</summary>
+/// <summary>Derives verdict causes and notes from faults that had no effect or were not healed.</summary>
 internal static class FaultEffects
 {
     private const int MaxReasons = 3;
 
     /// <summary>
-    /// Why the run proves nothing: a fault without effect, or none that had one where none had to.
+    /// Returns a cause for each required fault that had no effect, and one more if there were optional faults and no
+    /// fault took effect at all. Such a run proves nothing.
     /// </summary>
     public static IEnumerable<Cause> Missing(IReadOnlyList<FaultRecord> faults)
     {
@@ -28,7 +29,9 @@ internal static class FaultEffects
         }
     }
 
-    /// <summary>Nothing is known of how a store recovers from a fault that could not be healed.</summary>
+    /// <summary>
+    /// Returns a cause for each fault that could not be healed, since recovery from it was not tested.
+    /// </summary>
     public static IEnumerable<Cause> Unhealed(IReadOnlyList<FaultRecord> faults)
     {
         foreach (var record in faults.Where(record => record.State == FaultState.NotHealed))
@@ -43,8 +46,8 @@ internal static class FaultEffects
         record.Evidence.Length > 0 ? record.Evidence : "the run ended before the fault was due";
 
     /// <summary>
-    /// What a reader must know of faults that could not be done and need not; null: nothing. Those whose turn
-    /// did not come are none of them.
+    /// Returns a note about optional faults that had no effect, or null if there were none. Faults that never became
+    /// due are not counted.
     /// </summary>
     public static string? Note(IReadOnlyList<FaultRecord> faults)
     {

@@ -7,13 +7,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Chaos;
 
 /// <summary>
-/// Judges nodes that crashed or refused to start, given the faults that took effect, in their order. Pure.
+/// Classifies node crashes and failed starts, given the faults that took effect in chronological order. Has no side
+/// effects.
 /// </summary>
 internal static class NodeStops
 {
     /// <summary>
-    /// The failed starts after one fault count once: a crash if there was one, or else the last exit. A start that was
-    /// merely slow, and served in the end, is no failure.
+    /// Collapses the failed starts after each fault into one failure: a crash if there was one, otherwise the last
+    /// exit. A slow start that eventually succeeded is not a failure.
     /// </summary>
     public static IEnumerable<NodeFailure> Distinct(IReadOnlyList<NodeFailure> failures, List<FaultRecord> faults)
     {
@@ -24,7 +25,9 @@ internal static class NodeStops
         return failures.Where(each => !each.AtStart).Concat(starts.OrderBy(each => each.Node));
     }
 
-    /// <summary>The fault that a failure is the store's reaction to; null: it is no such reaction.</summary>
+    /// <summary>
+    /// Returns the fault that caused the failure, or null if the failure is not a reaction to a fault.
+    /// </summary>
     public static FaultRecord? FaultBehind(NodeFailure failure, List<FaultRecord> faults, RunOptions options)
     {
         if (!failure.IsStoresOwn)
@@ -73,8 +76,9 @@ internal static class NodeStops
     }
 
     /// <summary>
-    /// A store with a log must start from whatever a power failure or a kill leaves of it. After a kill only its own
-    /// exit counts, since a node that runs may just be waiting for others.
+    /// Returns true if the node was required to start. A store with a log must recover from any state left by a power
+    /// failure or a kill. After a kill, only a node that exits is at fault, since a running node may just be waiting
+    /// for its peers.
     /// </summary>
     private static bool MustStart(NodeFailure failure, List<FaultRecord> own, DataHarm harm, RunOptions options)
     {
@@ -97,14 +101,19 @@ internal static class NodeStops
             && (other.HealedNanos ?? long.MaxValue) >= startNanos);
     }
 
-    /// <summary>A store that was told not to sync can be left with files that make no sense.</summary>
+    /// <summary>
+    /// Returns the harm that a fault does to data. A store configured not to sync can be left with corrupt files.
+    /// </summary>
     private static DataHarm HarmOf(FaultRecord record, RunOptions options) =>
         options.Level < record.Fault.Kind.SurvivedAt ? DataHarm.Damages : record.Fault.Kind.Harm;
 
     private static List<FaultRecord> OwnFaults(NodeFailure failure, List<FaultRecord> faults) =>
         faults.FindAll(fault => fault.Node == failure.Node && CameBefore(fault, failure));
 
-    /// <summary>A resource counts as gone only once that was seen, which may be after the node has ended.</summary>
+    /// <summary>
+    /// Returns true if the fault preceded the failure. Resource exhaustion uses the request time, because it is marked
+    /// as applied only when observed, possibly after the node has exited.
+    /// </summary>
     private static bool CameBefore(FaultRecord fault, NodeFailure failure) =>
         (fault.Fault.Kind.RunsOut ? fault.RequestedNanos : fault.AppliedNanos) <= failure.AtNanos;
 

@@ -4,40 +4,42 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Runs.Chaos;
 
 /// <summary>
-/// The faults of a run by its phases. Whoever follows them counts from the beginning of the measured time, so
-/// those of other phases are told as if they had been planned from there.
+/// Executes the faults of each phase of a run. Listeners expect times relative to the start of the measurement, so the
+/// times of faults in other phases are shifted to that origin.
 /// </summary>
-/// <param name="log">Told of every step.</param>
-/// <param name="guard">Holds back what the cluster would not survive; null where an outage is allowed.</param>
-/// <param name="healed">
-/// Told a fault's id and its node where it is undone before <paramref name="log"/> is told.
-/// </param>
-/// <param name="time">What delays wait on; null for the system's.</param>
+/// <param name="log">Receives every state change of a fault.</param>
+/// <param name="guard">Holds back faults that the cluster would not survive. Null if an outage is allowed.</param>
+/// <param name="healed">Called with the fault id and node when a load-phase fault is healed, since
+/// <paramref name="log"/> is notified of those only later.</param>
+/// <param name="time">The time provider for delays, or null for the system clock.</param>
 internal sealed class PhaseFaults(
     FaultPlan plan, INodeControl nodes, Func<long> nowNanos, IFaultLog log, ToleranceGuard? guard,
     Action<int, int> healed, TimeProvider? time = null)
 {
     private readonly EarlyLog _early = new(healed);
 
-    /// <summary>True for a phase in which nodes may begin anew, and count from zero what they send.</summary>
+    /// <summary>
+    /// Returns true if the phase has faults, in which case nodes may restart and reset their traffic counters.
+    /// </summary>
     public bool AreIn(FaultPhase phase) => plan.Faults.Any(fault => fault.Phase == phase);
 
-    /// <summary>What carries out the faults of the measured time.</summary>
+    /// <summary>Creates the executor for the faults of the measurement period.</summary>
     public FaultExecutor Measured(long fromNanos, long untilNanos = long.MaxValue) =>
         ExecutorOf(PlanOf(FaultPhase.Measured, 0), fromNanos, log, untilNanos);
 
-    /// <summary>True when one that has to come in the measured time is not among those that came.</summary>
+    /// <summary>Returns true if a required fault of the measurement period has no record.</summary>
     public bool IsOneMissing(IReadOnlyList<FaultRecord> came) =>
         plan.Faults.Any(fault => fault is { Phase: FaultPhase.Measured, IfPossible: false }
             && !came.Any(record => record.Fault.Id == fault.Id));
 
     /// <summary>
-    /// Loads the records under the faults of that phase. They are told once the measured time is known.
+    /// Loads the records while injecting the load-phase faults. These are logged later, when the start of the
+    /// measurement is known.
     /// </summary>
     public Task<T> LoadAsync<T>(Func<Task<T>> load, CancellationToken cancel) =>
         BesideAsync(FaultPhase.Load, nowNanos(), _early, load, cancel);
 
-    /// <summary>Runs the faults of the warm-up, which are over before the measured time begins.</summary>
+    /// <summary>Runs the warm-up faults and heals them before the measurement begins.</summary>
     public async Task WarmUpAsync(long fromNanos, long measuredFromNanos, CancellationToken cancel)
     {
         foreach (var record in _early.Updates)
@@ -54,13 +56,11 @@ internal sealed class PhaseFaults(
         await executor.HealAllAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Reads back what was written under the faults of that phase.</summary>
+    /// <summary>Runs the final read while injecting the drain-phase faults.</summary>
     public Task<T> DrainAsync<T>(long measuredFromNanos, Func<Task<T>> drain, CancellationToken cancel) =>
         BesideAsync(FaultPhase.Drain, measuredFromNanos, log, drain, cancel);
 
-    /// <summary>
-    /// Does the work of a phase that lasts as long as that takes; then what is in force is undone.
-    /// </summary>
+    /// <summary>Injects the faults of a phase until its work completes, then heals any that are still active.</summary>
     private async Task<T> BesideAsync<T>(
         FaultPhase phase, long originNanos, IFaultLog told, Func<Task<T>> work, CancellationToken cancel)
     {
@@ -89,7 +89,7 @@ internal sealed class PhaseFaults(
         }
     }
 
-    /// <summary>Tells of faults whose turn did not come before the phase was over.</summary>
+    /// <summary>Logs the faults that were not yet due when the phase ended.</summary>
     private static void TellRest(
         FaultPlan part, IReadOnlyList<FaultRecord> records, long originNanos, IFaultLog told)
     {
@@ -115,7 +115,7 @@ internal sealed class PhaseFaults(
         Faults = [.. plan.Faults.Where(f => f.Phase == phase).Select(f => f.Later(laterNanos))],
     };
 
-    /// <summary>Keeps all that is told, in order.</summary>
+    /// <summary>Buffers fault updates in order.</summary>
     private sealed class EarlyLog(Action<int, int> healed) : IFaultLog
     {
         public List<FaultRecord> Updates { get; } = [];

@@ -6,12 +6,15 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Runs.Chaos;
 
-/// <summary>What a store did under faults is a result of the run, and no reason to call it void. Pure.</summary>
+/// <summary>
+/// Classifies how a store reacted to faults. A reaction is a result and does not make the run VOID. Has no side
+/// effects.
+/// </summary>
 internal static class Reactions
 {
     /// <summary>
-    /// Adds the reactions to a run whose history was checked. A failure that no fault came before, or that was
-    /// not the store's own, voids it.
+    /// Adds the reactions to a run whose history was checked. A node failure makes the run VOID if no fault preceded it
+    /// or if the store did not cause it.
     /// </summary>
     public static RunFindings Add(RunOptions options, RunFindings found, IReadOnlyList<NodeFailure> failures)
     {
@@ -22,7 +25,7 @@ internal static class Reactions
         {
             if (failure is { During: NodeActivity.Stopping, IsCrash: false })
             {
-                // Correct servers answer SIGTERM with all sorts of exit codes.
+                // Correct servers exit with all sorts of codes on SIGTERM.
                 var note = $"{LinkPlan.NodeName(failure.Node)} exited with {failure.Exit} when it was stopped; see its log";
                 found = found with { Notes = [.. found.Notes.Union([note])] };
             }
@@ -46,7 +49,7 @@ internal static class Reactions
         {
             Reactions = [.. stops.Concat(OfData(options, found, faults, stops)).OrderByDescending(each => each.Kind)],
 
-            // Later faults may have found their node gone, or the cluster too small to lose another.
+            // Make later faults optional: their node may have been down, or the cluster unable to lose another.
             Faults = [.. found.Faults.Select(record => record.RequestedNanos > stoppedAfter
                 ? record with { Fault = record.Fault with { IfPossible = true } } : record)],
             Schedule = [.. found.Schedule.Select(fault => wasNodeMissing ? fault with { IfPossible = true } : fault)],

@@ -4,14 +4,19 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>What a store can be given, by the rules that refuse a run. Each comes with why not; null: it can.</summary>
+/// <summary>
+/// Lists the faults and workloads that a store supports, using the same rules that validate a run. Each entry has the
+/// reason why it is unsupported, or null if it is supported.
+/// </summary>
 internal static class Abilities
 {
-    /// <summary>Faults count even where the cluster does not tolerate them: an outage can be allowed.</summary>
+    /// <summary>
+    /// Lists the faults. A fault that causes an outage counts as supported, since the user can allow outages.
+    /// </summary>
     public static IEnumerable<(FaultKind Kind, string? WhyNot)> Faults(RunOptions run) =>
         FaultKinds.All.Select(kind => (kind, FaultSupport.WhyNot(kind, run) ?? WhyNot(() => PlanOf(kind, run))));
 
-    /// <summary>One fault of a kind, with its default arguments.</summary>
+    /// <summary>Compiles a plan with a single fault of the given kind and default arguments.</summary>
     public static FaultPlan PlanOf(FaultKind kind, RunOptions run) =>
         run.With(run.Spec.With(Flags.AllowOutage, true).WithFaults([$"{kind}:any@0s"])).CompilePlan();
 

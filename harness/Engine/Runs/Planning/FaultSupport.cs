@@ -7,11 +7,12 @@ using Testbed.Operations;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>
-/// Which faults a store can have on a platform. Refusals, random schedules and the manual's matrix all ask here.
+/// Decides which faults are supported for a store on a platform. Validation, random schedules and the manual's support
+/// matrix all use this class.
 /// </summary>
 internal static class FaultSupport
 {
-    // The others work wherever a run starts the nodes.
+    // Faults not listed here work on every platform where the run starts the nodes.
     private static readonly Dictionary<FaultKind, ClusterKind[]> Platforms = new()
     {
         [FaultKinds.Throttle] = [ClusterKind.Docker],
@@ -23,18 +24,22 @@ internal static class FaultSupport
         [FaultKinds.Remove] = [ClusterKind.Process],
     };
 
-    // Done to syncs from outside. Where that is not possible, a built-in node does them to itself.
+    // These faults intercept sync calls from outside. Where that is impossible, a built-in node injects them itself.
     private static readonly FaultKind[] OnSyncs = [FaultKinds.SlowDisk, FaultKinds.DiskError, FaultKinds.PowerOff];
 
-    /// <summary>Why a run cannot have a kind of fault on this machine; null: it can.</summary>
+    /// <summary>
+    /// Returns why the kind of fault is unsupported for the run on this machine, or null if it is supported.
+    /// </summary>
     public static string? WhyNot(FaultKind kind, RunOptions run) =>
         WhyNot(kind, run.System, run.Kind, run.Level) ?? OsSupport.WhyNot(kind, run) ?? WhyNotOnMachine(kind, run);
 
-    /// <summary>True where containers keep their data in a directory of this machine for it, not in a volume.</summary>
+    /// <summary>
+    /// Returns true if the fault requires containers to keep their data in a bind mount instead of a volume.
+    /// </summary>
     public static bool MountsData(FaultKind kind, RunOptions run) =>
         run.Kind == ClusterKind.Docker && (kind == FaultKinds.Corrupt || NeedsFilter(kind, run.System));
 
-    /// <summary>Why a run cannot have a fault with these arguments; null: it can.</summary>
+    /// <summary>Returns why the fault's arguments or trigger are unsupported, or null if they are supported.</summary>
     public static string? WhyNot(PlannedFault fault, RunOptions run)
     {
         if (FaultKinds.FailsWrites(fault) && !run.System.HasInProcessFaults)
@@ -45,7 +50,7 @@ internal static class FaultSupport
         return fault.Trigger is { } trigger ? WhyNot(trigger.Kind, run) : null;
     }
 
-    /// <summary>Why no fault of a run can wait for such an event; null: one can.</summary>
+    /// <summary>Returns why the event cannot trigger a fault in this run, or null if it can.</summary>
     public static string? WhyNot(EventKind kind, RunOptions run)
     {
         var word = EventKinds.WordOf(kind);
@@ -62,7 +67,10 @@ internal static class FaultSupport
         return kind.IsOnFile() ? run.Context.Os.WhyNot(OsFeature.SyncWatch) ?? SyncFilter.Refusal : null;
     }
 
-    /// <summary>The same on a machine that lacks nothing. Without a level, any will do.</summary>
+    /// <summary>
+    /// Returns why the fault is unsupported, ignoring the limitations of this machine, or null if it is supported. A
+    /// null level skips the durability check.
+    /// </summary>
     public static string? WhyNot(
         FaultKind kind, SystemDescription system, ClusterKind cluster, Durability? level = null) => kind switch
         {
@@ -100,7 +108,10 @@ internal static class FaultSupport
             _ => null,
         };
 
-    /// <summary>Nodes that the run starts have the catalogue's partition, not the description's.</summary>
+    /// <summary>
+    /// Returns the faults and actions defined by the description. Unless the cluster is attached, a built-in fault such
+    /// as partition takes precedence over a described fault of the same name.
+    /// </summary>
     public static IReadOnlyList<FaultKind> DescribedOf(RunOptions run) =>
     [
         .. run.System.FaultCommands.Select(each => each.Value.KindOf(each.Key)).Where(kind =>
@@ -108,7 +119,7 @@ internal static class FaultSupport
         .. run.System.Actions.Keys.Select(FaultKinds.Action),
     ];
 
-    /// <summary>Such as <c>os or fsync</c>.</summary>
+    /// <summary>Lists the durability levels that support the fault, for example <c>os or fsync</c>.</summary>
     public static string LevelsFor(FaultKind kind, SystemDescription system) => string.Join(" or ",
         Enum.GetValues<Durability>().Where(level => level >= MinLevel(kind, system)).Select(level => level.Word()));
 
@@ -139,7 +150,10 @@ internal static class FaultSupport
     public static bool NeedsFilter(FaultKind kind, SystemDescription system) =>
         OnSyncs.Contains(kind) && !system.HasInProcessFaults;
 
-    /// <summary>External stores may sync now and then at level os.</summary>
+    /// <summary>
+    /// Returns the lowest durability level that supports the fault. External stores may sync occasionally even at level
+    /// os.
+    /// </summary>
     private static Durability MinLevel(FaultKind kind, SystemDescription system) =>
         NeedsFilter(kind, system) ? Durability.Os : kind.MinLevel;
 }

@@ -3,14 +3,16 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>Which features of the operating system a run's faults and measurements need.</summary>
+/// <summary>Checks that the operating system has the features that a run's faults and measurements need.</summary>
 internal static class OsSupport
 {
-    /// <summary>Why the operating system rules a fault out; null: it does not.</summary>
+    /// <summary>Returns why the operating system does not support the fault, or null if it does.</summary>
     public static string? WhyNot(FaultKind kind, RunOptions run) =>
         FeatureFor(kind, run) is { } feature ? run.Context.Os.WhyNot(feature) : null;
 
-    /// <summary>Why CPU time and memory may leave out a part of the store or its client; null: they do not.</summary>
+    /// <summary>
+    /// Returns a warning if the CPU and memory figures may omit part of the store or its client, otherwise null.
+    /// </summary>
     public static string? WhyIncomplete(RunOptions run)
     {
         var os = run.Context.Os;
@@ -23,7 +25,7 @@ internal static class OsSupport
 
     private static OsFeature? FeatureFor(FaultKind kind, RunOptions run)
     {
-        // The commands of a description and the simulator need nothing of this machine.
+        // Fault commands from a description and the simulator need no special OS features.
         if (run.Kind is ClusterKind.Attach or ClusterKind.Simulated)
         {
             return null;

@@ -3,14 +3,14 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>A phase and when it begins, in nanoseconds since the measured time began.</summary>
+/// <summary>A phase and its start time, in nanoseconds since the measurement began.</summary>
 internal readonly record struct PlannedPhase(string Name, long FromNanos);
 
-/// <summary>The phases a run will have if its faults come and go as planned.</summary>
+/// <summary>Predicts the phases of a run, assuming that faults are applied and healed on schedule.</summary>
 internal static class PlannedPhases
 {
     /// <summary>
-    /// The phases in order; those that would last no time are left out. When an upgrade ends nobody can plan.
+    /// Returns the phases in order, omitting zero-length ones. The end of an upgrade cannot be predicted.
     /// </summary>
     public static IReadOnlyList<PlannedPhase> Of(
         FaultPlan plan, long warmupNanos, long durationNanos, long? upgradeFromNanos = null)

@@ -7,10 +7,10 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>A run before anything is started or written: what its options come to.</summary>
-/// <param name="Options">Of a cluster that runs already: as its nodes say them.</param>
-/// <param name="Notes">What the user should know of how options and workload were read.</param>
-/// <param name="CodecKernel">Of the erasure code in clients; null for systems without one.</param>
+/// <summary>The resolved options, workload and fault plan of a run, before anything is started or written.</summary>
+/// <param name="Options">The options. For an attached cluster they include the settings that the nodes report.</param>
+/// <param name="Notes">Notes for the user on how the options and workload were interpreted.</param>
+/// <param name="CodecKernel">The clients' erasure-coding kernel, or null for stores without erasure coding.</param>
 internal sealed record PreparedRun(
     RunOptions Options, WorkloadSpec Workload, FaultPlan Plan, IReadOnlyList<string> Notes, string? CodecKernel)
 {
@@ -18,7 +18,7 @@ internal sealed record PreparedRun(
         : Plan.Faults.Count == 0 ? "healthy" : string.Concat(Words());
 
     /// <summary>
-    /// Prepares a run; asks the nodes of a cluster that runs already. Throws what the run would end with.
+    /// Prepares a run, querying the nodes if the cluster is attached. Throws the same errors as the run would.
     /// </summary>
     public static async Task<PreparedRun> OfAsync(RunOptions options, CancellationToken cancel)
     {
@@ -51,12 +51,12 @@ internal sealed record PreparedRun(
             options.System.Facts.Redundancy == Redundancy.ErasureCoding ? Clusters.CodecKernel.OfClients() : null);
     }
 
-    /// <summary>Throws what would keep the cluster from starting, without starting anything.</summary>
+    /// <summary>Throws if the cluster would fail to start. Does not start anything.</summary>
     public Task CheckAsync(CancellationToken cancel)
     {
         RunNeeds.Require(Options, Workload);
 
-        // The certificate is made for the run where none is given.
+        // If no certificate is given, the run generates one.
         return Clusters.ClusterFactory.CheckAsync(Options.Kind, Options.ForCluster(Plan) with
         {
             Certificates = Options.Certificates ?? (Options.Tls ? "" : null),
@@ -64,8 +64,8 @@ internal sealed record PreparedRun(
     }
 
     /// <summary>
-    /// YCSB sizes the set of popular records by the inserts to come, so the operation count follows from rate
-    /// and time unless the user gives one.
+    /// Derives the operation count from rate and duration unless the user gave one. YCSB needs the expected number of
+    /// inserts to size the set of popular records.
     /// </summary>
     private static RunOptions WithOperationCount(RunOptions options)
     {

@@ -4,16 +4,18 @@ using Testbed.Harness.Runs.Specs;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>
-/// <c>--chaos</c>: a random fault schedule. Its faults become those of <c>--fault</c>, so that whatever comes
-/// after treats them as if somebody had written them.
+/// Generates the random fault schedule for <c>--chaos</c>. The faults become <c>--fault</c> values, so later stages
+/// treat them like faults that the user specified.
 /// </summary>
 internal static class RandomFaults
 {
-    /// <summary>The level of a word of <c>--chaos</c>; null: none.</summary>
+    /// <summary>Returns the <c>--chaos</c> level with the given name, or null if there is none.</summary>
     public static ChaosLevel? LevelOf(string? word) =>
         ChaosLevel.All.FirstOrDefault(each => each.Name == word);
 
-    /// <summary>The run with its faults; throws <see cref="UsageException"/> with one line.</summary>
+    /// <summary>
+    /// Adds random faults to the options. Throws <see cref="UsageException"/> if that is not possible.
+    /// </summary>
     public static RunOptions Add(ChaosLevel level, RunOptions options)
     {
         UsageException.ThrowIf(!options.Faults.IsEmpty,
@@ -25,11 +27,13 @@ internal static class RandomFaults
         return options.With(options.Spec.Derive(Flags.Fault, faults).WithNotes([.. options.Notes, note]));
     }
 
-    /// <summary>As somebody would write them; what may come is what nobody would be refused.</summary>
+    /// <summary>
+    /// Draws a schedule in <c>--fault</c> syntax, using only kinds of fault that pass validation for this run.
+    /// </summary>
     public static IReadOnlyList<string> Draw(ChaosLevel level, RunOptions options, FaultLimits limits)
     {
-        // What a level does not promise to survive would excuse every other wrong answer, too.
-        // So would a node that comes back empty to a store that does not expect it just then.
+        // Skip faults that the durability level need not survive, and faults that erase a node of a store that cannot
+        // rejoin it. Either would excuse every other anomaly in the run.
         var (kinds, why) = (new List<FaultKind>(), "");
         foreach (var kind in limits.Described.UnionBy(FaultKinds.All, kind => kind.Name).Where(kind =>
             !kind.IsAction && !(options.Level < kind.SurvivedAt) && (!kind.Empties || options.System.CanRejoin)))
@@ -45,7 +49,7 @@ internal static class RandomFaults
             }
         }
 
-        // A volume can be filled and a directory can be reached: the seed decides which of the two containers get.
+        // disk-full needs a volume, while some other faults need a bind mount. The seed decides which is used.
         if (kinds.Exists(kind => FaultSupport.MountsData(kind, options)))
         {
             kinds.RemoveAll(kind =>

@@ -5,16 +5,16 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>What a run takes from its caller, not from its spec.</summary>
-/// <param name="DirectoryPath">Where relative paths begin.</param>
-/// <param name="ResultsRoot">Where runs are kept unless the spec says so.</param>
-/// <param name="Seed">The seed unless the spec has one.</param>
+/// <summary>The inputs of a run that come from its caller rather than from its spec.</summary>
+/// <param name="DirectoryPath">The base directory for relative paths.</param>
+/// <param name="ResultsRoot">The results directory to use if the spec has none.</param>
+/// <param name="Seed">The seed to use if the spec has none.</param>
 internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulong Seed)
 {
-    /// <summary>For a run that is only looked at, and never made.</summary>
+    /// <summary>An empty context for a run that is inspected but never executed.</summary>
     public static RunContext None { get; } = new("", "", 0);
 
-    /// <summary>What <c>TESTBED_NODE_PROGRAM</c> says; it is for the built-in stores alone.</summary>
+    /// <summary>The value of <c>TESTBED_NODE_PROGRAM</c>, which applies only to the built-in stores.</summary>
     public string? NodeProgram { get; init; }
 
     public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
@@ -23,33 +23,35 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
 
     public Func<ClusterKind, IPlatform?> Platforms { get; init; } = _ => null;
 
-    /// <summary>The process is the harness, and not a program that uses the library.</summary>
+    /// <summary>True if this process is the harness itself rather than a program that uses the library.</summary>
     public bool OwnsProcess { get; init; }
 
-    /// <summary>The command line; null: another command makes the run.</summary>
+    /// <summary>The command line, or null if another command started the run.</summary>
     public IReadOnlyList<string>? Argv { get; init; }
 
-    /// <summary>What running nodes report, which counts for more than the spec; null: none were asked.</summary>
+    /// <summary>
+    /// The configuration reported by attached nodes, which overrides the spec. Null if no nodes were queried.
+    /// </summary>
     public ResolvedCluster? RunningCluster { get; init; }
 
-    /// <summary>What a comparison or gate makes the run for.</summary>
+    /// <summary>The kind of comparison or gate round that the run belongs to.</summary>
     public RoundKind Round { get; init; }
 
-    /// <summary>The clock on which the run takes turns with others; null: it has the machine to itself.</summary>
+    /// <summary>The clock of a time-sliced run, or null if the run does not alternate with other runs.</summary>
     public SliceClock? Slices { get; init; }
 
-    /// <summary>Null unless the run's load goes on at the same time as that of other runs.</summary>
+    /// <summary>Coordinates runs whose loads execute concurrently. Null for any other run.</summary>
     public SideBySide? SideBySide { get; init; }
 
-    /// <summary>How long the cluster is left alone after the measured time, before the final read.</summary>
+    /// <summary>The idle time between the end of the measurement and the final read.</summary>
     public long QuietNanos { get; init; } = 1_000_000_000;
 
-    /// <summary>Asks for the memory, and for the free space of a directory.</summary>
+    /// <summary>Returns the available memory and the free disk space for a directory.</summary>
     public Func<string, MachineRoom> RoomOf { get; init; } = MachineRoom.Now;
 
-    /// <summary>Test-only: further arguments of the nodes.</summary>
+    /// <summary>Additional node arguments, for tests only.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];
 
-    /// <summary>Small enough to be exact in every JSON reader.</summary>
+    /// <summary>Returns a random seed that is small enough for every JSON parser to read exactly.</summary>
     public static ulong RandomSeed() => (ulong)Random.Shared.NextInt64(1L << 48);
 }

@@ -6,20 +6,20 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>
-/// When the measured time ends: after <c>operationcount</c> operations or after its time, whichever comes
-/// first. The time is <c>--duration</c>, else the workload's <c>maxexecutiontime</c>, else the default. A
-/// typed <c>--duration</c> counts for more than what a workload file says. Shipped ones say nothing here:
+/// Determines when the measurement ends: after <c>operationcount</c> operations or after the duration, whichever comes
+/// first. The duration is <c>--duration</c>, else the workload's <c>maxexecutiontime</c>, else the default. An explicit
+/// <c>--duration</c> overrides the limits in a workload file. The limits in the bundled workloads are ignored, because
 /// they are YCSB's tiny examples.
 /// </summary>
 internal static class RunLength
 {
-    /// <summary>No option that a user can give: it is only ever derived, from the workload.</summary>
+    /// <summary>An internal option that is derived from the workload. Users cannot set it directly.</summary>
     public static readonly Flag<long> OperationCount =
         new("operationcount", Forms.Count(1, long.MaxValue), "Operations after which the measured time ends.");
 
     /// <summary>
-    /// The options with both ends, and a note for whoever did not expect them. At a fixed rate the time is no
-    /// longer than the operations take, so that faults are planned within it.
+    /// Returns the options with both limits set and a note that explains them. At a fixed rate, the duration is capped
+    /// at the time that the operations need, so that faults are scheduled within the run.
     /// </summary>
     public static RunOptions Resolve(RunOptions options, WorkloadSpec workload)
     {
