@@ -39,7 +39,7 @@ internal static class CliHost
             {
                 // A series may be in the middle of a line.
                 Console.Error.WriteLine();
-                Console.Error.WriteLine("interrupted: ending in an orderly way; once more to end at once");
+                Console.Error.WriteLine("interrupted: shutting down gracefully; interrupt again to exit immediately");
                 _ = Task.Run(stop.Cancel);
                 return;
             }
@@ -47,7 +47,7 @@ internal static class CliHost
             // No clean-up of our own: processes see the end of their input, and the reaper ends those that
             // cannot. Containers stay.
             Console.Error.WriteLine(
-                "ended at once; containers, if there were any, go with: harness cluster prune (Pods: with "
+                "exited without cleanup; remove any leftover containers with: harness cluster prune (for Pods, add "
                     + "--cluster kubernetes)");
             Environment.Exit(ExitCodes.Interrupted);
         }

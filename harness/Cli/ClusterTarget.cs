@@ -21,18 +21,18 @@ internal static class ClusterTarget
     public static readonly Flag<string[]?> Nodes = new(
         "--nodes", Forms.Of("host:port,...", Addresses)!,
         "Instead of a state file: the address of one node, which coordinates the operation (for raft, the leader), or "
-        + "those of all nodes in order, removed ones too.");
+        + "the addresses of all nodes in order, including removed ones.");
 
     public static readonly Flag<long> Timeout = new("--timeout", Forms.Duration(), "When to give up.")
     { Default = 5_000_000_000 };
 
     private static readonly Flag<string?> Strategy = new(
         "--strategy", Forms.Word(KnownSystems.Names)!, "Strategy of the cluster given by --nodes.")
-    { Alias = Flags.Strategy.Alias, DefaultText = "what its nodes say" };
+    { Alias = Flags.Strategy.Alias, DefaultText = "reported by the nodes" };
 
     private static readonly Flag<int> Elements = new(
         "--data-elements", Forms.Number(1, 32), "Data elements k of an ecc cluster given by --nodes.")
-    { DefaultText = "what its nodes say" };
+    { DefaultText = "reported by the nodes" };
 
     public static IEnumerable<Flag> All => ((Flag[])[State, Nodes, Strategy, Elements, Flags.Certificates, Timeout])
         .Select(flag => flag with { Section = Flags.OfCluster });
@@ -40,8 +40,8 @@ internal static class ClusterTarget
     public static string StatePath(RunSpec spec) => spec.Get(State) ?? ClusterState.DefaultPath();
 
     public static string NoNodeRuns(ClusterState state) => state.HasKeptData
-        ? $"no node runs; to go on with the data in {state.DirectoryPath}: harness cluster up"
-        : "no node runs, and their data ended with them; to begin anew: harness cluster up";
+        ? $"no node is running; to resume with the data in {state.DirectoryPath}: harness cluster up"
+        : "no node is running, and the data was not persisted; to start a new cluster: harness cluster up";
 
     public static async Task<IKvClient> ConnectAsync(RunSpec spec, CancellationToken cancel)
     {
@@ -58,7 +58,7 @@ internal static class ClusterTarget
         }
 
         UsageException.ThrowIf(spec.Has(Strategy) || spec.Has(Elements),
-            "--strategy and --data-elements need --nodes; the state file says them otherwise");
+            "--strategy and --data-elements need --nodes; otherwise they are read from the state file");
         var (path, state) = (StatePath(spec), KeptHost.Read(StatePath(spec)));
         await using var cluster = !state.IsUp ? throw new AttachException(NoNodeRuns(state))
             : await Cluster.OpenAsync(state.ForCluster(), new KeptHost(path, state), cancel).ConfigureAwait(false);
@@ -104,7 +104,7 @@ internal static class ClusterTarget
 
             // A node refuses who takes it for another, as all do when the address of a removed one was left out.
             UsageException.ThrowIf(status.Name != $"n{place}",
-                $"--nodes: {address} is {status.Name}, not n{place}; name all nodes in order, removed ones too");
+                $"--nodes: {address} is {status.Name}, not n{place}; list all nodes in order, including removed ones");
             var system = KnownSystems.Of(status.Strategy);
             var isCoded = system.Facts.Redundancy == Redundancy.ErasureCoding;
             Attachment.Match("--data-elements", isCoded && spec.Find(Elements) is { } said ? $"{said}" : null, $"{k}");

@@ -112,7 +112,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
             var exit = await TimeProvider.System.WithinAsync(timeout, running.Exit.WaitAsync, CancellationToken.None)
                 .ConfigureAwait(false);
             var (output, errors) = await running.OutputAsync("all").ConfigureAwait(false);
-            return new ProgramResult(exit?.Code ?? -1, output, exit is null ? errors + "\n(no end in time)\n" : errors);
+            return new ProgramResult(exit?.Code ?? -1, output, exit is null ? errors + "\n(timed out)\n" : errors);
         }
         finally
         {

@@ -35,7 +35,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     ];
 
     private DataVolumes Volumes => host.Volumes ?? throw new NodeControlException(
-        "the nodes have no volume of their own that could be filled: give --node-disk");
+        "the nodes have no size-limited volume to fill; pass --node-disk");
 
     public static long QuotaOf(double? cpus) => cpus is null ? -1 : (long)(cpus * CpuPeriodMicros);
 
@@ -83,7 +83,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         if (cpus >= cluster.Options.NodeCpus)
         {
             throw new NodeControlException(
-                Invariant($"{node.Name} has only {cluster.Options.NodeCpus} CPUs anyway"));
+                Invariant($"{node.Name} is already limited to {cluster.Options.NodeCpus} CPUs"));
         }
 
         var before = _throttledBefore[node.Index] = life.ThrottledPeriods() ?? 0;
@@ -94,13 +94,13 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             if (life.ThrottledPeriods() > before)
             {
                 var took = Stopwatch.GetElapsedTime(begun);
-                return Invariant($"limited to {cpus} CPUs, held back after {took.TotalMilliseconds:F0} ms");
+                return Invariant($"limited to {cpus} CPUs, throttled after {took.TotalMilliseconds:F0} ms");
             }
         }
 
         await UnthrottleAsync(node).ConfigureAwait(false);
         throw new NodeControlException(Invariant(
-            $"{node.Name} never wanted more than {cpus} CPUs within {EffectTimeout.TotalSeconds} s"));
+            $"{node.Name} never needed more than {cpus} CPUs within {EffectTimeout.TotalSeconds} s"));
     }
 
     private async Task<FaultEvidence> UnthrottleAsync(ClusterNode node)
@@ -108,7 +108,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         var periods = (node.Running as RunningContainer)?.ThrottledPeriods() - _throttledBefore[node.Index];
         await SetCpusAsync(node, cluster.Options.NodeCpus).ConfigureAwait(false);
         return periods is null
-            ? "limit lifted" : Invariant($"limit lifted; held back in {periods} periods of 100 ms");
+            ? "limit lifted" : Invariant($"limit lifted; throttled in {periods} periods of 100 ms");
     }
 
     /// <summary>Lowers the memory limit until the kernel's OOM killer ends the node.</summary>
@@ -122,10 +122,10 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         if (!exit.OutOfMemory && !(exit.Code == NodeEnd.Killed && OomKiller.Kills() > killsBefore))
         {
             throw new NodeControlException(
-                $"{node.Name} ended when its memory ran out, but not by the OOM killer: {exit}");
+                $"{node.Name} exited when its memory ran out, but was not killed by the OOM killer: {exit}");
         }
 
-        return (exit.OutOfMemory ? exit : exit.Then("killed for memory (OOM) by the kernel's count"))
+        return (exit.OutOfMemory ? exit : exit.Then("killed by the OOM killer, according to the kernel's counter"))
             .Then(Invariant($"under a limit of {lowest / 1e6:F1} MB"));
 
         async Task LowerAsync()
@@ -137,7 +137,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
                 {
                     await RestoreMemoryAsync(node).ConfigureAwait(false);
                     throw new NodeControlException(Invariant(
-                        $"{node.Name} lived on under a limit of {lowest / 1e6:F1} MB"));
+                        $"{node.Name} kept running under a limit of {lowest / 1e6:F1} MB"));
                 }
 
                 // Control groups of version 1 refuse a limit below what is in use once all cache is given
@@ -167,7 +167,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private async Task<FaultEvidence> FillDiskAsync(ClusterNode node)
     {
         var volumes = Volumes;
-        var failure = "the volume took a file as large as itself: its size is not limited";
+        var failure = "the volume accepted a file of its full size, so its size limit is not enforced";
         node.ExitExpected = true;
         try
         {
@@ -200,17 +200,17 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         node.ExitExpected = false;
         if (node.LastExit is not { } exit)
         {
-            return "volume freed; the node had gone on";
+            return "volume freed; the node had kept running";
         }
 
         // Only the built-in nodes have an exit code for that.
         if (cluster.Options.System.UsesBundledNode && exit.Code != NodeEnd.DiskFailed)
         {
             cluster.ReportCrash(
-                $"{node.Name} ended by itself while its disk was full, but not for that: {exit}", node.Index);
+                $"{node.Name} exited while its disk was full, but for another reason: {exit}", node.Index);
         }
 
-        return $"volume freed; the node had ended with {exit}";
+        return $"volume freed; the node had stopped with {exit}";
     }
 
     private Task SetCpusAsync(ClusterNode node, double? cpus) =>

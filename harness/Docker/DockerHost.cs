@@ -105,7 +105,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 Engine, containers.Id, Path.Combine(options.LogDirectory, "engine-events.log"));
             _image = await FindImageAsync(cancel).ConfigureAwait(false);
             options.Tell($"{Engine.Name} runs image {_image.Name}, "
-                + (_image.LoadedIn is null ? "which it had" : "made now"));
+                + (_image.LoadedIn is null ? "already present" : "just built"));
             _network = await DockerNetwork.CreateAsync(Engine, containers.Name, containers.Labels, cancel)
                 .ConfigureAwait(false);
             if (HasSandboxes || (!options.System.UsesBundledNode && options.NodeDiskBytes is not null))
@@ -200,7 +200,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         catch (EngineException e)
         {
             // The run's result does not depend on it.
-            options.Warn($"containers may be left: {e.Message}");
+            options.Warn($"containers may be left behind: {e.Message}");
         }
         finally
         {
@@ -316,7 +316,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             await LinkControl.ConnectAsync(ways[0], ProxyTimeout, cancel, options.Certificates)
                 .ConfigureAwait(false)
                 ?? throw new ClusterStartException(
-                    "the link proxy's container does not answer; its log ends with: "
+                    "the link proxy's container does not respond; its log ends with: "
                     + await proxy.LastLogLineAsync().ConfigureAwait(false)),
             options.Nodes)
         {

@@ -122,7 +122,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     {
         DockerApiException { ResponseBody: { Length: > 0 } body } => Message(body),
         AggregateException { InnerException: { } inner } => Reason(inner),
-        OperationCanceledException or TimeoutException => "no answer in time",
+        OperationCanceledException or TimeoutException => "timed out",
         _ => Line(e.InnerException is SocketException socket ? socket.Message : e.Message),
     };
 
@@ -145,15 +145,15 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
 
     private static string Explain(Exception e, string endpoint)
     {
-        const string otherwise = "clusters of processes need none: leave out --cluster docker";
+        const string otherwise = "to run the nodes as processes, leave out --cluster docker";
         return e.GetBaseException() switch
         {
             SocketException { SocketErrorCode: SocketError.AccessDenied } or UnauthorizedAccessException =>
-                $"the Docker engine at {endpoint} refuses this user; add yourself to the group "
+                $"the Docker engine at {endpoint} denies access to this user; add yourself to the group "
                     + "'docker', or set DOCKER_HOST",
             AuthenticationException =>
-                $"the certificate of the Docker engine at {endpoint} is not for that name, or not signed by "
-                    + "ca.pem in DOCKER_CERT_PATH, or the engine refuses the one there",
+                $"the certificate of the Docker engine at {endpoint} does not match that host name or is not signed by "
+                  + "ca.pem in DOCKER_CERT_PATH, or the engine rejects the client certificate",
             SocketException or OperationCanceledException or TimeoutException or HttpRequestException =>
                 $"no Docker engine answers at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
             var cause => $"the Docker engine at {endpoint} cannot be used: {Reason(cause)}; {otherwise}",

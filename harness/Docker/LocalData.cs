@@ -49,7 +49,7 @@ internal sealed class LocalData : IDisposable
             : null;
         if (why is not null)
         {
-            throw new ClusterStartException($"faults of the files of {options.System.Name} need {why}");
+            throw new ClusterStartException($"file faults on {options.System.Name} need {why}");
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class LocalData : IDisposable
         var started = await RunningContainer.StartAsync(_engine, id).ConfigureAwait(false);
         using var launcher = server.Poll(LauncherTimeout, SelectMode.SelectRead) ? server.Accept() : null;
         var listener = (launcher is null ? null : ListenerFrom(launcher)) ?? throw new ClusterStartException(
-            $"the syncs of {LinkPlan.NodeName(node)} cannot be watched: its container may not install a seccomp filter");
+            $"cannot intercept the syncs of {LinkPlan.NodeName(node)}: its container is not allowed to install a seccomp filter");
         started.Interference = _watches[node].Errors.ExplainExit;
         _watches[node].Listen(listener, new WatchedLife(DirectoryOf(node), ContainerLayout.DataDirectory));
         return started;

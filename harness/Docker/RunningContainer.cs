@@ -153,7 +153,7 @@ internal sealed class RunningContainer : IRunningNode
         var exit = await Exit.ConfigureAwait(false);
         if (!_isSignalled)
         {
-            var what = $"{name} ended by itself with {exit}; its log ends with: {await LastLogLineAsync().ConfigureAwait(false)}";
+            var what = $"{name} exited unexpectedly with {exit}; its log ends with: {await LastLogLineAsync().ConfigureAwait(false)}";
             cluster.Report(new NodeFailure(-1, what) { IsOfInjection = isProxy });
         }
     }

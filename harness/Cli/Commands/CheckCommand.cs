@@ -27,19 +27,19 @@ internal static class CheckCommand
             HelpName = "RUN|FILE",
             Description =
                 "A run (its directory, name or a --label, or latest), or a history of any system: JSON lines,"
-                + " EDN or a log of Jepsen, also compressed with gzip. - reads standard input.",
+                + " EDN or a Jepsen log, optionally gzipped. - reads standard input.",
         };
         var model = Values.Word(
             "--model", "cas-register",
-            "What the operations mean: reads and writes; with compare-and-set; get, put and append of texts; or"
+            "The data model: reads and writes; the same with compare-and-set; get, put and append on strings; or"
             + " transactions on lists.", "register", "cas-register", "kv", "list-append");
         var initial = Values.Text(
             "--initial", "VALUE",
-            "Initial value of every key. [default: what the file's first line says, else absent]");
+            "Initial value of every key. [default: from the file's first line, else absent]");
         var promised = Values.Text(
             "--promises", "LIST",
             Flags.Promises.Help
-            + " [default: linearizable; for the run of a cache its promises; for transactions the level of their run, "
+            + " [default: linearizable; for a cache, the run's promises; for transactions, the run's isolation level, "
             + "else strict-serializable]");
         var json = Values.Flag("--json", "Prints the verdict as JSON.");
         var timeline = Values.Text(
@@ -132,7 +132,7 @@ internal static class CheckCommand
         var history = summary is null ? read : read.InRun(run!, summary);
         history = history with { AllowsMisses = named?.AllowsMisses ?? history.AllowsMisses };
         UsageException.ThrowIf(history.AllowsMisses && history.Operations.Any(each => each.Kind == HistoryKind.Append),
-            "--promises: cache cannot be judged on a history with appends; name another promise");
+            "--promises: cache cannot be checked on a history with appends; choose another promise");
         var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading.Cancel);
 
         // In a history the writes that loaded the records look like updates that succeeded. The summary knows better.
@@ -140,7 +140,7 @@ internal static class CheckCommand
         if ((summary ?? SummaryBeside(path)) is { Complete: true } measured
             && SuccessRule.WhyNoProof(measured.Operations) is { } why)
         {
-            noProof ??= $"in the measured time {why}";
+            noProof ??= $"during the measurement, {why}";
         }
 
         return (check with { Missing = check.Missing ?? noProof }, summary);
@@ -180,7 +180,7 @@ internal static class CheckCommand
         }
 
         context.Out.WriteLine($"read as {check.Form}"
-            + (check.PassedOver == 0 ? "" : $"; {Count(check.PassedOver, "event")} of the nemesis passed over"));
+            + (check.PassedOver == 0 ? "" : $"; {Count(check.PassedOver, "nemesis event")} skipped"));
     }
 
     private static void Write(
@@ -213,19 +213,19 @@ internal static class CheckCommand
                 $"{Count(counts.InvalidKeys, "key")} invalid, {Count(counts.Violations, "violation")}: "
                 + (check.AllowsMisses ? "" : $"at least {Count(counts.LostWrites, "lost write")}, ")
                 + $"{Count(counts.StaleReads, "stale read")}, {Count(check.CorruptReads, "corrupt read")}, "
-                + $"{Count(counts.KeysWithoutOrder, "key")} without an order");
+                + $"{Count(counts.KeysWithoutOrder, "key")} with no valid order");
         }
 
         if (counts.SuspectWrites > 0)
         {
-            context.Out.WriteLine($"suspect: {Count(counts.SuspectWrites, "acknowledged write")} that nobody "
-                + "ever saw, while an older value was read afterwards");
+            context.Out.WriteLine($"suspect: {Count(counts.SuspectWrites, "acknowledged write")} that no read "
+                + "returned, while a later read returned an older value");
         }
 
         if (counts.UnreadWrites > 0 && !check.AllowsMisses)
         {
             context.Out.WriteLine($"never read: {Count(counts.UnreadWrites, "acknowledged write")}, "
-                + "whose loss would not show");
+                + "whose loss would go undetected");
         }
 
         // Ages in a history without times would be numbers of events.

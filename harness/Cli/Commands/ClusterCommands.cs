@@ -15,15 +15,15 @@ internal static class ClusterCommands
 
     public static CliCommand Create(CliContext context) => new CliCommand(
         "cluster",
-        "Starts, shows and ends a long-lived cluster; makes images and removes leftover containers.",
+        "Starts, shows and stops a long-lived cluster; builds images and removes leftover containers.",
         "harness cluster up --strategy ecc", "harness cluster status", "harness cluster down")
         .With(
             Up(context), Status(context), Down(context), Add(context),
             NodeCommands.Make(context, "cluster", "remove",
-                "Takes a node out of the cluster and ends it." + Members + Refusal,
+                "Removes a node from the cluster and stops it." + Members + Refusal,
                 (cluster, node, cancel) => cluster.RemoveAsync(node, cancel)),
             NodeCommands.Make(context, "cluster", "replace",
-                "Kills a node, removes its data and starts it empty: it comes back as a new member; returns once it "
+                "Kills a node, deletes its data and restarts it as a new member; returns once it "
                 + "has caught up." + Refusal,
                 (cluster, node, cancel) => cluster.ReplaceAsync(node, cancel)),
             NodeCommands.Make(context, "cluster", "transfer", "Transfers leadership to a node." + Members,
@@ -32,7 +32,7 @@ internal static class ClusterCommands
 
     private static CliCommand Up(CliContext context) => new CliCommand(
         "up",
-        "Starts a cluster that stays until 'cluster down'; get, set, delete, scan and node act on it. A stopped "
+        "Starts a cluster that runs until 'cluster down'; get, set, delete, scan and node act on it. A stopped "
         + "cluster resumes with its data (durability os or fsync).",
         "harness cluster up --strategy raft --nodes 3", "harness cluster up --code 5,3 --base-port 9000",
         "harness cluster up --durability os --data ./mine", "harness cluster up --system etcd --nodes 3")
@@ -46,19 +46,19 @@ internal static class ClusterCommands
             var (state, all) = (cluster.State, false);
             using (var line = new ProgressLine(context))
             {
-                line.Show("waits until all nodes have caught up");
+                line.Show("waiting for all nodes to catch up");
                 all = await cluster.AllCaughtUpAsync(cancel).ConfigureAwait(false);
             }
 
             context.Out.WriteLine(cluster.Host.Start == KeptStart.New
                 ? $"{state.Shape} is up, durability {state.Durability}"
-                : $"{state.Shape} of {state.StartedUtc} goes on with its data, durability {state.Durability}, in "
+                : $"{state.Shape} from {state.StartedUtc} resumed with its data, durability {state.Durability}, in "
                     + state.DirectoryPath);
             await WriteTableAsync(context, cluster, cancel).ConfigureAwait(false);
             if (state.Certificates is { } certificates)
             {
                 context.Out.WriteLine(
-                    "it speaks TLS; who names its addresses adds: --certificates " + ShellWord.Quote(certificates));
+                    "the cluster uses TLS; to connect by address, add: --certificates " + ShellWord.Quote(certificates));
             }
 
             cluster.Host.Start = null;
@@ -68,7 +68,7 @@ internal static class ClusterCommands
         });
 
     private static CliCommand Status(CliContext context) =>
-        new CliCommand("status", "Shows the nodes of the cluster that is up.", "harness cluster status")
+        new CliCommand("status", "Shows the nodes of the running cluster.", "harness cluster status")
         .With([ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
         {
             var path = ClusterTarget.StatePath(spec);

@@ -44,7 +44,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
 
         await LoadAsync(engine, files, hash, name, cancel).ConfigureAwait(false);
         var loaded = await FindAsync(engine, name).ConfigureAwait(false)
-            ?? throw new ClusterStartException($"the engine took the image {name} but does not have it");
+            ?? throw new ClusterStartException($"the engine loaded the image {name} but cannot find it");
         await Removal.OldImagesAsync(engine, repository, KeptImages).ConfigureAwait(false);
         return loaded with { LoadedIn = Stopwatch.GetElapsedTime(begun) };
     }
@@ -52,7 +52,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
     /// <summary>Throws <see cref="ClusterStartException"/> where the engine cannot run this machine's files.</summary>
     public static ProgramFiles RunnableIn(Engine engine, ProgramFiles files) => OwnArchitecture == engine.Architecture
         ? files : throw new ClusterStartException(
-            $"the engine runs {engine.Architecture}, this machine's programs are for {OwnArchitecture}; give --node-image");
+            $"the engine runs {engine.Architecture}, but this machine's programs are for {OwnArchitecture}; pass --node-image");
 
     public static bool CanBeMadeFor(Engine engine) =>
         OperatingSystem.IsLinux() && OwnArchitecture == engine.Architecture;
@@ -109,7 +109,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
 
         if (refused is not null)
         {
-            throw new ClusterStartException($"the engine does not load the image: {refused}");
+            throw new ClusterStartException($"the engine failed to load the image: {refused}");
         }
     }
 }

@@ -57,8 +57,8 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
         if (!OperatingSystem.IsLinux())
         {
             throw new ClusterStartException(
-                "images are made from programs of Linux: build one with 'docker build -f compose/Dockerfile -t "
-                + "testbed-node:local .' and give --node-image testbed-node:local");
+                "the harness can build images only on Linux: build one with 'docker build -f compose/Dockerfile -t "
+                + "testbed-node:local .' and pass --node-image testbed-node:local");
         }
     }
 

@@ -13,7 +13,7 @@ internal static class RuntimeFiles
     public static IReadOnlyList<ImageFile> Of(bool web)
     {
         var root = DotnetInstallation.Root ?? throw new ClusterStartException(
-            "no .NET installation runs this harness; give --node-program with a native build, or --node-image");
+            "this harness has no .NET installation to copy into the image; pass --node-program with a native build, or --node-image");
         var runtime = Path.GetFileName(RuntimeEnvironment.GetRuntimeDirectory().TrimEnd('/'));
         var host = Newest(Path.Combine(root, "host", "fxr"));
         List<ImageFile> files =
@@ -44,6 +44,6 @@ internal static class RuntimeFiles
                 .FirstOrDefault().Path
             : null;
         return found ?? throw new ClusterStartException(
-            $"{directory} has no version {wanted}; give --node-program with a native build, or --node-image");
+            $"{directory} has no version {wanted}; pass --node-program with a native build, or --node-image");
     }
 }
