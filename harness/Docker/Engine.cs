@@ -153,7 +153,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
                     + "'docker', or set DOCKER_HOST",
             AuthenticationException =>
                 $"the certificate of the Docker engine at {endpoint} does not match that host name or is not signed by "
-                  + "ca.pem in DOCKER_CERT_PATH, or the engine rejects the client certificate",
+                + "ca.pem in DOCKER_CERT_PATH, or the engine rejects the client certificate",
             SocketException or OperationCanceledException or TimeoutException or HttpRequestException =>
                 $"no Docker engine answers at {endpoint}; start it or set DOCKER_HOST; {otherwise}",
             var cause => $"the Docker engine at {endpoint} cannot be used: {Reason(cause)}; {otherwise}",
