@@ -43,9 +43,9 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
             ("bits", _) => (CorruptionForm.Bits, Quantity.TryCount(value!, out var bits) ? bits : null, MaxBits,
                 "a number of bits from 1 to 1000, such as 3"),
             (_, [.., '%']) => (CorruptionForm.TruncatePercent, ShareText.Percent(value), 100,
-                "a share of at most 100%, such as 50%"),
+                "a percentage of at most 100%, such as 50%"),
             _ => (CorruptionForm.TruncateBytes, Quantity.TrySize(value!, out var bytes) ? (double?)bytes : null, 1e12,
-                "a size or a share, such as 4KiB or 50%"),
+                "a size or a percentage, such as 4KiB or 50%"),
         };
         return amount > 0 && amount <= max ? new Corruption(form, amount.Value) : null;
     }

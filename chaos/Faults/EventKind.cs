@@ -39,7 +39,7 @@ public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
         var subject = string.Concat(Subject.Take(MaxSubjectLength).Select(c => char.IsControl(c) ? '?' : c));
         var clause = Kind switch
         {
-            EventKind.NewLeader => $"{node} was seen to lead",
+            EventKind.NewLeader => $"{node} was seen as leader",
             EventKind.NodeStart => $"{node} was started",
             EventKind.FaultStart => $"a {subject} began",
             EventKind.FaultEnd => $"a {subject} ended",

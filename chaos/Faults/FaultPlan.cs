@@ -107,7 +107,7 @@ public sealed record FaultPlan
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
             or FormatException)
         {
-            throw new FaultPlanException("the plan of faults cannot be read: " + e.Message.Split('\n')[0]);
+            throw new FaultPlanException("cannot read the fault plan: " + e.Message.Split('\n')[0]);
         }
     }
 
@@ -131,10 +131,10 @@ public sealed record FaultPlan
         {
             Id = fault.GetProperty("id").GetInt32(),
             Target = words.Target != FaultTarget.Any
-                ? words.Target : throw new FaultPlanException("the plan has a fault for any node"),
+                ? words.Target : throw new FaultPlanException("a saved fault plan cannot use the target 'any'"),
             Phase = fault.TryGetProperty("phase", out _)
                 ? FaultPhases.Find(Text("phase"))
-                    ?? throw new FaultPlanException($"the plan has a fault in '{Text("phase")}', no phase")
+                    ?? throw new FaultPlanException($"the fault plan has an unknown phase '{Text("phase")}'")
                 : FaultPhase.Measured,
             AtNanos = fault.GetProperty("at_ns").GetInt64(),
             HealAtNanos = fault.TryGetProperty("heal_at_ns", out var heal) ? heal.GetInt64() : null,

@@ -75,7 +75,7 @@ public static class FaultPlanCompiler
         Refuse(request.Kill == 0 && request.NoRestart, "--no-restart needs --kill N");
         Refuse(request.Kill == 0 && request.KillRole != "any", "--kill-role needs --kill N");
         Refuse(request.NoRestart && request.RestartAtNanos is not null,
-            "--restart-at and --no-restart exclude each other");
+            "--restart-at and --no-restart cannot be used together");
         Refuse(request.Pause == 0 && request.PauseAtNanos is not null, "--pause-at needs --pause N");
         Refuse(request.Pause == 0 && request.ResumeAtNanos is not null, "--resume-at needs --pause N");
     }
@@ -149,7 +149,7 @@ public static class FaultPlanCompiler
         Refuse(target.Kind == TargetKind.Node && target.Index >= limits.Nodes, FormattableString.Invariant(
             $"{draft.Source}: there is no node {target.Index}; the cluster has n0 to n{limits.Nodes - 1}"));
         Refuse(limits.IsSimulated && draft.Fault.NeedsRealNodes,
-            $"{draft.Source}: the simulator knows neither events nor {FaultTarget.AgainstOthers}; use harness run");
+            $"{draft.Source}: the simulator does not support events or {FaultTarget.AgainstOthers}; use harness run");
         CheckEvent(draft, limits);
     }
 
@@ -161,7 +161,7 @@ public static class FaultPlanCompiler
         if (trigger is { Kind: EventKind.FaultStart or EventKind.FaultEnd, Pattern: not "*" })
         {
             Refuse(!limits.Described.Concat(FaultKinds.All).Any(kind => kind.Name == trigger.Pattern),
-                $"{draft.Source}: '{trigger.Pattern}' is no kind of fault; write one such as kill, or * for any");
+                $"{draft.Source}: '{trigger.Pattern}' is not a fault kind; use a kind such as kill, or * for any");
         }
     }
 
@@ -187,9 +187,9 @@ public static class FaultPlanCompiler
             var away = drafts.Where(d => d.Fault.Kind.TakesAway && d.Covers(draft.Fault.AtNanos))
                 .Sum(d => d.Target is { IsGroup: true } group ? group.Away(limits.Nodes).Count : 1);
             Refuse(away > limits.Tolerance, FormattableString.Invariant(
-                $"{draft.Source}: {away} of {limits.Nodes} nodes would be away at once, but {limits.ClusterName} works with")
+                $"{draft.Source}: {away} of {limits.Nodes} nodes would be down at once, but {limits.ClusterName} tolerates")
                 + FormattableString.Invariant(
-                    $" at most {limits.Tolerance} away; --allow-outage runs it all the same"));
+                    $" at most {limits.Tolerance}; use --allow-outage to run it anyway"));
         }
     }
 
@@ -204,7 +204,7 @@ public static class FaultPlanCompiler
                 .Where(n => !drafts.Exists(
                     d => d.Target == FaultTarget.Node(n) && d.Excludes(draft)))
                 .ToList();
-            Refuse(free.Count == 0, $"{draft.Source}: no node is left for it");
+            Refuse(free.Count == 0, $"{draft.Source}: every node already has a fault at that time");
             // Nodes not yet in any fault come first: a second fault on the same node shows less.
             var fresh = free.Where(n => !drafts.Exists(d => d.Target == FaultTarget.Node(n))).ToList();
             var from = fresh.Count > 0 ? fresh : free;
@@ -223,7 +223,7 @@ public static class FaultPlanCompiler
                     && !FaultPairs.GoTogether(drafts[i].Fault.Kind, drafts[j].Fault.Kind))
                 {
                     throw new FaultPlanException($"{drafts[i].Source}: {drafts[i].Target} is already "
-                        + $"under {drafts[j].Source} at that time");
+                        + $"affected by {drafts[j].Source} at that time");
                 }
             }
         }

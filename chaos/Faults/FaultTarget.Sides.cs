@@ -125,7 +125,7 @@ public readonly partial record struct FaultTarget
 
         if (kind.WordBetween is null)
         {
-            return $"{kind} is for one node; give it once for each";
+            return $"{kind} targets a single node; add a separate fault for each node";
         }
 
         if (IsAgainstOthers)
@@ -143,7 +143,7 @@ public readonly partial record struct FaultTarget
         // How many nodes a simulated cluster has is drawn later.
         var min = limits.IsSimulated ? 0
             : Kind switch { TargetKind.Halves => 2, TargetKind.Bridge => 3, TargetKind.Ring => 4, _ => 0 };
-        return limits.Nodes < min ? FormattableString.Invariant($"{this} takes at least {min} nodes")
+        return limits.Nodes < min ? FormattableString.Invariant($"{this} needs at least {min} nodes")
             : BitOperations.PopCount(Side) == limits.Nodes ? "no node is left on the other side"
             : null;
     }

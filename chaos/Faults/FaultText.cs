@@ -78,7 +78,7 @@ public static partial class FaultText
             target = TryTarget(targetText, out var known)
                 ? known
                 : throw Bad(text, $"'{targetText}' is not a node number, any, all, leader, follower or same"
-                    + (kind.WordBetween is null ? "" : ", nor several nodes such as n0,n1|n2,n3,n4, leader|others, halves, bridge or ring"));
+                    + (kind.WordBetween is null ? "" : ", nor a group such as n0,n1|n2,n3,n4, leader|others, halves, bridge or ring"));
         }
 
         var words = Word().Matches(text[(at + 1)..]).Select(word => word.Value);

@@ -69,7 +69,7 @@ public static partial class Quantity
     /// </summary>
     public static string Doubt(string text) =>
         IsAmbiguous(text) || CommaDecimal().IsMatch(text)
-            ? ", and its comma or point can mean two things: write 2000 or 2,000 for thousands, 1.5 for a fraction"
+            ? ", and its comma or point is ambiguous: write 2000 or 2,000 for thousands, 1.5 for a fraction"
             : "";
 
     private static bool TryWhole(string text, Dictionary<string, decimal> units, out long whole)

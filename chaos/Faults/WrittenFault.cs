@@ -35,11 +35,11 @@ internal sealed class WrittenFault
             Take(word);
         }
 
-        Require(_until is null || _every is not null, "until TIME needs every TIME; write for TIME where it comes once");
+        Require(_until is null || _every is not null, "'until TIME' needs 'every TIME'; use 'for TIME' for a single fault");
         Require(target.Kind != TargetKind.Same || First.Trigger is not null,
-            "same is the node of an event; add one, such as: on new-leader");
+            "the target 'same' needs an event; add one, such as: on new-leader");
         Require(target is { IsGroup: false, IsAgainstOthers: false } || !_amounts.ContainsKey(FaultKinds.NodeRate),
-            "node-rate is for one node, or for all; between groups use rate");
+            "node-rate applies to one node or to all nodes; between groups use rate");
         First = First with
         {
             Amounts = [.. kind.Arguments.Select(argument => _amounts.GetValueOrDefault(
@@ -65,10 +65,10 @@ internal sealed class WrittenFault
         }
 
         var heal = First.HealAtNanos ?? (at + (every / 2));
-        Require(every >= ShortestNanos, $"every {DurationText.Format(ShortestNanos)} is as often as can be");
+        Require(every >= ShortestNanos, $"the interval after 'every' must be at least {DurationText.Format(ShortestNanos)}");
         Require(heal - at < every || First.Target.Kind is not (TargetKind.Node or TargetKind.All),
-            "it would come again before it is over");
-        Require(!(_until < heal), "the first one would not be over by then");
+            "the fault would repeat before it ends; make 'for' shorter than 'every'");
+        Require(!(_until < heal), "the first occurrence would end after the 'until' time");
 
         // Or two occurrences could wait for one and the same event.
         var trigger = First.Trigger is { WithinNanos: null } open ? open with { WithinNanos = every } : First.Trigger;
@@ -140,7 +140,7 @@ internal sealed class WrittenFault
 
     private FaultTrigger TakeEvent()
     {
-        Require(_words.TryDequeue(out var word), "on needs an event: " + EventKinds.Forms);
+        Require(_words.TryDequeue(out var word), "'on' needs an event: " + EventKinds.Forms);
         var kind = EventKinds.Find(word!.ToLowerInvariant())
             ?? throw FaultText.Bad(_text, $"'{word}' is not an event: {EventKinds.Forms}");
         if (!kind.HasSubject())
@@ -149,7 +149,7 @@ internal sealed class WrittenFault
         }
 
         var pattern = _words.TryDequeue(out var next) ? Unquoted(next) : "";
-        Require(pattern.Length > 0, $"{word} needs more; the events are {EventKinds.Forms}");
+        Require(pattern.Length > 0, $"{word} needs an argument; the events are {EventKinds.Forms}");
         Require(!kind.IsOnFile() || pattern[0] != '/',
             $"{word} takes a name or a path within the node's data directory, such as *.wal");
         return new FaultTrigger(kind, pattern);
@@ -157,7 +157,7 @@ internal sealed class WrittenFault
 
     private FaultTrigger TakeWaiting(string word)
     {
-        var trigger = First.Trigger ?? throw FaultText.Bad(_text, $"{word} belongs behind on EVENT");
+        var trigger = First.Trigger ?? throw FaultText.Bad(_text, $"'{word}' must follow 'on EVENT'");
         if (word == "after")
         {
             return trigger with { AfterNanos = Duration() };
@@ -189,7 +189,7 @@ internal sealed class WrittenFault
             return;
         }
 
-        Require(_corruption is null, "give " + Corruption.Forms);
+        Require(_corruption is null, "specify only " + Corruption.Forms);
         var hasValue = word == "older" ? _words.TryPeek(out var next) && !char.IsLetter(next[0]) : word != "remove";
         var value = hasValue ? Value() : null;
         _corruption = Corruption.Read(word, value, out var expected)

@@ -9,11 +9,11 @@ public static partial class FaultKinds
     public static FaultKind Corrupt { get; } = new()
     {
         Name = "corrupt",
-        Does = "the process is killed, and starts again on damaged files: `bits N` (1 by default), `truncate SIZE`, "
+        Does = "the process is killed and restarts with damaged files: `bits N` (1 by default), `truncate SIZE`, "
             + "`truncate PERCENT`, `remove` or `older [TIME]`, each for all files or for `files GLOB`",
         Means = "SIGKILL, then the files are changed",
         Evidence = "files and offsets",
-        Undo = "a start: time until it serves, or why it does not",
+        Undo = "restart: time until it is ready, or why it failed",
         Word = "corrupted",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,

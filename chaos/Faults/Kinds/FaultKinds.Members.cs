@@ -7,7 +7,7 @@ public static partial class FaultKinds
     public static FaultKind Transfer { get; } = new()
     {
         Name = "transfer",
-        Does = "the node is handed the leadership; where it leads already, the next node is (raft)",
+        Does = "transfers leadership to the node, or to the next node if it is already the leader (raft)",
         Means = "a request to the leader",
         Evidence = "leader and term before and after",
         Undo = "nothing to undo",
@@ -21,9 +21,9 @@ public static partial class FaultKinds
     public static FaultKind Remove { get; } = new()
     {
         Name = "remove",
-        Does = "the node is taken out of the cluster (raft)",
+        Does = "the node is removed from the cluster (raft)",
         Means = "a request to the leader",
-        Evidence = "no configuration in force names it",
+        Evidence = "the node is in no active configuration",
         Undo = "its process starts empty, joins as a learner and votes once it has caught up",
         Word = "taken out of the cluster",
         Fate = NodeFate.Silent,
@@ -35,12 +35,12 @@ public static partial class FaultKinds
     public static FaultKind Replace { get; } = new()
     {
         Name = "replace",
-        Does = "the process is gone at once, and all its data",
+        Does = "the process is killed and all its data is deleted",
         Means = "SIGKILL, data directory removed",
         Evidence = "exit code 137, directory removed",
-        Undo = "a start as a new member; raft: the new incarnation votes in place of the old one; external stores: "
-            + "as members in their description says",
-        Word = "killed with its data",
+        Undo = "restart as a new member; raft: the new incarnation votes in place of the old one; external stores: "
+            + "as defined by `members` in the description",
+        Word = "killed and wiped",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,
         EndsAtOnce = true,

@@ -10,10 +10,10 @@ public static partial class FaultKinds
     public static FaultKind Kill { get; } = new()
     {
         Name = "kill",
-        Does = "the process is gone at once; what it had not written is lost (at level `memory`, everything)",
+        Does = "the process is killed; unwritten data is lost (at level `memory`, all data)",
         Means = "SIGKILL",
         Evidence = "exit code 137",
-        Undo = "a start: time until it serves",
+        Undo = "restart: time until it is ready",
         Word = "killed",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,
@@ -24,10 +24,10 @@ public static partial class FaultKinds
     public static FaultKind Stop { get; } = new()
     {
         Name = "stop",
-        Does = "the process ends in an orderly way",
+        Does = "the process shuts down gracefully",
         Means = "SIGTERM",
-        Evidence = "exit code, time it took",
-        Undo = "a start: time until it serves",
+        Evidence = "exit code, shutdown time",
+        Undo = "restart: time until it is ready",
         Word = "stopped",
         Fate = NodeFate.Ends,
         Untested = PageCacheStays,
@@ -37,7 +37,7 @@ public static partial class FaultKinds
     public static FaultKind Pause { get; } = new()
     {
         Name = "pause",
-        Does = "the process stays, its connections stay, it answers nothing",
+        Does = "the process is suspended; its connections stay open, but it does not respond",
         Means = "SIGSTOP (not on Windows) or freezer",
         Evidence = "process state T, or the engine's report",
         Undo = "SIGCONT: process state",
@@ -49,10 +49,10 @@ public static partial class FaultKinds
     public static FaultKind Restart { get; } = new()
     {
         Name = "restart",
-        Does = "the process ends in an orderly way, and is started again at once",
+        Does = "the process shuts down gracefully and is restarted immediately",
         Means = "SIGTERM",
-        Evidence = "exit code, time it took",
-        Undo = "a start: time until it serves",
+        Evidence = "exit code, shutdown time",
+        Undo = "restart: time until it is ready",
         Word = "restarted",
         Fate = NodeFate.Ends,
         EndsAtOnce = true,

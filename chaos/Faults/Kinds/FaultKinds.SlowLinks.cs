@@ -37,29 +37,29 @@ public static partial class FaultKinds
     /// <summary>Everything takes longer, both ways.</summary>
     public static FaultKind SlowLink { get; } = Slow(
         "slow-link",
-        "what passes between the node and anybody else, clients included, takes longer (`delay TIME`, 50 ms by "
-        + "default; `jitter TIME` more or less) or is limited (`rate SIZE` per second on each link, "
-        + "`node-rate SIZE` on all together)",
+        "all of the node's traffic, including client traffic, is delayed (`delay TIME`, 50 ms by "
+        + "default, plus or minus `jitter TIME`) or rate-limited (`rate SIZE` per second on each link, "
+        + "`node-rate SIZE` across all links)",
         new LinkReach(Towards: true, From: true, Clients: true), "with slow links between them");
 
     /// <summary>What reaches the node takes longer.</summary>
     public static FaultKind SlowLinkIn { get; } = Slow(
-        "slow-link-in", "the same, but only of what others send to the node",
+        "slow-link-in", "like `slow-link`, for incoming traffic only",
         new LinkReach(Towards: true, From: false, Clients: true), null);
 
     /// <summary>What the node sends takes longer.</summary>
     public static FaultKind SlowLinkOut { get; } = Slow(
-        "slow-link-out", "the same, but only of what the node sends",
+        "slow-link-out", "like `slow-link`, for outgoing traffic only",
         new LinkReach(Towards: false, From: true, Clients: true), null);
 
     /// <summary>Packets go astray, which TCP makes good in its own time.</summary>
     public static FaultKind LossyLink { get; } = new()
     {
         Name = "lossy-link",
-        Does = "packets of the node are lost (`loss PERCENT`, 5 by default), sent twice "
-            + "(`duplicate PERCENT`) or overtake others (`reorder PERCENT`)",
-        Means = "the kernel's netem, through `tc`; with processes in a network namespace of their own",
-        Evidence = "share of packets that the kernel dropped and reordered, against what was requested",
+        Does = "the node's packets are dropped (`loss PERCENT`, 5 by default), duplicated "
+            + "(`duplicate PERCENT`) or reordered (`reorder PERCENT`)",
+        Means = "the kernel's netem, through `tc`; processes run in their own network namespace",
+        Evidence = "measured versus requested share of dropped and reordered packets",
         Undo = "netem removed",
         Word = "with lossy links",
         Fate = NodeFate.Answers,
@@ -72,8 +72,8 @@ public static partial class FaultKinds
         Name = name,
         Does = does,
         Means = "link proxy",
-        Evidence = "the measured delay against the requested one, bytes that waited for the rate",
-        Undo = "bytes flow at once; what they had taken meanwhile",
+        Evidence = "measured versus requested delay, bytes held back by the rate limit",
+        Undo = "bytes flow without delay; the delay measured during the fault",
         Word = "with slow links",
         WordBetween = wordBetween,
         Fate = NodeFate.Answers,
@@ -93,7 +93,7 @@ public static partial class FaultKinds
         Doubt = ShareText.Doubt,
         Placeholder = "PERCENT",
         Field = word + "_percent",
-        Is = "a number of packets of 100, such as 5",
+        Is = "a percentage of packets, such as 5",
         Alone = alone,
         Min = 0.01,
         Max = 100,

@@ -22,7 +22,7 @@ public static partial class FaultKinds
         Word = "rate",
         Placeholder = "SYNCS",
         Field = "syncs_per_second",
-        Is = "a number of syncs a second from 1 to 100000, such as 50",
+        Is = "a number of syncs per second from 1 to 100000, such as 50",
         Min = 1,
         Max = 100_000,
     };
@@ -40,7 +40,7 @@ public static partial class FaultKinds
     /// <summary>Sectors of 100 that reach the disk all the same, of those that were written and not synced.</summary>
     public static FaultArgument Tearing { get; } = Share("tearing") with
     {
-        Is = "a number of sectors of 100, such as 50%",
+        Is = "a percentage of sectors, such as 50%",
     };
 
     /// <summary>A name is durable only once its directory is synced, which is all that POSIX promises.</summary>
@@ -97,8 +97,8 @@ public static partial class FaultKinds
         Does = "each sync takes `delay TIME` longer (20 ms by default), or syncs per second are limited "
             + "(`rate SYNCS`)",
         Means = SyncFilter,
-        Evidence = "what a sync takes, against what it took before and what was requested",
-        Undo = "as fast as the disk is; syncs that were held up",
+        Evidence = "sync latency, compared with the earlier latency and the requested one",
+        Undo = "normal disk speed; number of delayed syncs",
         Word = "on a slow disk",
         Fate = NodeFate.Answers,
         Arguments = [SyncDelay, SyncRate],
@@ -111,8 +111,8 @@ public static partial class FaultKinds
         Does = "syncs fail with EIO from now on, or only N of them (`syncs N`); a built-in node's writes can fail "
             + "too (`writes N`)",
         Means = SyncFilter,
-        Evidence = "syncs that failed; whether the node ended, and its last line",
-        Undo = "SIGKILL if the node lives, and a start: time until it serves",
+        Evidence = "failed syncs; whether the node exited, and its last log line",
+        Undo = "SIGKILL if the node is still running, then restart: time until it is ready",
         Word = "on a failing disk",
         Fate = NodeFate.Ends,
         Arguments = [FailingWrites, FailingSyncs],
@@ -124,12 +124,12 @@ public static partial class FaultKinds
     public static FaultKind PowerOff { get; } = new()
     {
         Name = "power-off",
-        Does = "the node's machine loses its power: no sync ends for `losing TIME` (200 ms by default), then the "
-            + "node is gone with all that it has not synced, but for `tearing PERCENT` of the sectors; with `strict`, "
-            + "the sync of a file does not keep its name",
+        Does = "the node's machine loses power: no sync completes for `losing TIME` (200 ms by default), then the "
+            + "node is killed and loses all unsynced data, except `tearing PERCENT` of the sectors; with `strict`, "
+            + "syncing a file does not persist its directory entry",
         Means = SyncFilter + "; SIGKILL",
         Evidence = "files and bytes that were never synced and are lost, syncs held, exit code 137",
-        Undo = "a start: time until it serves",
+        Undo = "restart: time until it is ready",
         Word = "without power",
         Fate = NodeFate.Ends,
         StopsAtOnce = true,
@@ -137,32 +137,32 @@ public static partial class FaultKinds
         MinLevel = Durability.Os,
         SurvivedAt = Durability.Fsync,
         Harm = DataHarm.DropsUnsynced,
-        Untested = "A power-off tries one of the states that a disk may be left in. The others, and a disk that "
-            + "loses what it has confirmed, were not tested.",
+        Untested = "A power-off tests one of the states that a disk may be left in. The other states, and a disk that "
+            + "loses synced data, were not tested.",
     };
 
     public static FaultKind Clock { get; } = new()
     {
         Name = "clock",
-        Does = "the node's wall clock jumps `by TIME` (10 s by default, `by -10s` goes back) and jumps back in "
+        Does = "the node's wall clock jumps `by TIME` (10 s by default, `by -10s` goes back) and jumps back at "
             + "the end, or its clocks run faster or slower (`drift PERCENT`)",
         Means = NodeAdminClient,
-        Evidence = "how far it is ahead and how much faster it runs, measured against what was requested",
-        Undo = "right again, as measured",
+        Evidence = "measured versus requested offset and drift",
+        Undo = "clock restored, confirmed by measurement",
         Word = "with a wrong clock",
         Fate = NodeFate.Answers,
         Arguments = [Ahead, Drift],
-        Untested = "Clocks were wrong for what nodes decide, not for the system below them.",
+        Untested = "Clock faults affected only the nodes' own logic, not the operating system's clock.",
     };
 
     /// <summary>Too little of a CPU, for any process.</summary>
     public static FaultKind Starve { get; } = new()
     {
         Name = "starve",
-        Does = "the node gets only a share of a CPU (`to SHARE`, 0.2 by default): it runs and is stopped "
-            + "in turns",
-        Means = "SIGSTOP and SIGCONT in turns (not on Windows); containers: CPU quota",
-        Evidence = "share of the time in which it ran, against what was requested; containers: the kernel held it back",
+        Does = "the node gets only a share of a CPU (`to SHARE`, 0.2 by default): it is repeatedly suspended "
+            + "and resumed",
+        Means = "alternating SIGSTOP and SIGCONT (not on Windows); containers: CPU quota",
+        Evidence = "measured versus requested share of running time; containers: the kernel throttled the node",
         Undo = "SIGCONT: process state; containers: quota lifted",
         Word = "starved",
         Fate = NodeFate.Answers,
