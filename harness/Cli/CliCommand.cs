@@ -4,13 +4,13 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>A command with examples, and options in sections for its help.</summary>
+/// <summary>A command whose help has examples and groups the options into sections.</summary>
 internal sealed class CliCommand : Command
 {
     private readonly List<(string Title, IReadOnlyList<Option> Options)> _sections = [];
     private readonly List<Flag> _flags = [];
 
-    /// <summary>A command; every one has at least one example.</summary>
+    /// <summary>Creates a command. Every command needs at least one example.</summary>
     public CliCommand(string name, string description, params string[] examples)
         : base(name, description)
     {
@@ -20,20 +20,20 @@ internal sealed class CliCommand : Command
     /// <summary>Command lines to show in the help.</summary>
     public IReadOnlyList<string> Examples { get; }
 
-    /// <summary>Options by section, in order; those of no section come last.</summary>
+    /// <summary>The options by help section, in order. The help lists options without a section last.</summary>
     public IReadOnlyList<(string Title, IReadOnlyList<Option> Options)> Sections => _sections;
 
-    /// <summary>The options that the help lists first, in place of their sections.</summary>
+    /// <summary>The options that the help lists first instead of in their sections.</summary>
     public IReadOnlyList<Flag> MostUsed { get; init; } = [];
 
-    /// <summary>The command whose help says what the options mean; null: this one's own.</summary>
+    /// <summary>The command whose help describes the options. Null if this command describes them itself.</summary>
     public string? OptionsAsOf { get; init; }
 
-    /// <summary>Those of its options that are read into a <see cref="RunSpec"/>.</summary>
+    /// <summary>The options that are read into a <see cref="RunSpec"/>.</summary>
     public IReadOnlyList<Flag> Flags => _flags;
 
-    /// <summary>Adds options under their titles. The parser only collects their texts.</summary>
-    /// <param name="defaults">What the help gives as their defaults, in place of their own.</param>
+    /// <summary>Adds options under their section titles. The parser only collects their raw text.</summary>
+    /// <param name="defaults">Overrides the defaults shown in the help.</param>
     public CliCommand With(IEnumerable<Flag> flags, RunSpec? defaults = null)
     {
         foreach (var section in flags.GroupBy(flag => flag.Section))
@@ -56,7 +56,7 @@ internal sealed class CliCommand : Command
         return this;
     }
 
-    /// <summary>Adds options under the common title.</summary>
+    /// <summary>Adds options to the general "Options" section.</summary>
     public CliCommand With(params Option[] options) => With("Options", options);
 
     public CliCommand With(params Argument[] arguments)
@@ -85,12 +85,14 @@ internal sealed class CliCommand : Command
         return this;
     }
 
-    /// <summary>Says what it does with the values of its <see cref="Flags"/>.</summary>
+    /// <summary>Sets an action that receives the values of the command's <see cref="Flags"/>.</summary>
     public CliCommand Does(CliContext context, Func<RunSpec, ParseResult, CancellationToken, Task<int>> action) =>
         Does((parse, cancel) => LocatingAsync(
             OptionSources.Read(parse, context), spec => action(spec, parse, cancel)));
 
-    /// <summary>Acts on a spec; a refusal of its options says where they stood.</summary>
+    /// <summary>
+    /// Runs an action on a spec. If it throws a usage error, adds where the offending option was set.
+    /// </summary>
     public static async Task<int> LocatingAsync(RunSpec spec, Func<RunSpec, Task<int>> action)
     {
         try
@@ -103,12 +105,12 @@ internal sealed class CliCommand : Command
         }
     }
 
-    /// <summary>Says what it does, when nothing is awaited.</summary>
+    /// <summary>Sets a synchronous action.</summary>
     public CliCommand Does(Func<ParseResult, int> action) => Does((parse, _) => action(parse));
 
     /// <summary>
-    /// Says what it does, when nothing is awaited and nothing need be put in order: cancelled, it ends at
-    /// once, wherever it is.
+    /// Sets a synchronous action that needs no cleanup. On cancellation, the command returns without waiting for the
+    /// action.
     /// </summary>
     public CliCommand Does(Func<ParseResult, CancellationToken, int> action)
     {

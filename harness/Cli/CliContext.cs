@@ -13,7 +13,7 @@ using Testbed.Reports;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// What commands have besides their options: where to write, where they are. Tests put their own in its place.
+/// The environment of a command, such as its output streams and working directory. Tests substitute their own.
 /// </summary>
 internal sealed record CliContext
 {
@@ -26,20 +26,18 @@ internal sealed record CliContext
 
     public IReadOnlyList<string> Argv { get; init; } = [];
 
-    /// <summary>True when a person watches: a terminal that can redraw, no NO_COLOR, no CI.</summary>
+    /// <summary>True if the terminal supports redrawing and neither NO_COLOR nor CI is set.</summary>
     public bool Interactive { get; init; }
 
     /// <summary>
-    /// Columns of the screen; <see cref="TableLayout.Unlimited"/> where nobody looks at one, such as in a
-    /// pipe.
+    /// The terminal width in columns, or <see cref="TableLayout.Unlimited"/> if the output is not a terminal.
     /// </summary>
     public int Width { get; init; } = TableLayout.Unlimited;
 
     public string DirectoryPath { get; init; } = Environment.CurrentDirectory;
 
     /// <summary>
-    /// The node program for runs that name none, from <c>TESTBED_NODE_PROGRAM</c>; null for the one built
-    /// next to the harness.
+    /// The default node program, from <c>TESTBED_NODE_PROGRAM</c>. Null selects the program next to the harness.
     /// </summary>
     public string? NodeProgram { get; init; }
 
@@ -49,7 +47,7 @@ internal sealed record CliContext
     /// <summary>Sets a variable of this process's environment, or removes it.</summary>
     public Action<string, string?> SetVariable { get; init; } = (_, _) => { };
 
-    /// <summary>The seed when none is given.</summary>
+    /// <summary>Generates a seed if the user specified none.</summary>
     public Func<ulong> DrawSeed { get; init; } = RunContext.RandomSeed;
 
     public Func<RunOptions, IRunView, CancellationToken, Task<int>> Run { get; init; } =
@@ -58,14 +56,14 @@ internal sealed record CliContext
     public Func<CompareOptions, IRunView, CancellationToken, Task<int>> Compare { get; init; } =
         CompareExecutor.ExecuteAsync;
 
-    /// <summary>Searches for the highest rate that keeps the limits of a run.</summary>
+    /// <summary>Searches for the highest rate at which a run meets its limits.</summary>
     public Func<RunOptions, IRunView, CancellationToken, Task<int>> FindRate { get; init; } =
         FindRateExecutor.ExecuteAsync;
 
     public Func<GateOptions, IRunView, CancellationToken, Task<int>> Gate { get; init; } =
         GateExecutor.ExecuteAsync;
 
-    /// <summary>Carries out a search for the fewest faults.</summary>
+    /// <summary>Searches for a minimal set of faults that reproduces a failure.</summary>
     public Func<ShrinkOptions, IRunView, CancellationToken, Task<int>> Shrink { get; init; } =
         ShrinkExecutor.ExecuteAsync;
 
@@ -85,9 +83,9 @@ internal sealed record CliContext
         Platforms = Platforms.Of,
     };
 
-    /// <summary>Carries out a command that makes runs, or with <c>--dry-run</c> shows it.</summary>
-    /// <param name="run">Says how it is shown, and where results go.</param>
-    /// <param name="note">To be said first; null: nothing.</param>
+    /// <summary>Executes a command that starts runs, or prints its plan if <c>--dry-run</c> is set.</summary>
+    /// <param name="run">Provides the verbosity and the results directory.</param>
+    /// <param name="note">An optional note to print first.</param>
     public async Task<int> MakeAsync(
         RunOptions run, Func<Task<int>> show, Func<IRunView, Task<int>> make, string? note = null)
     {
@@ -109,7 +107,7 @@ internal sealed record CliContext
 
     public IRunView CreateView(bool quiet, bool verbose = false)
     {
-        // One line stays one, however narrow the screen: a broken sentence would lose its end.
+        // Never wrap quiet output: it is a single line, and wrapping would cut off its end.
         var width = quiet ? TableLayout.Unlimited : Screen.WidthOfText(Width);
         if (verbose)
         {

@@ -11,12 +11,12 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>From arguments to exit code; the one place that decides what a failure looks like.</summary>
+/// <summary>Runs a command line and returns its exit code. All exceptions are turned into messages here.</summary>
 internal static class CliHost
 {
     private static readonly ParserConfiguration Parsing = new() { EnablePosixBundling = false };
 
-    /// <summary>Runs as a process: real console, signals.</summary>
+    /// <summary>The process entry point. Sets up the console and the signal handlers.</summary>
     public static async Task<int> MainAsync(string[] args)
     {
         var output = new SurvivingWriter(
@@ -37,15 +37,15 @@ internal static class CliHost
 
             if (request == StopRequest.Orderly)
             {
-                // A series may be in the middle of a line.
+                // A series of runs may have left a progress line unfinished.
                 Console.Error.WriteLine();
                 Console.Error.WriteLine("interrupted: shutting down gracefully; interrupt again to exit immediately");
                 _ = Task.Run(stop.Cancel);
                 return;
             }
 
-            // No clean-up of our own: processes see the end of their input, and the reaper ends those that
-            // cannot. Containers stay.
+            // Skip cleanup. Child processes exit when their standard input closes, and the reaper kills the rest.
+            // Containers are left behind.
             Console.Error.WriteLine(
                 "exited without cleanup; remove any leftover containers with: harness cluster prune (for Pods, add "
                     + "--cluster kubernetes)");
@@ -65,7 +65,7 @@ internal static class CliHost
         return exitCode == ExitCodes.Ok ? ExitCodes.Void : exitCode;
     }
 
-    /// <summary>Parses and carries out; never throws.</summary>
+    /// <summary>Parses and executes the command line. Never throws.</summary>
     public static async Task<int> RunAsync(CliContext context, CancellationToken cancel)
     {
         try
@@ -98,7 +98,10 @@ internal static class CliHost
         }
     }
 
-    /// <summary>On Windows, pipes and files would get the console's code page, which lacks most characters.</summary>
+    /// <summary>
+    /// Creates a UTF-8 writer. On Windows, redirected output would otherwise use the console's code page, which lacks
+    /// most characters.
+    /// </summary>
     private static TextWriter Utf8Writer(Stream stream) =>
         TextWriter.Synchronized(new StreamWriter(stream, new UTF8Encoding(false)) { AutoFlush = true });
 

@@ -10,8 +10,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// The options that say which cluster a command talks to: the one that is up, or any by address. One address
-/// alone is a node that carries out the operation for us.
+/// The options that select a command's cluster: the one started by <c>cluster up</c>, or one given by addresses. With a
+/// single address, that node coordinates the operation.
 /// </summary>
 internal static class ClusterTarget
 {
@@ -83,8 +83,8 @@ internal static class ClusterTarget
     }
 
     /// <summary>
-    /// The cluster as the first node that answers describes it: a client that takes it for another would be
-    /// refused by every node until its time is up.
+    /// Reads the cluster's configuration from the first node that responds. Every node would reject a client with the
+    /// wrong configuration until it timed out.
     /// </summary>
     private static async Task<(KvClientOptions Options, SystemSettings Settings)> AskAsync(
         string[] addresses, RunSpec spec, CancellationToken cancel)
@@ -102,7 +102,7 @@ internal static class ClusterTarget
             Attachment.MatchCount(addresses, status.Strategy, founders);
             Attachment.Match("--strategy", spec.Get(Strategy), status.Strategy);
 
-            // A node refuses who takes it for another, as all do when the address of a removed one was left out.
+            // A node rejects requests meant for another index. Omitting a removed node's address shifts the indexes.
             UsageException.ThrowIf(status.Name != $"n{place}",
                 $"--nodes: {address} is {status.Name}, not n{place}; list all nodes in order, including removed ones");
             var system = KnownSystems.Of(status.Strategy);
@@ -131,6 +131,6 @@ internal static class ClusterTarget
             ? throw Forms.Wrong(wrong, "is not host:port") : addresses;
     }
 
-    // Two clients with one identity would break what versions promise: always a fresh one.
+    // Always use a fresh client id: two clients with the same id could generate the same version.
     private static ulong Seed() => (ulong)Random.Shared.NextInt64();
 }

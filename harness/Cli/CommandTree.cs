@@ -15,7 +15,7 @@ internal static class CommandTree
         "Benchmarks key-value stores under fault injection, and checks every history: Raft, erasure "
             + "coding, etcd, or your own store.";
 
-    /// <summary>The tree; commands act in the given context.</summary>
+    /// <summary>Builds the command tree. The commands run in the given context.</summary>
     public static RootCommand Create(CliContext context)
     {
         var root = new RootCommand(Description)

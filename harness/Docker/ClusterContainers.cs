@@ -9,8 +9,8 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Makes the containers of one cluster: labelled, so that they are found again, and without rights. Throws
-/// <see cref="EngineException"/>.
+/// Creates the containers of one cluster. They have no capabilities, and are labelled so that they can be found later.
+/// Methods throw <see cref="EngineException"/>.
 /// </summary>
 internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
 {
@@ -24,14 +24,14 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
 
     public Dictionary<string, string> Labels => ContainerLabels.Of(Id, options.Owner);
 
-    /// <summary>What the engine said of containers that it made all the same.</summary>
+    /// <summary>The warnings that the engine returned while creating containers.</summary>
     public IEnumerable<string> Warnings => _warnings.Keys;
 
-    /// <summary>True where the harness reaches containers at published ports.</summary>
+    /// <summary>True if the harness connects to containers through published ports.</summary>
     public bool Publishes =>
         options.NodeAccess == "published" || (options.NodeAccess == "auto" && !engine.IsThisMachines);
 
-    /// <summary>A container without a network, to be fitted out further.</summary>
+    /// <summary>Returns the base parameters for a container without a network. The caller adds to them.</summary>
     public CreateContainerParameters Plan(string part, string image, IEnumerable<string> arguments) => new()
     {
         Name = $"{Name}-{part}",
@@ -69,9 +69,9 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
     }
 
     /// <summary>
-    /// The same of one that serves on the cluster's network, with the cluster's certificate.
+    /// Creates a server container on the cluster's network and copies the cluster's certificates into it.
     /// </summary>
-    /// <param name="ports">Where it listens, and where that is published if ports are.</param>
+    /// <param name="ports">Each listening port, with the host port to use if ports are published.</param>
     public async Task<string> CreateServerAsync(
         CreateContainerParameters plan, DockerNetwork network, string address,
         IEnumerable<(int Inside, int Outside)> ports)
@@ -88,7 +88,8 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         var container = await CreateAsync(plan).ConfigureAwait(false);
         if (options.Certificates is { } certificates)
         {
-            // Not in the image, which others may run, nor in variables, which the engine shows.
+            // Copy the certificates in as files: others may run the image, and the engine exposes environment
+            // variables.
             var directory = ContainerLayout.CertificateDirectory[1..] + "/";
             await PutAsync(container, "/",
             [
@@ -101,7 +102,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         return container;
     }
 
-    /// <summary>Runs one to its end, or to the timeout, and removes it.</summary>
+    /// <summary>Runs a container until it exits or times out, then removes it.</summary>
     public async Task<ProgramResult> RunAsync(CreateContainerParameters plan, TimeSpan timeout)
     {
         plan.Name = "";
@@ -120,10 +121,10 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
         }
     }
 
-    /// <summary>Unpacks files into a directory of a container, which need not run.</summary>
+    /// <summary>Extracts files into a directory of a container. The container need not be running.</summary>
     public async Task PutAsync(string container, string directory, IEnumerable<TarEntry> entries)
     {
-        // Packed, for the zeros that fill a volume.
+        // Compress the archive, because the file that fills a volume is all zeros.
         using var archive = new MemoryStream();
         await using (var tar = new TarWriter(new GZipStream(archive, CompressionLevel.Fastest, leaveOpen: true)))
         {
@@ -138,7 +139,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
             container, new CopyToContainerParameters { Path = directory }, archive, c)).ConfigureAwait(false);
     }
 
-    /// <summary>A file; without content a directory.</summary>
+    /// <summary>Creates a tar entry for a file, or for a directory if the content is null.</summary>
     public static GnuTarEntry Entry(
         string name, UnixFileMode mode, byte[]? content = null, int owner = ContainerLayout.UserId)
     {

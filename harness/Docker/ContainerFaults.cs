@@ -7,7 +7,9 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>Faults that act on a container's limits: less CPU, and memory or disk that runs out.</summary>
+/// <summary>
+/// Injects faults through a container's resource limits: CPU throttling, out of memory, and disk full.
+/// </summary>
 internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 {
     /// <summary>Length of a quota period, the kernel's default.</summary>
@@ -40,7 +42,8 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     public static long QuotaOf(double? cpus) => cpus is null ? -1 : (long)(cpus * CpuPeriodMicros);
 
     /// <summary>
-    /// Throws <see cref="ClusterStartException"/> for a limit that the engine would drop with a mere warning.
+    /// Throws <see cref="ClusterStartException"/> if the run needs a limit that the engine does not support. The engine
+    /// itself would only warn and ignore the limit.
     /// </summary>
     public static void RequireLimits(SystemInfoResponse engine, ClusterOptions options)
     {
@@ -68,7 +71,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             cluster[node].ActAsync(() => ThrottleAsync(cluster[node], fault[cpus], cancel), cancel),
         (_, node, cancel) => cluster[node].ActAsync(() => UnthrottleAsync(cluster[node]), cancel));
 
-    /// <summary>The heal of a fault that the node may have ended of.</summary>
+    /// <summary>Returns a heal action that undoes a fault and restarts the node if it has exited.</summary>
     private FaultAction Restarting(Func<ClusterNode, Task<FaultEvidence>> undo) => async (_, index, cancel) =>
     {
         var node = cluster[index];
@@ -76,7 +79,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
         return undone.Then(await node.EnsureRunningAsync(cancel).ConfigureAwait(false));
     };
 
-    /// <summary>Lowers the CPU quota; returns once the kernel has held the node back.</summary>
+    /// <summary>Lowers the CPU quota and waits until the kernel has throttled the node.</summary>
     private async Task<FaultEvidence> ThrottleAsync(ClusterNode node, double cpus, CancellationToken cancel)
     {
         var life = Up(node);
@@ -111,14 +114,14 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             ? "limit lifted" : Invariant($"limit lifted; throttled in {periods} periods of 100 ms");
     }
 
-    /// <summary>Lowers the memory limit until the kernel's OOM killer ends the node.</summary>
+    /// <summary>Lowers the memory limit until the kernel's OOM killer kills the node.</summary>
     private async Task<FaultEvidence> ExhaustMemoryAsync(ClusterNode node, CancellationToken cancel)
     {
         var (killsBefore, lowest) = (OomKiller.Kills(), long.MaxValue);
         var exit = await node.EndByAsync(LowerAsync, cancel).ConfigureAwait(false);
 
-        // On control groups of version 1 the engine can miss why a process ended: its group is gone too soon.
-        // The kernel counts all the same; where the engine runs on another machine, this one's tells nothing.
+        // With cgroup v1 the engine can miss an OOM kill, because the cgroup is removed too early. The kernel's counter
+        // still records the kill, but is only meaningful if the engine runs on this machine.
         if (!exit.OutOfMemory && !(exit.Code == NodeEnd.Killed && OomKiller.Kills() > killsBefore))
         {
             throw new NodeControlException(
@@ -140,8 +143,8 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
                         $"{node.Name} kept running under a limit of {lowest / 1e6:F1} MB"));
                 }
 
-                // Control groups of version 1 refuse a limit below what is in use once all cache is given
-                // back, so the limit follows the use down; version 2 accepts any limit and kills.
+                // cgroup v1 rejects a limit below the usage that remains after reclaiming the cache, so lower the limit
+                // step by step as usage falls. cgroup v2 accepts any limit and kills the process.
                 var used = host.Engine.Info.CgroupVersion == "2"
                     ? 0 : life.Sample().WorkingSetBytes ?? lowest;
                 var wanted = Math.Max(MinMemoryBytes, used / PageBytes * PageBytes);
@@ -190,7 +193,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     {
         await Volumes.WriteFillerAsync(node.Index, 0).ConfigureAwait(false);
 
-        // A node that met the full disk just now may still be about to end.
+        // A node that has only just hit the full disk may still be about to exit.
         for (var begun = Stopwatch.GetTimestamp();
             node.State != NodeState.Down && Stopwatch.GetElapsedTime(begun) < DiskExitTimeout;)
         {
@@ -203,7 +206,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
             return "volume freed; the node had kept running";
         }
 
-        // Only the built-in nodes have an exit code for that.
+        // Only the built-in nodes have a dedicated exit code for disk failures.
         if (cluster.Options.System.UsesBundledNode && exit.Code != NodeEnd.DiskFailed)
         {
             cluster.ReportCrash(

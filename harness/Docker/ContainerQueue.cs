@@ -6,10 +6,11 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// The packets that a container sends. Nodes have neither the right nor the program to change what becomes of
-/// them: each command runs in a container of its own that shares the node's network, and is gone afterwards.
+/// Applies netem to a container's outgoing packets. Node containers have neither <c>tc</c> nor NET_ADMIN, so each
+/// command runs in a temporary container that shares the node's network namespace.
 /// </summary>
-/// <param name="running">A node's container; null once it has ended, and its network with it.</param>
+/// <param name="running">Returns a node's container id, or null if the container has exited and its network namespace
+/// is gone.</param>
 internal sealed class ContainerQueue(ClusterContainers containers, string image, Func<int, string?> running)
     : IPacketQueue
 {
@@ -17,7 +18,7 @@ internal sealed class ContainerQueue(ClusterContainers containers, string image,
 
     private readonly ConcurrentDictionary<int, bool> _begun = new();
 
-    /// <summary>Has an image made of this machine's <c>tc</c>.</summary>
+    /// <summary>Creates the queue, building an image from this machine's <c>tc</c> if necessary.</summary>
     public static async Task<ContainerQueue> CreateAsync(
         ClusterContainers containers, Func<int, string?> running, CancellationToken cancel)
     {
@@ -49,7 +50,7 @@ internal sealed class ContainerQueue(ClusterContainers containers, string image,
         _begun.TryRemove(node, out _);
     }
 
-    /// <summary>What the command printed; null where the node does not run.</summary>
+    /// <summary>Runs a <c>tc</c> command and returns its output. Returns null if the node is not running.</summary>
     private async Task<string?> RunAsync(int node, string command)
     {
         if (running(node) is not { } container)

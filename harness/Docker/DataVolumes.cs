@@ -6,11 +6,11 @@ using Testbed.Harness.Clusters.Links;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Volumes of a given size, one per node, in the engine's memory (tmpfs): the only kind every engine can
-/// limit without more rights. An idle container holds them, since such a volume is emptied when nobody has it
-/// mounted, and a killed node must find its data again. Throws <see cref="EngineException"/>.
+/// Manages one size-limited volume per node. The volumes are tmpfs, the only type that every engine can limit without
+/// extra privileges. A tmpfs volume is emptied when its last mount goes away, so an idle container keeps the volumes
+/// mounted and the data survives a node kill. Methods throw <see cref="EngineException"/>.
 /// </summary>
-/// <param name="idle">The plan of an idle container, by the name of that part.</param>
+/// <param name="idle">Returns the parameters for an idle container with the given name suffix.</param>
 internal sealed class DataVolumes(
     ClusterContainers containers, Func<string, CreateContainerParameters> idle, int nodes, long bytes)
 {
@@ -21,7 +21,8 @@ internal sealed class DataVolumes(
     public long Bytes => bytes;
 
     /// <summary>
-    /// Gives nodes empty volumes. Former ones stay until the cluster ends: their holder is in use.
+    /// Creates empty volumes for the given nodes. Their old volumes remain until the cluster is removed, because the
+    /// container that mounts them is still in use.
     /// </summary>
     public async Task RenewAsync(IReadOnlyList<int> renewed)
     {
@@ -60,12 +61,12 @@ internal sealed class DataVolumes(
         new() { Type = "volume", Source = _volumes[node], Target = target };
 
     /// <summary>
-    /// Has the engine write a file of zeros into a node's volume. An archive cannot remove a file, but it can
-    /// put an empty one in its place.
+    /// Writes a file of zeros into a node's volume through the engine's archive API. That API cannot delete a file, so
+    /// pass a size of zero to free the space.
     /// </summary>
     public async Task WriteFillerAsync(int node, long fillerBytes)
     {
-        // A sparse file: it takes no room here.
+        // The local file is sparse, so it uses no disk space.
         await using var zeros = File.Create(Path.GetTempFileName(), 1 << 16, FileOptions.DeleteOnClose);
         zeros.SetLength(fillerBytes);
         await containers.PutAsync(

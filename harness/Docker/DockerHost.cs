@@ -12,8 +12,8 @@ using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Runs nodes in containers, on a network of their own with fixed addresses. A node keeps its container, and
-/// so its data, until it is wiped. An external one that is more than a program has a <see cref="Sandbox"/>.
+/// Runs nodes in containers on a dedicated network with fixed addresses. A node keeps its container, and so its data,
+/// until it is wiped. An external node that needs more than a single program gets a <see cref="Sandbox"/>.
 /// </summary>
 internal sealed class DockerHost(ClusterOptions options) : INodeHost
 {
@@ -21,7 +21,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     private const int FirstLinkPort = 7100;
     private static readonly TimeSpan ProxyTimeout = TimeSpan.FromSeconds(20);
 
-    // The newest life of each node; null before the first one, and after a wipe.
+    // The latest incarnation of each node. Null before the first start and after a wipe.
     private readonly RunningContainer?[] _lives = new RunningContainer?[options.Nodes];
     private readonly string?[] _ids = new string?[options.Nodes];
     private readonly Sandbox?[] _sandboxes = new Sandbox?[options.Nodes];
@@ -55,24 +55,30 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     public bool PortWasTaken { get; private set; }
 
-    /// <summary>Built-in nodes need no local engine for that: they inject those faults themselves.</summary>
+    /// <summary>False for built-in nodes, which inject sync faults in-process and so need no local engine.</summary>
     public bool WatchesSyncs => !options.System.HasInProcessFaults;
 
     public Engine Engine => _containers!.Engine;
 
-    /// <summary>What the nodes' data lie on; null where that has no limit.</summary>
+    /// <summary>The volumes that hold the nodes' data. Null if the disk size is not limited.</summary>
     public DataVolumes? Volumes { get; private set; }
 
     private ProgramFiles Files =>
         ProgramFiles.Of(options.System.Program ?? options.NodeProgram).With(options.System.Tools);
 
-    /// <summary>The sockets of a node are read in its sandbox.</summary>
+    /// <summary>
+    /// True if nodes get sandboxes. With the link proxy, every external node needs one, because its open sockets are
+    /// listed there.
+    /// </summary>
     private bool HasSandboxes =>
         !options.System.UsesBundledNode && (!options.System.IsOneProgram || _cluster!.Launch.LinkProxy);
 
     public IEnumerable<FaultProvider> Faults(Cluster cluster) => new ContainerFaults(this, cluster).Providers;
 
-    /// <summary>The engine carries the nodes' traffic and restarts them, so all below it counts as the store.</summary>
+    /// <summary>
+    /// Creates a CPU meter. The engine forwards the nodes' traffic and restarts them, so its processes and their
+    /// descendants are charged to the store.
+    /// </summary>
     public Func<CpuReading> MeterCpu() => new CpuMeter(stat => !Engine.IsThisMachines ? null
         : _proxy?.Tree?.Known.Any(known => known.Pid == stat.Pid) == true ? ProcessRole.LinkProxy
         : stat.Name is "dockerd" or "containerd" or "containerd-shim" ? ProcessRole.Store : null).Read;
@@ -110,7 +116,8 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 .ConfigureAwait(false);
             if (HasSandboxes || (!options.System.UsesBundledNode && options.NodeDiskBytes is not null))
             {
-                // A store's own image may have no cat, but where no image can be made it is the only hope.
+                // Prefer this machine's cat, since the store's image may lack it. Fall back to the store's image if no
+                // image can be built.
                 _idleImage = NodeImage.CanBeMadeFor(Engine) && ProgramSearch.Find("cat", "/") is { } cat
                     ? await NodeImage.EnsureAsync(Engine, ProgramFiles.Of(cat), "testbed-cat", cancel)
                         .ConfigureAwait(false)
@@ -139,7 +146,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                     ClientAddress = doors[node], DataHere = _local?.DirectoryOf(node), Places = inside,
                 })])
             {
-                // Only the port for clients is published, and setup steps tell nodes of each other as these see it.
+                // Only the client port is published. Setup steps must give the nodes each other's internal addresses.
                 Places = !containers.Publishes ? inside : [.. inside.Select((place, node) => place with
                 {
                     Address = ways[node], Ports = new Dictionary<string, int>(),
@@ -222,12 +229,15 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     {
         var plan = _containers!.Plan(part, (_idleImage ?? _image!).Name, _idleImage is null ? ["--hold"] : []);
 
-        // It waits for an input that never comes.
+        // cat blocks forever on its open standard input.
         (plan.Entrypoint, plan.OpenStdin) = _idleImage is null ? (plan.Entrypoint, false) : (["cat"], true);
         return plan;
     }
 
-    /// <summary>Programs of this machine have other paths in an image, and are found there by their names.</summary>
+    /// <summary>
+    /// Returns the parameters for a container that runs a command. A host path is reduced to the program's name,
+    /// because the program has a different path in the image.
+    /// </summary>
     private CreateContainerParameters PlanOf(NodeLaunch node, string part, IReadOnlyList<string> words)
     {
         var plan = _containers!.Plan(part, _image!.Name, []);
@@ -235,7 +245,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         plan.Env = [.. ContainerCommand.Of(options, node).Environment.Select(each => $"{each.Key}={each.Value}")];
         plan.Entrypoint = [File.Exists(words[0]) ? Path.GetFileName(words[0]) : words[0], .. words.Skip(1)];
 
-        // Our images know no users, and run as nobody in particular.
+        // Images built by the harness have no named users and run under a fixed unprivileged user id.
         plan.User = (options.NodeImage ?? options.System.Image) is null ? plan.User : options.System.User ?? plan.User;
         _local?.Share(plan, node.Node);
         return plan;
@@ -254,7 +264,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         var host = plan.HostConfig!;
         if (options.NodeCpus is { } cpus)
         {
-            // Not as NanoCPUs: an engine changes no quota of a container that was given those.
+            // Do not use NanoCPUs: the engine refuses to update the quota of a container created with it.
             (host.CPUPeriod, host.CPUQuota) =
                 (ContainerFaults.CpuPeriodMicros, ContainerFaults.QuotaOf(cpus));
         }
@@ -278,7 +288,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             new Sandbox(_containers!, options, node, holder, (part, words) => PlanOf(node, part, words));
         await sandbox.PrepareAsync(_local?.Owner ?? UserId).ConfigureAwait(false);
 
-        // Those of a node that was wiped went with its data.
+        // Wiping a node also removes its sidecars, so start them again.
         await (_hasSidecars ? sandbox.StartSidecarsAsync(_cluster!) : Task.CompletedTask).ConfigureAwait(false);
         return sandbox;
     }
@@ -292,7 +302,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
     private string LinkAt(int link) => At(_network!.AddressOf(options.Nodes), FirstLinkPort + link);
 
-    /// <summary>Returns what clients on this machine dial, in node order.</summary>
+    /// <summary>Starts the link proxy and returns the addresses for clients on this machine, in node order.</summary>
     private async Task<string[]> StartProxyAsync(Cluster cluster, LinkPlan links, CancellationToken cancel)
     {
         var image = await NodeImage.EnsureAsync(

@@ -6,19 +6,19 @@ using Docker.DotNet.Models;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// A network of the cluster's own with fixed addresses: a container that is started again must come back
-/// under the address it had, which only a network with a subnet of our choice grants.
+/// A dedicated network for one cluster. A restarted container must keep its address, and Docker allows fixed addresses
+/// only on a network with an explicit subnet.
 /// </summary>
-/// <param name="Prefix">The first three numbers of all addresses, such as <c>172.28.5</c>.</param>
+/// <param name="Prefix">The first three octets of all addresses, such as <c>172.28.5</c>.</param>
 internal sealed record DockerNetwork(string Id, string Prefix)
 {
-    // 172.28 to 172.31 lie in the private block of RFC 1918 behind what engines take by themselves first.
+    // 172.28 to 172.31 are private (RFC 1918) and come after the ranges that engines allocate first.
     private const int FirstBlock = 28;
     private const int LastBlock = 31;
     private const int FirstNodeAddress = 10;
     private const int MaxTries = 32;
 
-    /// <summary>Address of a node, or of what comes after the nodes.</summary>
+    /// <summary>Returns the address of a node. The index after the last node is used for the link proxy.</summary>
     public string AddressOf(int place) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}.{FirstNodeAddress + place}");
 
@@ -31,7 +31,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
     };
 
     /// <summary>
-    /// Creates the network on a subnet nobody uses; throws <see cref="ClusterStartException"/>.
+    /// Creates the network on an unused subnet. Throws <see cref="ClusterStartException"/> if there is none.
     /// </summary>
     public static async Task<DockerNetwork> CreateAsync(
         Engine engine, string name, IDictionary<string, string> labels, CancellationToken cancel)
@@ -60,8 +60,8 @@ internal sealed record DockerNetwork(string Id, string Prefix)
             }
             catch (EngineException e) when (e.Status is not null)
             {
-                // Another harness was quicker, or the engine knows of a route that we do not. Which status says
-                // so differs among engines.
+                // Another harness took the subnet first, or it overlaps a route that only the engine knows. The status
+                // code for this varies between engines.
                 last = $" ({e.Message})";
             }
         }
@@ -70,7 +70,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
             + "remove unused ones: docker network prune");
     }
 
-    /// <summary>Subnets of the engine's networks and of this machine's interfaces.</summary>
+    /// <summary>Returns the subnets of the engine's networks and of this machine's interfaces.</summary>
     private static async Task<List<IPNetwork>> TakenAsync(Engine engine)
     {
         var networks = await Engine.CallAsync(

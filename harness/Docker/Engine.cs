@@ -7,44 +7,44 @@ using Docker.DotNet.Models;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// The Docker engine a run talks to: the one of <c>DOCKER_HOST</c>, of the current Docker context, or of this
-/// machine. Its version is agreed on once; what it refuses becomes one line for a person.
+/// A connection to the Docker engine selected by <c>DOCKER_HOST</c>, the current Docker context, or the local default.
+/// Negotiates the API version once and turns engine errors into one-line messages.
 /// </summary>
 internal sealed class Engine(DockerClient client, VersionResponse version, SystemInfoResponse info) : IDisposable
 {
-    /// <summary>Oldest API with all that is used here (engine 19.03).</summary>
+    /// <summary>The oldest API version that has every feature the harness uses (engine 19.03).</summary>
     private static readonly System.Version OldestApi = new(1, 40);
 
-    /// <summary>Newest API whose answers are known here.</summary>
+    /// <summary>The newest API version whose responses the harness understands.</summary>
     private static readonly System.Version NewestApi = new(1, 51);
 
     private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(100);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>At the agreed version.</summary>
+    /// <summary>The client, set to the negotiated API version.</summary>
     public DockerClient Client => client;
 
-    /// <summary>Architecture of its containers in Go's words: amd64, arm64.</summary>
+    /// <summary>The container architecture as a GOARCH name: amd64, arm64.</summary>
     public string Architecture => version.Arch;
 
     public SystemInfoResponse Info => info;
 
     /// <summary>
-    /// True when it is this machine's own engine, whose addresses are ours to reach; Docker Desktop's runs in
-    /// a machine, a rootless one in a network namespace of its own.
+    /// True if the engine runs directly on this machine, so that container addresses are reachable. False for Docker
+    /// Desktop, which runs in a VM, and for a rootless engine, which has its own network namespace.
     /// </summary>
     public bool IsThisMachines => OperatingSystem.IsLinux() && client.Options.Endpoint.Scheme == "unix"
         && !Info.OperatingSystem.Contains("Docker Desktop", StringComparison.Ordinal)
         && !(Info.SecurityOptions ?? []).Any(o => o.Contains("rootless", StringComparison.Ordinal));
 
-    /// <summary>Host name under which published ports are reached.</summary>
+    /// <summary>The host name for connecting to published ports.</summary>
     public string PublishedHost { get; } = EngineAddress.PublishedHost(client.Options.Endpoint);
 
     public string Name => $"Docker {version.Version} at {client.Options.Endpoint}";
 
     /// <summary>
-    /// Connects; throws <see cref="EngineException"/> with what is wrong and what to do.
+    /// Connects to the engine. On failure, throws <see cref="EngineException"/> with the cause and a suggested fix.
     /// </summary>
     public static async Task<Engine> ConnectAsync(CancellationToken cancel)
     {
@@ -82,8 +82,8 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     }
 
     /// <summary>
-    /// A call with a limit of its own, which the user's Ctrl-C does not cut short: the engine would go on
-    /// alone and leave what nobody knows of. Throws <see cref="EngineException"/>.
+    /// Calls the engine with a timeout. Ctrl-C does not cancel the call, because the engine would finish it anyway and
+    /// leave untracked objects behind. Throws <see cref="EngineException"/>.
     /// </summary>
     public static async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call)
     {
@@ -98,7 +98,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         }
     }
 
-    /// <summary>The same for calls that return nothing.</summary>
+    /// <summary>Calls the engine with a timeout, for calls without a result.</summary>
     public static Task CallAsync(Func<CancellationToken, Task> call) => CallAsync(async c =>
     {
         await call(c).ConfigureAwait(false);
@@ -111,13 +111,13 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
         ["label"] = new Dictionary<string, bool> { [value is null ? label : $"{label}={value}"] = true },
     };
 
-    /// <summary>True for whatever a call to an engine may end with besides its result.</summary>
+    /// <summary>Returns true if the exception is one that a failed engine call can throw.</summary>
     public static bool IsRefusal(Exception e) =>
         e is DockerApiException or HttpRequestException or IOException
         or SocketException or TimeoutException or OperationCanceledException or AggregateException
         or ObjectDisposedException;
 
-    /// <summary>What an engine's refusal says, in one line.</summary>
+    /// <summary>Returns a one-line message for a failed engine call.</summary>
     public static string Reason(Exception e) => e switch
     {
         DockerApiException { ResponseBody: { Length: > 0 } body } => Message(body),

@@ -4,18 +4,18 @@ using System.Net.Sockets;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>Where an engine is, seen from here.</summary>
+/// <summary>Chooses the addresses for published ports, depending on whether the engine is local or remote.</summary>
 internal static class EngineAddress
 {
     /// <summary>
-    /// Host name under which published ports are reached: <c>127.0.0.1</c> for an engine of this machine,
-    /// however its address is written.
+    /// Returns the host name for connecting to published ports. This is <c>127.0.0.1</c> for a local engine, however
+    /// its address is written.
     /// </summary>
     public static string PublishedHost(Uri endpoint) => IsHere(endpoint) ? "127.0.0.1" : endpoint.Host;
 
     /// <summary>
-    /// Where the engine listens for them: on the loopback interface of this machine, or, since that of
-    /// another machine is out of reach, on all of its interfaces.
+    /// Returns the address to bind published ports to: loopback for a local engine, and all interfaces for a remote
+    /// one, whose loopback is unreachable.
     /// </summary>
     public static string Listen(string publishedHost) => publishedHost == "127.0.0.1" ? publishedHost : "";
 
@@ -42,7 +42,7 @@ internal static class EngineAddress
         }
         catch (SocketException)
         {
-            // A name that nobody knows: the connection will say so.
+            // The name does not resolve. Connecting will report the error.
             return false;
         }
     }

@@ -5,8 +5,8 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Keeps what the engine tells of a cluster's containers (start, die, kill, oom, pause, ...) in a file of the
-/// run: a witness of the faults that is not the harness.
+/// Logs the engine's events for a cluster's containers (start, die, kill, oom, pause, ...) to a file, as evidence of
+/// the faults that is independent of the harness.
 /// </summary>
 internal sealed class EngineEvents : IAsyncDisposable
 {
@@ -42,7 +42,7 @@ internal sealed class EngineEvents : IAsyncDisposable
         }
         catch (Exception)
         {
-            // The stream ends with us or with the engine; the run does not depend on it.
+            // The stream ends on disposal or when the engine stops. The run does not depend on it.
         }
     }
 

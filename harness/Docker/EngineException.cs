@@ -3,19 +3,21 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>The engine is not there, refused, or did not answer in time.</summary>
+/// <summary>Thrown when the Docker engine is unreachable, rejects a call, or times out.</summary>
 public sealed class EngineException(string message, HttpStatusCode? status = null) : NodeControlException(message)
 {
-    /// <summary>What the engine answered; null: nothing.</summary>
+    /// <summary>The HTTP status of the engine's response. Null if there was no response.</summary>
     internal HttpStatusCode? Status => status;
 
-    /// <summary>The words changed with Docker 28.</summary>
+    /// <summary>True if a host port was already in use. The error text changed in Docker 28.</summary>
     internal bool IsPortTaken =>
         FailedWith("port is already allocated", "failed to bind host port", "address already in use");
 
     internal bool IsDiskFull => FailedWith("no space left");
 
-    /// <summary>For errors of the engine's operating system the API has one status, and no code.</summary>
+    /// <summary>
+    /// Matches the error text, because the API reports all operating system errors as status 500 without an error code.
+    /// </summary>
     private bool FailedWith(params string[] words) => status == HttpStatusCode.InternalServerError
         && words.Any(each => Message.Contains(each, StringComparison.OrdinalIgnoreCase));
 }

@@ -7,12 +7,13 @@ using Docker.DotNet.X509;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// TLS as the docker command does it: on when <c>DOCKER_TLS_VERIFY</c> holds anything, with <c>ca.pem</c>,
-/// <c>cert.pem</c> and <c>key.pem</c> from <c>DOCKER_CERT_PATH</c>, else from the directory of its settings.
+/// Configures TLS like the docker CLI. TLS is enabled if <c>DOCKER_TLS_VERIFY</c> is not empty. <c>ca.pem</c>,
+/// <c>cert.pem</c> and <c>key.pem</c> are read from <c>DOCKER_CERT_PATH</c>, or else from Docker's configuration
+/// directory.
 /// </summary>
 internal static class EngineTls
 {
-    /// <summary>What proves each side to the other; null when no TLS is asked for.</summary>
+    /// <summary>Returns the credentials for mutual TLS, or null if TLS is not enabled.</summary>
     public static IAuthProvider? FromEnvironment()
     {
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable("DOCKER_TLS_VERIFY")))

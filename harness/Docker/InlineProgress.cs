@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Takes each message of a stream at once and in order; the framework's own hands them to other threads.
+/// Handles progress reports synchronously and in order. <c>Progress&lt;T&gt;</c> would post them to other threads.
 /// </summary>
 internal sealed class InlineProgress<T>(Action<T> act) : IProgress<T>
 {

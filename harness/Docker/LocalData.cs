@@ -9,8 +9,8 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Keeps the data of containers in directories of this machine, where faults can reach them, and puts the
-/// containers' syncs under their watch. Unless the harness is root, they run as its user. Throws
+/// Stores the containers' data in host directories, where faults can modify it, and intercepts the containers' sync
+/// calls. The containers run as the harness's user unless that is root. Methods throw
 /// <see cref="ClusterStartException"/>.
 /// </summary>
 internal sealed class LocalData : IDisposable
@@ -18,7 +18,7 @@ internal sealed class LocalData : IDisposable
     private const string LauncherDirectory = "/.testbed";
     private const string DefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    // The user of an image is not known here. Others cannot pass the directories above.
+    // World-writable, because the image's user is unknown. The parent directories keep other users out.
     private const int Everybody = 0x1FF;
     private const int OwnerOnly = 0x1C0;
     private static readonly TimeSpan LauncherTimeout = TimeSpan.FromSeconds(10);
@@ -27,7 +27,7 @@ internal sealed class LocalData : IDisposable
     private readonly IReadOnlyList<SyncWatch> _watches;
     private readonly string _data;
 
-    // The path of a socket must be short.
+    // In the temp directory, because the path of a Unix socket must be short.
     private readonly string _launchers = Directory.CreateTempSubdirectory("testbed-").FullName;
     private readonly Reaper? _reaper;
 
@@ -57,7 +57,7 @@ internal sealed class LocalData : IDisposable
 
     public int Owner => (int)(Linux.Stat(_data) is { } own ? own.User : 0);
 
-    /// <summary>Gives any container the data of a node.</summary>
+    /// <summary>Mounts a node's data directory into a container.</summary>
     public void Share(CreateContainerParameters plan, int node)
     {
         plan.HostConfig!.Mounts = [Bind(DirectoryOf(node), ContainerLayout.DataDirectory)];
@@ -67,7 +67,9 @@ internal sealed class LocalData : IDisposable
         }
     }
 
-    /// <summary>Changes the plan of a node's container.</summary>
+    /// <summary>
+    /// Mounts the node's data and, if syncs are intercepted, makes the launcher the container's entry point.
+    /// </summary>
     public async Task FitAsync(CreateContainerParameters plan, int node)
     {
         Share(plan, node);
@@ -94,7 +96,7 @@ internal sealed class LocalData : IDisposable
         Linux.SetMode(launcher, Everybody);
     }
 
-    /// <summary>Starts a node's container, and takes the listener from its launcher.</summary>
+    /// <summary>Starts a node's container and receives the seccomp listener from its launcher.</summary>
     public async Task<RunningContainer> StartAsync(int node, string id)
     {
         if (_watches.Count == 0)

@@ -6,24 +6,24 @@ using Testbed.Harness.Clusters.Containers;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>Removes what clusters made in an engine: one's own, and those of harnesses that died.</summary>
+/// <summary>Removes the Docker objects of this harness's cluster, or those left behind by dead harnesses.</summary>
 internal static class Removal
 {
     private const int MaxRounds = 5;
 
     /// <summary>
-    /// After this long no further round is begun: an engine that is stuck would keep its user for minutes.
+    /// No new round starts after this time. Otherwise a hung engine would block the user for minutes.
     /// </summary>
     private static readonly TimeSpan RoundsTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>What was removed, and what was left.</summary>
+    /// <summary>Counts the objects that were removed and those that could not be.</summary>
     public sealed record Removed(int Clusters, int Containers, int Networks, int Volumes, int Left);
 
-    /// <summary>Ends and removes a container; one that is gone already is fine.</summary>
+    /// <summary>Kills and removes a container. Also succeeds if the container no longer exists.</summary>
     public static async Task<bool> ContainerAsync(IContainerOperations api, string id)
     {
-        // Frozen processes die only once they are thawed, and then before they do anything else. That it was
-        // not paused, or not running, is fine.
+        // A frozen process dies only when it is thawed. Kill it first so that it does not run again. Errors for a
+        // container that is not paused or not running are ignored.
         await TryAsync(c => api.KillContainerAsync(id, new() { Signal = "SIGKILL" }, c)).ConfigureAwait(false);
         await TryAsync(c => api.UnpauseContainerAsync(id, c)).ConfigureAwait(false);
         return await TryAsync(c => api.RemoveContainerAsync(id, new() { Force = true, RemoveVolumes = true }, c))
@@ -31,8 +31,8 @@ internal static class Removal
     }
 
     /// <summary>
-    /// Removes everything that carries this cluster's label, again and again until nothing is left: what the
-    /// engine was making when its maker gave up may appear late. Throws <see cref="EngineException"/>.
+    /// Removes every object with this cluster's label. Repeats until nothing is left, because an object whose creation
+    /// timed out may still appear later. Throws <see cref="EngineException"/>.
     /// </summary>
     public static async Task ClusterAsync(Engine engine, string cluster)
     {
@@ -49,7 +49,7 @@ internal static class Removal
         }
     }
 
-    /// <summary>Ids of clusters whose harness is dead.</summary>
+    /// <summary>Returns the ids of the clusters whose harness is no longer running.</summary>
     public static async Task<IReadOnlyList<string>> OrphansAsync(Engine engine, CancellationToken cancel) =>
     [
         .. (await PartsAsync(engine, null).WaitAsync(cancel).ConfigureAwait(false)).SelectMany(parts => parts)
@@ -57,20 +57,22 @@ internal static class Removal
     ];
 
     /// <summary>
-    /// Removes what harnesses that died left behind; with <paramref name="all"/> what living ones use, too.
+    /// Removes the objects left behind by dead harnesses. With <paramref name="all"/>, also removes those of running
+    /// harnesses.
     /// </summary>
     public static Task<Removed> LeftoversAsync(Engine engine, bool all) =>
         MatchingAsync(engine, null, part => all || IsOrphan(part));
 
     /// <summary>
-    /// Removes images of nodes that were made here and that no container uses. People run the harness's by its name.
+    /// Removes unused node images built by the harness. The image of the harness itself is kept, because users run it
+    /// by name.
     /// </summary>
     public static Task<int> ImagesAsync(Engine engine) => ImagesAsync(engine, images => images
         .Where(image => !image.Labels.Contains(new(ContainerLabels.Title, ContainerLayout.HarnessImage)))
         .SelectMany(image => image.RepoTags is { Count: > 0 } tags ? tags : [image.ID]));
 
     /// <summary>
-    /// Removes images of earlier builds, but for the newest; those with another name, or in use, stay too.
+    /// Removes all but the newest images of a repository. Images that have another tag or are in use are kept.
     /// </summary>
     public static Task OldImagesAsync(Engine engine, string repository, int kept) => ImagesAsync(engine, all => all
         .Where(image => image.RepoTags is [var tag] && tag == $"{repository}:{image.Labels[ContainerLabels.Image]}")
@@ -108,7 +110,7 @@ internal static class Removal
             ours.Count - removed.Sum());
     }
 
-    /// <summary>Containers, networks and volumes, which is the order in which they can go.</summary>
+    /// <summary>Lists containers, networks and volumes, in the order in which they must be removed.</summary>
     private static Task<IEnumerable<Part>[]> PartsAsync(Engine engine, string? cluster) =>
         Engine.CallAsync<IEnumerable<Part>[]>(async cancel =>
         {
@@ -125,7 +127,10 @@ internal static class Removal
             ];
         });
 
-    /// <summary>False when the engine refused, as for what is in use; what is gone already is fine.</summary>
+    /// <summary>
+    /// Returns false if the engine rejects the call, for example because the object is in use. "Not found" counts as
+    /// success.
+    /// </summary>
     private static async Task<bool> TryAsync(Func<CancellationToken, Task> call)
     {
         try

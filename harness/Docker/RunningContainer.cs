@@ -8,7 +8,9 @@ using Testbed.Injectors;
 
 namespace Testbed.Harness.Clusters.Docker;
 
-/// <summary>A container from one start to its end. The end of its first process is that of all.</summary>
+/// <summary>
+/// One run of a container, from start to exit. When its init process exits, all its processes are killed.
+/// </summary>
 internal sealed class RunningContainer : IRunningNode
 {
     private const int MaxFreezes = 10;
@@ -44,15 +46,15 @@ internal sealed class RunningContainer : IRunningNode
 
     public ProcessTree? Tree { get; }
 
-    /// <summary>True a little before <see cref="Exit"/> says how.</summary>
+    /// <summary>True once the container has exited, shortly before <see cref="Exit"/> completes.</summary>
     public bool HasEnded => _ended.IsCancellationRequested;
 
-    /// <summary>Asked at its exit; see <see cref="NodeEnd.Interference"/>.</summary>
+    /// <summary>Called when the container exits, to set <see cref="NodeEnd.Interference"/>.</summary>
     public Func<string?> Interference { get; set; } = () => null;
 
     public string MetricSource => _resources.Source;
 
-    /// <summary>Throws <see cref="EngineException"/>.</summary>
+    /// <summary>Starts a container. Throws <see cref="EngineException"/> on failure.</summary>
     public static async Task<RunningContainer> StartAsync(Engine engine, string id) => new(
         engine,
         await Engine.CallAsync(async c =>
@@ -70,8 +72,8 @@ internal sealed class RunningContainer : IRunningNode
     }
 
     /// <summary>
-    /// On control groups of version 1 a freeze can miss a process that is busy in the kernel, and runc leaves
-    /// it to the caller to repeat the call (opencontainers/runc#4388).
+    /// Pauses the container, with retries. With cgroup v1 a freeze can miss a process that is busy in the kernel, and
+    /// runc expects the caller to retry (opencontainers/runc#4388).
     /// </summary>
     public async Task<FaultEvidence> PauseAsync(CancellationToken cancel)
     {
@@ -98,7 +100,7 @@ internal sealed class RunningContainer : IRunningNode
 
     public NodeUse Sample() => HasEnded ? default : _resources.Read();
 
-    /// <summary>Periods in which it used up its CPU quota; null when that is not known.</summary>
+    /// <summary>Returns the number of periods in which the CPU quota ran out, or null if unknown.</summary>
     public long? ThrottledPeriods() => _resources.ThrottledPeriods();
 
     public async Task<string> LastLogLineAsync() => LogTail.LastLineOf(await LogTailAsync().ConfigureAwait(false));
@@ -116,14 +118,20 @@ internal sealed class RunningContainer : IRunningNode
         }
     }
 
-    /// <summary>The last lines that it wrote, or <c>all</c>; throws <see cref="EngineException"/>.</summary>
+    /// <summary>
+    /// Returns the last lines of the container's output, or everything for <c>all</c>. Throws
+    /// <see cref="EngineException"/>.
+    /// </summary>
     public Task<(string Output, string Errors)> OutputAsync(string lines) => Engine.CallAsync(async c =>
     {
         using var stream = await LogAsync(lines, c).ConfigureAwait(false);
         return await stream.ReadOutputToEndAsync(c).ConfigureAwait(false);
     });
 
-    /// <summary>The text of files of /proc/PID; empty where it is gone. It has <c>cat</c>.</summary>
+    /// <summary>
+    /// Reads files under /proc/PID. Returns an empty string if the container is gone. The image must contain
+    /// <c>cat</c>.
+    /// </summary>
     public async Task<string> ReadProcAsync(IReadOnlyList<string> files)
     {
         try
@@ -147,7 +155,9 @@ internal sealed class RunningContainer : IRunningNode
         }
     }
 
-    /// <summary>For one that is no node, and should run until it is removed.</summary>
+    /// <summary>
+    /// Reports a failure if this auxiliary container (a sidecar or the proxy) exits before it is removed.
+    /// </summary>
     public async Task ReportExitAsync(string name, Cluster cluster, bool isProxy = false)
     {
         var exit = await Exit.ConfigureAwait(false);
@@ -158,7 +168,9 @@ internal sealed class RunningContainer : IRunningNode
         }
     }
 
-    /// <summary>Adds its log to a file and removes the container; false: the engine refused.</summary>
+    /// <summary>
+    /// Appends the container's log to a file and removes the container. Returns false if removal fails.
+    /// </summary>
     public async Task<bool> RemoveAsync(string logFile)
     {
         _isSignalled = true;
@@ -196,7 +208,7 @@ internal sealed class RunningContainer : IRunningNode
             await _ended.CancelAsync().ConfigureAwait(false);
             ended = await InspectAsync().ConfigureAwait(false);
 
-            // The engine may learn of the OOM killer after it learnt of the end.
+            // The engine may record the OOM kill later than the exit.
             for (var begun = Stopwatch.GetTimestamp();
                 ended is { OOMKilled: false, ExitCode: NodeEnd.Killed } && !_isSignalled
                     && Stopwatch.GetElapsedTime(begun) < OomNewsTimeout;
@@ -207,7 +219,7 @@ internal sealed class RunningContainer : IRunningNode
         }
         catch (Exception e) when (Engine.IsRefusal(e) || e is EngineException)
         {
-            // Removed, or the engine itself is gone: what is known stays.
+            // The container was removed or the engine is gone. Use the last known state.
             await _ended.CancelAsync().ConfigureAwait(false);
         }
 

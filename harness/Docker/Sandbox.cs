@@ -6,17 +6,19 @@ using Testbed.Harness.Clusters.Links;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// The network and data directory of an external node, held by an idle container so that they outlive the node.
-/// The node, its sidecars and the steps that prepare it share them, each in a container of its own. Throws
+/// Holds an external node's network namespace and data directory in an idle container, so that they outlive the node.
+/// The node, its sidecars and its prepare steps each run in a separate container and share both. Methods throw
 /// <see cref="EngineException"/>.
 /// </summary>
-/// <param name="holder">Runs <c>cat</c>.</param>
-/// <param name="plan">Of a container that runs a command as the node would, by the name of that part.</param>
+/// <param name="holder">The idle container, which runs <c>cat</c>.</param>
+/// <param name="plan">Takes a name suffix and a command, and returns the parameters for a container that runs the
+/// command in the node's environment.</param>
 internal sealed class Sandbox(
     ClusterContainers containers, ClusterOptions options, NodeLaunch node, RunningContainer holder,
     Func<string, IReadOnlyList<string>, CreateContainerParameters> plan)
 {
-    // Whichever user an image has: without capabilities not even root may write to what is another's.
+    // World-writable, since the image's user is unknown. Without capabilities, even root cannot write to another user's
+    // files.
     private const UnixFileMode Anybody = (UnixFileMode)0b111_111_111;
 
     private readonly Dictionary<string, RunningContainer> _sidecars = [];
@@ -27,7 +29,10 @@ internal sealed class Sandbox(
         return joining;
     }
 
-    /// <summary>Puts the node's files there and runs its steps. Throws <see cref="ClusterStartException"/>.</summary>
+    /// <summary>
+    /// Writes the node's files to its data directory and runs its prepare steps. Throws
+    /// <see cref="ClusterStartException"/>.
+    /// </summary>
     public async Task PrepareAsync(int owner)
     {
         var data = ContainerLayout.DataDirectory[1..] + "/";
@@ -61,7 +66,7 @@ internal sealed class Sandbox(
         {
             var sidecar = Join(plan($"{node.Name}-{name}", command));
 
-            // The engine takes fewer names than a description does.
+            // Use a number, because a sidecar's name may not be a valid container name.
             sidecar.Name = FormattableString.Invariant($"{containers.Name}-{node.Name}-sidecar{_sidecars.Count}");
             _sidecars[name] = await RunningContainer.StartAsync(
                 containers.Engine, await containers.CreateAsync(sidecar).ConfigureAwait(false)).ConfigureAwait(false);
@@ -72,7 +77,10 @@ internal sealed class Sandbox(
     public async Task<IReadOnlyList<OpenSocket>> SocketsAsync() =>
         [.. OpenSocket.In(await holder.ReadProcAsync(OpenSocket.Tables).ConfigureAwait(false))];
 
-    /// <summary>With the node's data, once its own container is gone. False: the engine refused.</summary>
+    /// <summary>
+    /// Removes the sandbox and the node's data. The node's container must be removed first. Returns false if removal
+    /// fails.
+    /// </summary>
     public async Task<bool> RemoveAsync()
     {
         var gone = await Task.WhenAll(_sidecars.Select(each =>

@@ -4,10 +4,10 @@ using Testbed.Harness.Clusters.Disks;
 namespace Testbed.Harness.Clusters.Docker;
 
 /// <summary>
-/// Makes the program that a container begins with where its syncs are watched. It installs the
-/// <see cref="SyncFilter"/>, sends the listener to the harness, and becomes the program that its arguments name. So
-/// the engine's own filter stays in force, and the image needs no library or shell. It is a static executable
-/// whose only code is a loop over a table of system calls.
+/// Generates the entry point for a container whose syncs are intercepted. The launcher installs the
+/// <see cref="SyncFilter"/>, sends the listener descriptor to the harness, and execs the program named in its
+/// arguments. This keeps the engine's own seccomp filter in force and needs no library or shell in the image. The
+/// launcher is a static executable whose only code is a loop over a table of system calls.
 /// </summary>
 internal static class SyncLauncher
 {
@@ -16,7 +16,8 @@ internal static class SyncLauncher
     private const int TableOffset = 0x100;
     private const int RowBytes = 40;
 
-    // A row is a call's number, three arguments, and -1 where the last two count from the stack pointer.
+    // Each row holds a system call number, three arguments and a mask. The mask is -1 if the last two arguments are
+    // offsets from the stack pointer.
     private static readonly byte[] X64Loop =
     [
         0xBB, 0x00, 0x01, 0x40, 0x00, //       mov ebx, table
@@ -48,13 +49,13 @@ internal static class SyncLauncher
         0x17FFFFF7, //       b next
     ];
 
-    /// <param name="socket">Where the harness listens, as the container sees it.</param>
-    /// <param name="programs">Paths that are tried in turn, as a shell tries those of PATH.</param>
-    /// <param name="words">How many arguments it gets: the program's name and those of the program.</param>
-    /// <param name="isArm">For arm64 instead of x64.</param>
+    /// <param name="socket">The path of the harness's socket inside the container.</param>
+    /// <param name="programs">The paths to try in order, as in a shell's PATH search.</param>
+    /// <param name="words">The number of launcher arguments: the program's name plus its arguments.</param>
+    /// <param name="isArm">True to generate arm64 code, false for x64.</param>
     public static byte[] Make(FilterStep[] filter, string socket, IReadOnlyList<string> programs, int words, bool isArm)
     {
-        // A container begins with three descriptors.
+        // A container starts with descriptors 0 to 2 open, so the next two are 3 and 4.
         const int Connection = 3, Listener = 4;
         const int Unix = 1, Stream = 1, SocketLevel = 1, Rights = 1, OtherRows = 6;
         var dataOffset = TableOffset + (RowBytes * (OtherRows + programs.Count));
@@ -82,7 +83,7 @@ internal static class SyncLauncher
         var length = dataOffset + data.Count;
         byte[] head =
         [
-            // Elf64_Ehdr of an executable, and one Elf64_Phdr that maps the whole file to be read and run.
+            // The Elf64_Ehdr, and one Elf64_Phdr that maps the whole file as readable and executable.
             0x7F, .. "ELF"u8, 2, 1, 1, .. new byte[9], 2, 0, (byte)(isArm ? 183 : 62), 0, 1, 0, 0, 0,
             .. Bytes(Base + CodeOffset, 64, 0), 0, 0, 0, 0, 64, 0, 56, 0, 1, 0, .. new byte[6],
             .. Bytes(1 | (5L << 32), 0, Base, Base, length, length, 0x10000),

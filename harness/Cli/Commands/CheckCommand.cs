@@ -10,7 +10,9 @@ using static Testbed.Reports.Units;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>check</c>: which promises does a history keep, of single keys or of transactions?</summary>
+/// <summary>
+/// <c>check</c>: checks a history of single-key operations or transactions against consistency promises.
+/// </summary>
 internal static class CheckCommand
 {
     private static readonly JsonSerializerOptions Json = new()
@@ -90,7 +92,7 @@ internal static class CheckCommand
                     Write(context, check, verdict, judged);
                 }
 
-                // Last, for a page that cannot be written must not cost the verdict.
+                // Write the page last, so that the verdict is printed even if writing fails.
                 if (parse.GetValue(timeline) is { } page)
                 {
                     Draw(judged, verdict, parse.GetRequiredValue(path), Path.GetFullPath(page, context.DirectoryPath));
@@ -127,7 +129,7 @@ internal static class CheckCommand
             throw new UsageException("--promises: " + unfit);
         }
 
-        // Corrupt reads are not part of a history: their value has no identity. The run counted them.
+        // Corrupt reads are not in the history, because their values match no write. The run's summary counts them.
         var summary = run?.ReadSummary();
         var history = summary is null ? read : read.InRun(run!, summary);
         history = history with { AllowsMisses = named?.AllowsMisses ?? history.AllowsMisses };
@@ -135,7 +137,8 @@ internal static class CheckCommand
             "--promises: cache cannot be checked on a history with appends; choose another promise");
         var check = HistoryCheck.Run(history, summary?.Check.CorruptReads ?? 0, reading.Cancel);
 
-        // In a history the writes that loaded the records look like updates that succeeded. The summary knows better.
+        // In a history, the writes of the load phase look like successful updates. The summary counts only measured
+        // operations.
         var noProof = history.WhyNoProof();
         if ((summary ?? SummaryBeside(path)) is { Complete: true } measured
             && SuccessRule.WhyNoProof(measured.Operations) is { } why)
@@ -146,7 +149,9 @@ internal static class CheckCommand
         return (check with { Missing = check.Missing ?? noProof }, summary);
     }
 
-    /// <summary>The summary of the run whose history a file is; null for any other file.</summary>
+    /// <summary>
+    /// Returns the summary of the run that a history file belongs to, or null if it belongs to no run.
+    /// </summary>
     private static Summary? SummaryBeside(string? file)
     {
         try
@@ -228,11 +233,12 @@ internal static class CheckCommand
                 + "whose loss would go undetected");
         }
 
-        // Ages in a history without times would be numbers of events.
+        // Omit staleness if the history has no timestamps, since the ages would be event counts.
         context.Out.Write(PromiseBlocks.Text(
             judged.Findings, check.Texts?.CountsEvents == true ? [] : check.Staleness, context.Width));
 
-        // Of a weaker promise its example; else of each offending key the smallest. --json has them all.
+        // For a weaker promise, print its example. For linearizability, print the smallest counterexample of each
+        // invalid key. --json lists them all.
         var isWeaker = judged.Broken is not [{ Promise: Promise.Linearizable }, ..];
         var examples = isWeaker ? judged.Broken.Select(broken => broken.Example).Append(judged.Example)
             : check.WrongData.Take(check.CorruptReads > 0 ? 1 : 0)

@@ -7,7 +7,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>cluster</c>: a cluster that outlives the harness, and housekeeping.</summary>
+/// <summary><c>cluster</c>: manages a cluster that outlives the harness process, and removes leftovers.</summary>
 internal static class ClusterCommands
 {
     private const string Refusal = " Refused, with exit code 4, if too few other nodes have caught up.";

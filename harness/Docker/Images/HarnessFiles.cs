@@ -4,18 +4,18 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Clusters.Docker.Images;
 
 /// <summary>
-/// What an image must hold so that the harness carries out runs in it: itself and the programs it starts as
-/// they lie beside it, .NET if one of them needs it, and a shell.
+/// Collects the files for an image of the harness: the harness itself, the programs it starts (in the same layout), the
+/// .NET runtime if needed, and a shell.
 /// </summary>
 internal static class HarnessFiles
 {
-    /// <summary>The directory that its user mounts.</summary>
+    /// <summary>The directory where the user mounts a volume for the results.</summary>
     private const string WorkDirectory = "results";
 
-    /// <summary>Nodes are started by a shell, and what a killed harness leaves is cleared by one.</summary>
+    /// <summary>The shell and the commands needed to start nodes and to clean up after a killed harness.</summary>
     private static readonly string[] Commands = ["sh", "cat", "rm", "rmdir", "setsid"];
 
-    /// <summary>The files; with the node program given instead of the one next to the harness.</summary>
+    /// <summary>Collects the files. If a node program is given, it replaces the one next to the harness.</summary>
     public static ProgramFiles Of(string? nodeProgram)
     {
         ProgramFiles.RequireLinux();
@@ -46,8 +46,8 @@ internal static class HarnessFiles
     }
 
     /// <summary>
-    /// A Testbed program under the name that the harness looks for. One that .NET compiles goes without its
-    /// own host, which finds no .NET in the image; the harness then starts the assembly.
+    /// Returns the files of a Testbed program, under the name that the harness expects. A JIT build omits its apphost,
+    /// which would not find .NET in the image; the harness starts the assembly instead.
     /// </summary>
     internal static IEnumerable<ImageFile> Program(string program, string inImage, string name) =>
         AssemblyOf(program) is { } assembly
@@ -55,7 +55,7 @@ internal static class HarnessFiles
                 .Where(file => Path.GetFileName(file.Path) != Path.GetFileNameWithoutExtension(assembly))
             : [new ImageFile($"{inImage}/{name}", program, Executable: true)];
 
-    /// <summary>What .NET compiles of a program; null for one built with Native AOT.</summary>
+    /// <summary>Returns the path of a program's managed assembly, or null for a Native AOT build.</summary>
     private static string? AssemblyOf(string program)
     {
         var assembly = Path.ChangeExtension(program, ".dll");
@@ -63,7 +63,8 @@ internal static class HarnessFiles
     }
 
     /// <summary>
-    /// A build for every platform has directories of native libraries: those that this process was told of.
+    /// Returns the native libraries on this process's search path. A portable build keeps them in one subdirectory per
+    /// platform.
     /// </summary>
     private static IEnumerable<ImageFile> LibrariesBelow(string directory) =>
         (AppContext.GetData("NATIVE_DLL_SEARCH_DIRECTORIES") as string ?? "")

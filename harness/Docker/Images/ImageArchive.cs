@@ -7,12 +7,12 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Docker.Images;
 
 /// <summary>
-/// An image as the archive that an engine loads: one layer of files, a configuration, a manifest. Needs no
-/// builder and no registry. The same content gives the same layer.
+/// Writes an image in the format of <c>docker load</c>: one layer, a configuration and a manifest. Needs no builder or
+/// registry. The same content always produces the same layer.
 /// </summary>
 internal static class ImageArchive
 {
-    /// <summary>The content's identity: paths, rights and bytes of all files, and the settings.</summary>
+    /// <summary>Hashes the image's settings and the path, permissions and content of every file.</summary>
     public static string HashOf(ProgramFiles program, string architecture)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -104,7 +104,7 @@ internal static class ImageArchive
                 WorkingDir = "/" + program.WorkDirectory,
                 StopSignal = "SIGTERM",
 
-                // A program that stands alone lies at the root, and is started by its name.
+                // PATH includes the root directory, where standalone programs are stored.
                 Env = (string[])["PATH=/usr/bin:/bin:/",
                     "DOTNET_EnableDiagnostics=0", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1",
                     "DOTNET_gcServer=0", .. program.Variables],

@@ -4,8 +4,7 @@ using System.Text.RegularExpressions;
 namespace Testbed.Harness.Clusters.Docker.Images;
 
 /// <summary>
-/// The shared libraries of this machine that native files need, the loader itself included: asked of the
-/// loader, which knows best.
+/// Asks the dynamic loader which shared libraries a set of native files depends on. The result includes the loader.
 /// </summary>
 internal static partial class LoaderClosure
 {
@@ -16,8 +15,8 @@ internal static partial class LoaderClosure
     ];
 
     /// <summary>
-    /// The libraries, by the path programs look for them at. Throws <see cref="ClusterStartException"/> when
-    /// this machine has no loader that is known here.
+    /// Returns the libraries under the paths that programs load them from. Throws <see cref="ClusterStartException"/>
+    /// if this machine has no known loader.
     /// </summary>
     public static IReadOnlyList<ImageFile> Of(IEnumerable<string> nativeFiles)
     {
@@ -39,7 +38,9 @@ internal static partial class LoaderClosure
             : throw new ClusterStartException($"the libraries of {file} cannot be listed: {listed.LastLine}");
     }
 
-    /// <summary>In a line of the loader: <c>libc.so.6 =&gt; /lib/.../libc.so.6 (0x7f...)</c>.</summary>
+    /// <summary>
+    /// Matches the path in a line of loader output: <c>libc.so.6 =&gt; /lib/.../libc.so.6 (0x7f...)</c>.
+    /// </summary>
     [GeneratedRegex(@"=> (/.*) \(0x")]
     private static partial Regex Library();
 }

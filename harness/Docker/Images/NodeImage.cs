@@ -7,19 +7,19 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Docker.Images;
 
 /// <summary>An image that is in the engine and ready to run.</summary>
-/// <param name="Build">How its program was compiled; empty when somebody else made it.</param>
-/// <param name="LoadedIn">How long it took to make and load; null when it was there already.</param>
+/// <param name="Build">How the program was compiled. Empty if the harness did not build the image.</param>
+/// <param name="LoadedIn">The time taken to build and load the image. Null if it already existed.</param>
 internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan? LoadedIn)
 {
     /// <summary>
-    /// Images of earlier builds that stay: another harness of this machine may be about to run one.
+    /// The number of recent images to keep, since another harness on this machine may be about to run one.
     /// </summary>
     private const int KeptImages = 3;
 
-    /// <summary>Images made here are called so, with the hash of their content as tag.</summary>
+    /// <summary>The repository name of node images built by the harness. The tag is the content hash.</summary>
     public const string Repository = "testbed-node";
 
-    /// <summary>What this machine's programs run on, in the engine's words.</summary>
+    /// <summary>This machine's architecture, as Docker names it.</summary>
     public static string OwnArchitecture => RuntimeInformation.OSArchitecture switch
     {
         Architecture.X64 => "amd64",
@@ -28,7 +28,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
     };
 
     /// <summary>
-    /// The image of a program: found by its content, or made from this machine's files and loaded. Throws
+    /// Finds a program's image by content hash, or builds it from this machine's files and loads it. Throws
     /// <see cref="ClusterStartException"/>.
     /// </summary>
     public static async Task<NodeImage> EnsureAsync(
@@ -49,7 +49,7 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
         return loaded with { LoadedIn = Stopwatch.GetElapsedTime(begun) };
     }
 
-    /// <summary>Throws <see cref="ClusterStartException"/> where the engine cannot run this machine's files.</summary>
+    /// <summary>Throws <see cref="ClusterStartException"/> if the engine cannot run this machine's binaries.</summary>
     public static ProgramFiles RunnableIn(Engine engine, ProgramFiles files) => OwnArchitecture == engine.Architecture
         ? files : throw new ClusterStartException(
             $"the engine runs {engine.Architecture}, but this machine's programs are for {OwnArchitecture}; pass --node-image");
@@ -57,12 +57,14 @@ internal sealed record NodeImage(string Name, long Bytes, string Build, TimeSpan
     public static bool CanBeMadeFor(Engine engine) =>
         OperatingSystem.IsLinux() && OwnArchitecture == engine.Architecture;
 
-    /// <summary>An image that a person named.</summary>
+    /// <summary>Looks up an image that the user specified.</summary>
     public static async Task<NodeImage> GivenAsync(Engine engine, string name) =>
         await FindAsync(engine, name).ConfigureAwait(false)
             ?? throw new ClusterStartException($"the engine has no image {name}; build or pull it first");
 
-    /// <summary>A name with its tag. A colon before the last slash belongs to a registry's port.</summary>
+    /// <summary>
+    /// Appends <c>:latest</c> if the name has no tag. A colon before the last slash belongs to the registry's port.
+    /// </summary>
     public static string Whole(string name) =>
         name.LastIndexOf(':') > name.LastIndexOf('/') ? name : name + ":latest";
 

@@ -4,37 +4,36 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Clusters.Docker.Images;
 
 /// <summary>
-/// What an image must hold so that one of our programs runs in it with nothing else: the program; for a build
-/// that the runtime compiles also this machine's .NET; and the system libraries they need.
+/// The files that a program needs to run in an otherwise empty image: the program, this machine's .NET runtime for a
+/// JIT build, and the system libraries they depend on.
 /// </summary>
 /// <param name="Entry">The command that starts the program in the image.</param>
-/// <param name="Build">How it was compiled, see <see cref="ProgramBuild"/>.</param>
+/// <param name="Build">How the program was compiled; see <see cref="ProgramBuild"/>.</param>
 internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyList<string> Entry, string Build)
 {
     /// <summary>
-    /// The command that tells whether a node in a container serves, on the port that all images agree on;
-    /// null for programs that cannot be asked. Compose files leave it to the image, which knows where its
-    /// program is.
+    /// The health check command, which probes the port that all node images use. Null if the program has no health
+    /// check. Compose files rely on this, because only the image knows the program's path.
     /// </summary>
     public IReadOnlyList<string>? Health => Path.GetFileNameWithoutExtension(Entry[^1]) == "testbed-node"
         ? [.. Entry, "--health", "127.0.0.1:7000"]
         : null;
 
-    /// <summary>What the image is called in its own label.</summary>
+    /// <summary>The value of the image's title label.</summary>
     public string Title { get; init; } = "testbed-node";
 
     public string WorkDirectory { get; init; } = ContainerLayout.DataDirectory[1..];
 
-    /// <summary>Whether it begins as root; otherwise it is nobody in particular.</summary>
+    /// <summary>Whether the container starts as root instead of as an unprivileged user.</summary>
     public bool BeginsAsRoot { get; init; }
 
-    /// <summary>Variables of its environment besides those that every image has.</summary>
+    /// <summary>Environment variables to set in addition to those common to all images.</summary>
     public IReadOnlyList<string> Variables { get; init; } = [];
 
     /// <summary>
-    /// The files of a program: a native one stands alone, one with an assembly beside it brings its directory.
+    /// Collects a program's files: the binary of a native program, or the whole directory of a managed one.
     /// </summary>
-    /// <param name="program">Path of the program or of its assembly on this machine; null: the node's.</param>
+    /// <param name="program">The local path of the program or its assembly. Null selects the built-in node.</param>
     public static ProgramFiles Of(string? program)
     {
         RequireLinux();
@@ -44,14 +43,16 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
         return File.Exists(Path.Combine(directory, name + ".dll")) ? Compiled(directory, name) : Native(program);
     }
 
-    /// <summary>With further programs of this machine, which are found by their names. Scripts stay out.</summary>
+    /// <summary>Returns a copy that also has the given native tools on its PATH. Scripts are skipped.</summary>
     public ProgramFiles With(IEnumerable<string> tools) => this with
     {
         Files = [.. tools.Where(ImageFile.IsNative).Distinct().SelectMany(tool => Native(tool).Files)
             .Concat(Files).DistinctBy(file => file.Path)],
     };
 
-    /// <summary>Images hold programs of this machine, and engines run those of Linux.</summary>
+    /// <summary>
+    /// Throws unless this machine runs Linux: images are built from local binaries, and containers need Linux ones.
+    /// </summary>
     public static void RequireLinux()
     {
         if (!OperatingSystem.IsLinux())
@@ -62,7 +63,7 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
         }
     }
 
-    /// <summary>Whether a program that the runtime compiles needs ASP.NET Core.</summary>
+    /// <summary>Returns true if a managed program needs ASP.NET Core.</summary>
     public static bool IsServer(string directory, string name) =>
         File.ReadAllText(Path.Combine(directory, name + ".runtimeconfig.json"))
             .Contains("Microsoft.AspNetCore.App", StringComparison.Ordinal);
@@ -74,7 +75,7 @@ internal sealed record ProgramFiles(IReadOnlyList<ImageFile> Files, IReadOnlyLis
         return [.. all.Concat(needed).DistinctBy(file => file.Path)];
     }
 
-    /// <summary>.NET hashes and speaks TLS with it, and looks for it only when it does.</summary>
+    /// <summary>Finds OpenSSL. .NET loads it on demand for hashing and TLS, so the loader does not list it.</summary>
     private static IEnumerable<ImageFile> OpenSsl() => LoaderClosure.Of(["/bin/sh"])
         .Select(library => Path.GetDirectoryName(library.Source)!).Distinct()
         .SelectMany(directory => new[] { "libssl.so.3", "libssl.so.1.1" }.Select(n => Path.Combine(directory, n)))

@@ -4,12 +4,12 @@ using Testbed.Harness.Clusters.Processes;
 
 namespace Testbed.Harness.Clusters.Docker.Images;
 
-/// <summary>This machine's .NET as files of an image, for programs that the runtime compiles.</summary>
+/// <summary>Collects this machine's .NET runtime files for the image of a managed program.</summary>
 internal static class RuntimeFiles
 {
     private const string DirectoryPath = ContainerLayout.DotnetRoot;
 
-    /// <summary>Host and runtime; with <paramref name="web"/> also what servers need.</summary>
+    /// <summary>Returns the host and the runtime, plus ASP.NET Core if <paramref name="web"/> is true.</summary>
     public static IReadOnlyList<ImageFile> Of(bool web)
     {
         var root = DotnetInstallation.Root ?? throw new ClusterStartException(
@@ -33,7 +33,7 @@ internal static class RuntimeFiles
         return files;
     }
 
-    /// <summary>The newest version of the harness's own major version.</summary>
+    /// <summary>Returns the newest version subdirectory with the same major version as the running .NET.</summary>
     private static string Newest(string directory)
     {
         var wanted = Environment.Version.Major;

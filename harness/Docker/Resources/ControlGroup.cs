@@ -4,16 +4,17 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Clusters.Docker.Resources;
 
 /// <summary>
-/// Reads a container's control group, of version 1 or 2, and its interface from files of this machine, since asking
-/// the engine takes most of a second. What went while it was looked at is not known.
+/// Reads a container's cgroup (v1 or v2) and network counters from local files, because asking the engine takes almost
+/// a second. A value is null if its file disappears during the read.
 /// </summary>
-/// <param name="pid">The container's first process. It adopts orphans, so its descendants are all there are.</param>
-/// <param name="paths">Of its groups, by controller; version 2 has one without a name.</param>
+/// <param name="pid">The container's init process. It adopts orphans, so every process in the container descends from
+/// it.</param>
+/// <param name="paths">The cgroup paths by controller. cgroup v2 has a single path with an empty key.</param>
 internal sealed class ControlGroup(int pid, Dictionary<string, string> paths) : INodeResources
 {
     private readonly ProcessTree _processes = new(pid, mark: null);
 
-    // A network that it shares has carried bytes before, and counters begin at zero.
+    // A shared network namespace may already have carried traffic. Subtract it so that counters start at zero.
     private readonly (long? Received, long? Sent) _before = Traffic(pid);
 
     public int Pid => pid;
@@ -23,8 +24,8 @@ internal sealed class ControlGroup(int pid, Dictionary<string, string> paths) : 
     private bool IsUnified => !paths.ContainsKey("memory");
 
     /// <summary>
-    /// Null when its files cannot be read, or when the process is another one: the engine may live in a namespace
-    /// or machine of its own.
+    /// Opens a container's cgroup. Returns null if the files are unreadable or the pid belongs to another process,
+    /// which happens if the engine runs in its own namespace or VM.
     /// </summary>
     public static ControlGroup? TryOpen(int pid, string container)
     {
@@ -39,7 +40,7 @@ internal sealed class ControlGroup(int pid, Dictionary<string, string> paths) : 
             && group.Read() is { CpuSeconds: not null, WorkingSetBytes: not null } ? group : null;
     }
 
-    /// <summary>The number behind a name in a file with one of each in a line; null: there is none.</summary>
+    /// <summary>Reads a counter from a file of "name value" lines. Returns null if it is missing.</summary>
     public static long? Counter(string file, string name) =>
         Lines(file).Find(words => words.FirstOrDefault() == name) is [_, var number] ? Parse(number) : null;
 
@@ -51,7 +52,7 @@ internal sealed class ControlGroup(int pid, Dictionary<string, string> paths) : 
         var cpu = PathOf("cpuacct", "cpuacct.usage", "cpu.stat");
         var (received, sent) = Traffic(pid);
 
-        // Version 1 charges buffered writes to nobody, but only root may read a process's own account.
+        // Prefer per-process I/O counters, since cgroup v1 does not count buffered writes. Only root can read them.
         var own = _processes.Sample();
         return new NodeUse
         {
@@ -68,12 +69,18 @@ internal sealed class ControlGroup(int pid, Dictionary<string, string> paths) : 
 
     public long? ThrottledPeriods() => Counter(PathOf("cpu", "cpu.stat", "cpu.stat"), "nr_throttled");
 
-    /// <summary>An interface has its name, then eight fields received and eight sent.</summary>
+    /// <summary>
+    /// Sums the bytes received and sent. Each line of the file has an interface name, eight receive fields and eight
+    /// transmit fields.
+    /// </summary>
     private static (long? Received, long? Sent) Traffic(int pid) =>
         Lines(FormattableString.Invariant($"/proc/{pid}/net/dev")).Skip(2).Where(words => words[0] != "lo").ToList()
             is [_, ..] cards ? (cards.Sum(words => Parse(words[1])), cards.Sum(words => Parse(words[9]))) : default;
 
-    /// <summary>v1: "8:0 Read 4096" per line; v2: "8:0 rbytes=4096 wbytes=0 ..." per device.</summary>
+    /// <summary>
+    /// Sums the disk bytes of all devices. Lines look like "8:0 Read 4096" in v1 and "8:0 rbytes=4096 wbytes=0 ..." in
+    /// v2.
+    /// </summary>
     private long? DiskBytes(params string[] names)
     {
         string[] files = ["blkio.throttle.io_service_bytes_recursive", "blkio.throttle.io_service_bytes"];

@@ -3,14 +3,14 @@ using Docker.DotNet.Models;
 namespace Testbed.Harness.Clusters.Docker.Resources;
 
 /// <summary>
-/// What the engine says a container has used, from its stream of statistics: about one message per second,
-/// which is all an engine on another machine offers.
+/// Reads a container's resource usage from the engine's stats stream, which sends about one message per second. A
+/// remote engine offers no other source.
 /// </summary>
 internal sealed class EngineStats : INodeResources
 {
     private volatile ContainerStatsResponse? _last;
 
-    /// <summary>Begins to listen for a container that was just started.</summary>
+    /// <summary>Subscribes to the stats of a container that was just started.</summary>
     public EngineStats(Engine engine, string container, CancellationToken end) =>
         _ = ListenAsync(engine, container, end);
 
@@ -21,8 +21,8 @@ internal sealed class EngineStats : INodeResources
     public long? ThrottledPeriods() => (long?)_last?.CPUStats?.ThrottlingData?.ThrottledPeriods;
 
     /// <summary>
-    /// The values of one message. Engines with control groups of version 1 name memory metrics otherwise
-    /// than those with version 2; the older ones come first here.
+    /// Converts one stats message. Memory metrics have different names in cgroup v1 and v2; the v1 names are tried
+    /// first.
     /// </summary>
     internal static NodeUse UseOf(ContainerStatsResponse stats)
     {
@@ -65,7 +65,7 @@ internal sealed class EngineStats : INodeResources
         }
         catch (Exception)
         {
-            // The stream ends with the container; without it there are no metrics, which is what Read says.
+            // The stream ends when the container exits. If no message ever arrived, Read returns empty values.
         }
     }
 }

@@ -1,14 +1,14 @@
 namespace Testbed.Harness.Clusters.Docker.Resources;
 
-/// <summary>What a container has used since it was last started.</summary>
+/// <summary>The resource usage of a container since its last start.</summary>
 internal interface INodeResources
 {
-    /// <summary>Where the metrics come from, in words.</summary>
+    /// <summary>A description of where the metrics come from.</summary>
     string Source { get; }
 
-    /// <summary>Its use now, empty values where nothing is known; never throws.</summary>
+    /// <summary>Returns the current usage, with null for unknown values. Never throws.</summary>
     NodeUse Read();
 
-    /// <summary>Periods in which the CPU quota was used up; null when that is not known (yet).</summary>
+    /// <summary>Returns the number of periods in which the CPU quota ran out, or null if unknown.</summary>
     long? ThrottledPeriods();
 }
