@@ -13,7 +13,7 @@ internal static class AnomalyCharts
     /// <summary>For the timeline: a panel of each that there is.</summary>
     public static IEnumerable<Panel> Panels(Findings findings, TimeFrame frame) => new[]
     {
-        Counts(findings, frame, "Lost writes, when they were acknowledged", row => row.LostWrites),
+        Counts(findings, frame, "Lost writes, by time of acknowledgement", row => row.LostWrites),
         Counts(findings, frame, "Stale reads", row => row.StaleReads),
     }.OfType<Panel>();
 
@@ -43,7 +43,7 @@ internal static class AnomalyCharts
 
         Panel ages = new()
         {
-            Title = "Age of the oldest read in 100 ms", X = frame.X, Height = 200, Marks = marks, Legend = legend,
+            Title = "Age of the stalest read per 100 ms", X = frame.X, Height = 200, Marks = marks, Legend = legend,
             Y = AxisScales.FromZero("age in ms", rows.Select(row => row.AgeMaxNs / 1e6).Append(bound ?? 0).Max()),
         };
         string title = $"{Units.Percent(total.StaleShare)} of the reads were stale: "

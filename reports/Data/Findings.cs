@@ -40,7 +40,7 @@ internal sealed class Findings
     {
         { Complete: true } => null,
         { ExitCode: VerdictTable.InterruptedExitCode } => "The run was interrupted: metrics cover what was measured until then.",
-        _ => "The run did not get to its end: metrics cover what was measured until then.",
+        _ => "The run did not finish: metrics cover only the completed part.",
     };
 
     /// <summary>

@@ -22,7 +22,7 @@ public sealed record PromiseScope
 /// <summary>Holds what the checks found against all promises, made or not: for runs and for histories alike.</summary>
 public sealed class PromiseCheck
 {
-    private const string NoRealTime = "the history has no invocations, so nothing is known of real time";
+    private const string NoRealTime = "the history has no invocations, so the real-time order is unknown";
     private const string NoHits = "no read was a hit";
 
     private static readonly Promise[] OfKeys = [.. Enum.GetValues<Promise>().Where(p => Promises.LevelOf(p) is null)];
@@ -184,7 +184,7 @@ public sealed class PromiseCheck
             ", ", Findings.Where(one => one.Held == true && promises.Has(one.Promise)).Select(PromiseText.Of));
         return $"{store} does not promise "
             + (check.Verdict == VerdictKind.Invalid ? "linearizability" : "that replicas converge")
-            + (kept.Length == 0 ? "" : $", and kept what it promises: {kept}");
+            + (kept.Length == 0 ? "" : $", and kept its promises: {kept}");
     }
 
     /// <summary>What holds of a history without anomalies.</summary>
@@ -287,7 +287,7 @@ public sealed class PromiseCheck
         VerdictKind.Valid => (true, ""),
         VerdictKind.Invalid when check.CorruptReads > 0 => (false, CorruptReads),
         VerdictKind.Invalid =>
-            (false, "answers that no order explains on " + Units.Count(check.Result.Counts.InvalidKeys, "key")),
+            (false, "no valid order of operations on " + Units.Count(check.Result.Counts.InvalidKeys, "key")),
         _ => (null, WhyUndecided),
     };
 
@@ -333,7 +333,7 @@ public sealed class PromiseCheck
 
         if (check.CorruptReads > 0)
         {
-            return (null, "a corrupt value does not tell which write it came from");
+            return (null, "a corrupt value cannot be traced to a write");
         }
 
         string? whyNotJudged = Scope.DurabilityDoubt ?? whyNotReadBack;
@@ -347,17 +347,17 @@ public sealed class PromiseCheck
         bool hasTimes = check.Texts?.CountsEvents != true;
         return promise switch
         {
-            Promise.ReadYourWrites when count > 0 => (false, $"{Units.Count(count, "read")} missed an own write"),
+            Promise.ReadYourWrites when count > 0 => (false, $"{Units.Count(count, "read")} missed the client's own write"),
             Promise.MonotonicReads when count > 0 => (false, $"{Units.Count(count, "read")} went back in time"),
             Promise.Staleness when hasTimes && breaches.MaxAgeNanos > promises.MaxStalenessNanos => (false, Stale()),
             Promise.Staleness when count > 0 && !promises.Has(promise) && IsPromised(promise) => (false, Stale()),
             not Promise.NoLostWrites when breaches.ImpossibleKeys > 0 =>
-                (false, "answers that nobody had written on " + Units.Count(breaches.ImpossibleKeys, "key")),
+                (false, "reads of unwritten values on " + Units.Count(breaches.ImpossibleKeys, "key")),
             _ when check.Missing is { } missing => (null, missing),
             _ when LacksHits => (null, NoHits),
             _ when breaches.UntracedKeys > 0 =>
-                (null, $"on {Units.Count(breaches.UntracedKeys, "key")}, a read does not tell which write it saw"),
-            Promise.Staleness when count > 0 && !hasTimes => (null, Stale() + "; the history has no times"),
+                (null, $"on {Units.Count(breaches.UntracedKeys, "key")}, a read cannot be traced to a single write"),
+            Promise.Staleness when count > 0 && !hasTimes => (null, Stale() + "; the history has no timestamps"),
             Promise.Staleness when count > 0 && !promises.Has(promise) => (null, Stale() + "; no bound was given"),
             Promise.Staleness when count > 0 => (true, Stale()),
             _ => (true, ""),

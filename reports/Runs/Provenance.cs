@@ -49,31 +49,31 @@ internal static class Provenance
         Section.Appendix("How to read this page", new Paragraphs(lines, ParagraphStyle.Bullets));
 
     public static string Clock(ReportClock clock) =>
-        $"0 s is where the measured time begins, {Units.Seconds(clock.OriginSeconds)} after the run's start; "
-        + "warm-up is negative. Times in the files of the run count from its start.";
+        $"0 s is the start of measurement, {Units.Seconds(clock.OriginSeconds)} after the run began; "
+        + "warm-up times are negative. Times in the run's files are relative to the start of the run.";
 
     public static IEnumerable<string> Terms(IEnumerable<Findings> runs) =>
     [
-        "Latency counts from the intended start of an operation, so an outage shows as latency and not as "
-            + "fewer samples; service time counts from the actual start. A percentile is of all operations: it is "
-            + "\"no answer\" where so many failed. Charts draw the latencies of those that succeeded.",
-        "Goodput counts operations that were answered (ok or not found). Failed ones certainly had no effect; "
-            + "the effect of unknown ones was not known to the client, and the checker says how many took "
-            + "effect; shed ones were never sent.",
-        "Windows are 100 ms wide, by intended start. Red strips mark windows in which operations were "
-            + "wanted and none succeeded.",
-        "Shaded times run from the moment a fault was applied to the moment it was healed, as observed.",
-        "A stall is the longest time a client got no answer, from the first fault on: the slowest operation, "
-            + "timeouts included, the longest stretch of windows without a success, or the longest time in which "
-            + "one key only failed. Noticed, first success and full service (five calm seconds) count from the "
-            + "fault, to a window of 100 ms.",
-        "Lost writes are a lower bound: the loss of a write that was overwritten before it was read cannot be seen.",
+        "Latency is measured from an operation's intended start, so an outage shows as latency and not as "
+        + "fewer samples; service time is measured from the actual start. Percentiles cover all operations, and read "
+        + "\"no answer\" if too many failed. Charts show the latencies of successful operations.",
+        "Goodput counts operations that were answered (ok or not found). Failed operations had no effect. "
+        + "Unknown operations may have taken effect, and the checker reports how many did. "
+        + "Shed operations were never sent.",
+        "Operations are grouped into 100 ms windows by intended start. Red strips mark windows in which operations were "
+        + "scheduled and none succeeded.",
+        "Shaded intervals run from when a fault was actually applied to when it was healed.",
+        "A stall is the longest time without a response after the first fault: the slowest operation "
+        + "(including timeouts), the longest series of windows without a success, or the longest time in which "
+        + "every operation on one key failed. Noticed, first success and full service (five stable seconds) are measured "
+        + "from the fault, with a resolution of 100 ms.",
+        "Lost writes are a lower bound: a loss cannot be detected if the write was overwritten before being read.",
         .. runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? Array.Empty<string>() :
         [
-            "Stored payload is values (or their elements) alone, which theory speaks of; the total adds keys and "
+            "Stored payload counts only values (or their coded elements), as the theoretical ratio does; the total adds keys and "
                 + "metadata.",
         ],
-        "The percentile axis gives each nine the same room; a curve ends where its samples end.",
+        "The percentile axis spaces 90, 99 and 99.9 evenly; a curve ends where it runs out of samples.",
     ];
 
     private static IEnumerable<string> Untested(RunData[] runs)
@@ -93,22 +93,22 @@ internal static class Provenance
                 "a write is acknowledged once the operating system has it. It survives a killed "
                 + "process, not a power failure."),
             At(Durability.Fsync,
-                "a write is acknowledged once it is flushed. Whether the disk obeyed was not tested."),
+                "a write is acknowledged once it is flushed. Whether the disk honors flushes was not tested."),
             .. FaultKinds.All.Where(kind => kinds.Contains(kind.Name) && kind.Untested is not null)
                 .Select(kind => If(m => !IsOn(m, ClusterKind.Attach), kind.Untested!)),
             If(m => IsOn(m, ClusterKind.Attach) && kinds.Count > 0,
-                "Faults were commands of the description: probes showed that they acted, not what else they did."),
+                "Faults were commands from the system description. Probes confirmed that they took effect; side effects were not checked."),
             kinds.Count > 0 ? null
-                : "No fault was applied: nothing is said about availability under failures.",
+                : "No fault was applied, so availability under failures was not tested.",
             If(m => m.Nodes > 0 && IsOn(m, ClusterKind.Process),
                 "Nodes and load generator share one machine and its "
                 + "loopback: no real network, no independent clocks or disks, and the generator takes CPU from the "
                 + "nodes."),
-            If(m => IsOn(m, ClusterKind.Docker), "Nodes are containers of one engine: networks of their own, but "
-                + "virtual ones, one kernel, one clock and one disk."),
+            If(m => IsOn(m, ClusterKind.Docker), "Nodes are containers on one engine: they have separate virtual "
+                + "networks, but share one kernel, one clock and one disk."),
             If(m => m.Options.GetValueOrDefault("node_disk_bytes") is { Length: > 0 },
-            "Volumes of a limited size "
-                + "lie in memory: what is written there costs no disk, and an fsync nothing."),
+            "Size-limited volumes "
+            + "are held in memory: writes cause no disk I/O, and fsync is free."),
             "Linearizability is checked per key. Nothing is claimed about scans across keys.",
         ];
         return lines.OfType<string>().Distinct();
@@ -118,8 +118,8 @@ internal static class Provenance
     [
         ("run", m.RunId), ("started", m.StartedUtc), ("setting", RunWords.Setting(m)),
         ("commit", m.Commit + (m.Dirty ? " with uncommitted changes" : "")),
-        ("source of the nodes", m.KnownNodeSource),
-        ("kernel of the code", m.CodecKernel),
+        ("node source", m.KnownNodeSource),
+        ("codec kernel", m.CodecKernel),
         .. Group("cluster", m.ClusterFacts), .. Group("machine", m.Machine), .. Group("version", m.Versions),
     ];
 

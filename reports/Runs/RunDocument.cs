@@ -115,7 +115,7 @@ internal static class RunDocument
         string goodput = $"goodput {Units.Rate(findings.Goodput)}"
             + (summary.AbortRate is double aborted ? $" ({Units.Percent(aborted)} aborted)" : "");
         return findings.Run.Manifest.OfferedRate is not double offered
-            ? $"{goodput} closed loop {time}: latency leaves out what waited for a free client"
+            ? $"{goodput} closed loop {time}: latency excludes time waiting for a free client"
             : $"offered {Units.Rate(offered)} {time}"
                 + (summary.AttemptedShare is double share ? $", attempted {Units.Percent(share)}" : "")
                 + $", {goodput}"
@@ -167,7 +167,7 @@ internal static class RunDocument
         {
             yield return ($"longest {(findings.Writes.IsEmpty ? "read" : "write")} stall",
                 Units.Nanos(findings.WriteStallNs ?? findings.ReadStallNs),
-                $"from the first fault on; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.Faults)}"
+                $"after the first fault; {down.Nodes} of {m.Nodes} nodes {Downtime.Word(findings.Faults)}"
                 + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
 
@@ -211,7 +211,7 @@ internal static class RunDocument
                     phase + (findings.IsDisturbed(phase) ? "*" : ""), total => Units.Micros(
                         findings.Of(phase, total.Operation) is { } o ? LatencyPoint.P99.Of(o) : null))),
             new Paragraphs(phases.Length > 1 && phases.Any(findings.IsDisturbed)
-                ? ["* disturbed: these latencies may be the machine's, and not those of store or fault"] : []),
+                ? ["* disturbed: these latencies may be caused by the machine, not by the store or a fault"] : []),
             Section.Appendix("Each phase in full",
                 Outcomes(
                     Table.Of(findings.Phases.SelectMany(findings.Ordered)).Text("phase", o => o.Phase))));
@@ -273,7 +273,7 @@ internal static class RunDocument
         {
             if (actions.Contains(fault.Kind) && fault.AppliedNs is long asked)
             {
-                return $"{fault.Node} was asked for {fault.Kind} at {Units.Seconds(findings.Clock.Seconds(asked))}";
+                return $"{fault.Kind} was requested on {fault.Node} at {Units.Seconds(findings.Clock.Seconds(asked))}";
             }
 
             FaultMetrics? metrics = run.Summary.Faults.FirstOrDefault(each => each.Id == fault.Id);
@@ -327,18 +327,18 @@ internal static class RunDocument
     private static string Sentence(Footprint store) => $"ready after {Units.Nanos(store.StartNs)}"
         + (store.LoadedRssBytes is { } memory ? $", {Units.Bytes(memory)} of memory after loading" : "")
         + (store.PreconditionPerSecond is { } rate ? $", preconditioned at {Units.Rate(rate)}" : "")
-        + (store.DataSizes is [.., var last] ? $", {Units.Bytes(last.Bytes)} of files in the end" : "");
+        + (store.DataSizes is [.., var last] ? $", {Units.Bytes(last.Bytes)} of files at the end" : "");
 
     private static string Sentence(SyncMetrics syncs) =>
         (syncs.PerWrite is double each ? $"{Units.Three(each)} per acknowledged write, " : "")
-        + $"{Units.Count(syncs.Count)} at all nodes"
+        + $"{Units.Count(syncs.Count)} across all nodes"
         + (syncs.Timed == 0 ? "" : $"; p50 {Units.Micros(syncs.LatencyP50Us)}, p99 {Units.Micros(syncs.LatencyP99Us)}")
         + (syncs.Uncounted is null ? "" : $"; writes by {syncs.Uncounted} are not counted");
 
     private static Section Nodes(Summary summary, SystemFacts facts) => new("Nodes",
         Table.Of(summary.Nodes).Text("node", n => n.Node).Text("state", n => n.State)
             .Number("restarts", n => Units.Count(n.Restarts))
-            .Number(facts.HidesCatchUp ? "takes connections" : "caught up",
+            .Number(facts.HidesCatchUp ? "accepts connections" : "caught up",
                 n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
             .Each(NodeMetric.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),
                 (table, chart) => table.Number(chart.Header!, n => Units.Of(chart, n.Of(chart)))),

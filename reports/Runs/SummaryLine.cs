@@ -55,7 +55,7 @@ public static class SummaryLine
 
         if (findings.Run.Summary.Instrument?.Warning is not null)
         {
-            yield return "the load generator may be the limit";
+            yield return "the load generator may be the bottleneck";
         }
 
         if (findings.Disturbed.Count > 0)
@@ -69,7 +69,7 @@ public static class SummaryLine
             string stalls = string.Join(", ", FaultSentences.Stalls(findings));
             if (stalls.Length > 0 && !findings.AreFaultsDisturbed)
             {
-                yield return "longest time a client got no answer: " + stalls;
+                yield return "longest time without a response: " + stalls;
             }
         }
     }

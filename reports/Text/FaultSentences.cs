@@ -13,7 +13,7 @@ internal static class FaultSentences
         if (row.AppliedNs is not long applied)
         {
             string why = row.Evidence.Length == 0 ? "" : $": {row.Evidence}";
-            return $"{row.Kind} of {node} wanted "
+            return $"{row.Kind} of {node} planned "
                 + $"at {Units.Seconds(clock.Seconds(row.RequestedNs))} was NOT applied{why}";
         }
 
@@ -28,20 +28,20 @@ internal static class FaultSentences
 
         if (row.HealedNs is not long healed)
         {
-            return text + ", not brought back";
+            return text + ", never healed";
         }
 
         text += $", back at {Units.Seconds(clock.Seconds(healed))}";
-        return CatchUpNs(metrics) is not long catchUp ? text + ", not seen to catch up"
-            : hidesCatchUp ? text + " and takes connections"
-            : text + $", caught up {Units.Nanos(catchUp)} later" + (metrics!.BySnapshot ? " by a snapshot" : "");
+        return CatchUpNs(metrics) is not long catchUp ? text + ", no catch-up observed"
+            : hidesCatchUp ? text + " and accepting connections"
+            : text + $", caught up {Units.Nanos(catchUp)} later" + (metrics!.BySnapshot ? " from a snapshot" : "");
     }
 
     /// <summary>When reads and writes were answered again; empty when they always were.</summary>
     private static string ServedAgain(FaultMetrics metrics) =>
         metrics.FirstSuccessNs is long first && first > WindowSeries.WindowNs
             && metrics.UnavailableReadNs + metrics.UnavailableWriteNs > 0
-            ? $", served again {WithinWindow(first)}" : "";
+            ? $", service resumed {WithinWindow(first)}" : "";
 
     /// <summary>
     /// What clients got while most nodes were down, the longest silence, and how many more could have failed.
@@ -91,7 +91,7 @@ internal static class FaultSentences
         string stalls = string.Join(", ", Stalls(findings));
         if (stalls.Length > 0)
         {
-            yield return "longest time a client got no answer: " + stalls + Doubt(findings.AreFaultsDisturbed);
+            yield return "longest time without a response: " + stalls + Doubt(findings.AreFaultsDisturbed);
         }
 
         FaultMetrics[] faults =
@@ -101,8 +101,8 @@ internal static class FaultSentences
         if (faults.Length > 0)
         {
             yield return (all
-                ? $"full goodput and latency again {WithinWindow(recovery)} of the fault"
-                : "full goodput and latency were not seen again after every fault") + Doubt(findings.AreFaultsDisturbed);
+                ? $"goodput and latency recovered {WithinWindow(recovery)} of the fault"
+                : "no full recovery of goodput and latency was observed after some faults") + Doubt(findings.AreFaultsDisturbed);
         }
     }
 
@@ -111,7 +111,7 @@ internal static class FaultSentences
 
     public static string Keys(KeyAvailability keys) => keys.Seconds.Count == 0 ? "all were available all the time"
         : $"{Units.Percent(keys.MeanShare)} were available on average, {Units.Percent(keys.LowestShare)} in the worst "
-            + $"second; some were unavailable in {Units.Count(keys.Seconds.Count, "second")}";
+            + $"second; some were unavailable for {Units.Count(keys.Seconds.Count, "second")}";
 
     /// <summary>Longest stall per kind of operation: "reads 35 ms".</summary>
     public static IEnumerable<string> Stalls(Findings findings)
@@ -161,12 +161,12 @@ internal static class FaultSentences
             string.Join(
                 '.', source.Split('.').Select((part, i) =>
                     i == 0 && part.Length > 7 && part.All(char.IsAsciiHexDigit) ? part[..7] : part));
-        return $"{upgrade.Upgraded} of {upgrade.Nodes} nodes went to another build one by one"
+        return $"{upgrade.Upgraded} of {upgrade.Nodes} nodes were upgraded one by one"
             + (upgrade.To.Length == 0 ? ""
                 : (upgrade.From == "unknown" ? "" : $" from {Name(upgrade.From)}")
                     + $" to {Name(upgrade.To)}")
             + (upgrade.TookNs is long took ? $", in {Units.Nanos(took)}" : "")
             + (upgrade.SlowestNs is long longest
-                ? $"; the slowest had caught up {Units.Nanos(longest)} after it served" : "");
+                ? $"; the slowest caught up {Units.Nanos(longest)} after it began serving" : "");
     }
 }

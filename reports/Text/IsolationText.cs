@@ -60,7 +60,7 @@ public static class IsolationText
         .. anomaly.Cycle.Count > MaxShown
             ? [$"The cycle has {Units.Count(anomaly.Cycle.Count)} transactions; the JSON has them all."]
             : Array.Empty<string>(),
-        .. anomaly.Faults.Count > 0 ? [$"Active then: {string.Join(", ", anomaly.Faults)}."] : Array.Empty<string>(),
+        .. anomaly.Faults.Count > 0 ? [$"Active faults: {string.Join(", ", anomaly.Faults)}."] : Array.Empty<string>(),
     ];
 
     /// <summary>The whole example, in lines.</summary>

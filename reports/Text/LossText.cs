@@ -27,14 +27,14 @@ internal static class LossText
 
         if (findings.LostWrites is null)
         {
-            return $"{acknowledged}; no key could be read back, so what was lost is not known";
+            return $"{acknowledged}; no key could be read back, so losses are unknown";
         }
 
         string beside = summary.DeclaredLost is { LostWrites: > 0 }
-            ? ", with the data that were declared LOST"
+            ? ", including the data declared LOST"
             : summary.DeclaredLost is not null ? " apart from what was declared LOST"
             : summary.ReadBack is { UnansweredKeys: > 0 } read
-                ? $", as far as {Units.Count(read.AnsweredKeys)} of "
+                ? $", but only {Units.Count(read.AnsweredKeys)} of "
                     + $"{Units.Count(read.AnsweredKeys + read.UnansweredKeys)} keys could be read back"
                 : "";
         string lost = findings.LostWrites == 0 && !summary.Check.IsLossExact
@@ -48,13 +48,13 @@ internal static class LossText
         CheckMetrics check = summary.Check;
         if (check.SuspectWrites > 0)
         {
-            yield return $"{Units.Count(check.SuspectWrites.Value)} never seen while an older value was";
+            yield return $"{Units.Count(check.SuspectWrites.Value)} suspect, since reads saw only an older value";
         }
 
         if (check.UnreadWrites > 0)
         {
             yield return Units.Count(check.UnreadWrites.Value)
-                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before anybody read them"
+                + (summary.ReadBack is { UnansweredKeys: 0 } ? " overwritten before being read"
                     : " never read");
         }
     }

@@ -55,7 +55,7 @@ public static class PromiseText
             .Split([',', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         Promises all = words switch
         {
-            [] => throw new FormatException("no promise is named; write one or more of " + string.Join(", ", Words)),
+            [] => throw new FormatException("no promise given; specify one or more of " + string.Join(", ", Words)),
             [Nothing] => Promises.Nothing,
             _ => words.Aggregate(Promises.Nothing, (promises, word) => Add(promises, word, hint)),
         };
@@ -81,9 +81,9 @@ public static class PromiseText
             _ when word.StartsWith(Of(Promise.Staleness), StringComparison.Ordinal) => throw new FormatException(
                 $"{shown} needs a bound with a unit; write \"{Of(Promise.Staleness, ExampleNanos)}\", in quotes"),
             ({ } known, [_]) when known != Promise.Staleness => promises.With(known),
-            _ when word == Nothing => throw new FormatException($"{shown} cannot stand beside other promises"),
+            _ when word == Nothing => throw new FormatException($"{shown} cannot be combined with other promises"),
             _ => throw new FormatException($"{shown} is not a promise"
-                + (hint(word, Words) is { Length: > 0 } meant ? meant : "; there are " + string.Join(", ", Words))),
+                + (hint(word, Words) is { Length: > 0 } meant ? meant : "; choose from " + string.Join(", ", Words))),
         };
     }
 }

@@ -52,7 +52,7 @@ internal static class RunWords
         string?[] cluster = m.Nodes == 0 ? [] :
         [
             $"durability {m.Durability}",
-            m.Options.GetValueOrDefault("reads") == "lease" ? "reads by lease" : null,
+            m.Options.GetValueOrDefault("reads") == "lease" ? "lease reads" : null,
             m.Options.GetValueOrDefault("settings"),
             $"{m.Cluster} cluster", m.NodeBuild.Length > 0 ? $"nodes {BuildWords.Of(m.NodeBuild)}" : null,
             Connections(m) == "1" ? null : $"{Connections(m)} connections",

@@ -99,17 +99,17 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
         string times = ThresholdUnit.Ratio.Show(Bound);
         return steady.Value is double usual and > 0 && double.IsFinite(usual)
             ? (usual * Bound, $"{times} the {Metric.Unit.Show(usual)} in steady")
-            : (null, $"{times} what it was in steady, which is not known");
+            : (null, $"{times} its value in steady, which is unknown");
     }
 
     private string Missed(MetricValue value, double? bound, string words) => value switch
     {
-        { Value: null } => $"{value.Why}{Where} to {(IsUpper ? "be within" : "reach")} {words}",
+        { Value: null } => $"{value.Why}{Where} to check against the {(IsUpper ? "limit" : "minimum")} of {words}",
         { Why: string why } => $"{why}{Where}: {value.Words} is {Side(value, bound)} {words}",
         _ => $"{value.Words}{Where} {Show(value)} is {Side(value, bound)} {words}",
     };
 
-    private string Side(MetricValue value, double? bound) => bound is null ? "to be compared with"
+    private string Side(MetricValue value, double? bound) => bound is null ? "not comparable with"
         : value.Value == bound ? IsUpper ? "not below" : "not above"
         : IsUpper ? "above" : "below";
 }

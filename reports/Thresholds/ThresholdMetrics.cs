@@ -10,12 +10,12 @@ namespace Testbed.Reports;
 public static class ThresholdMetrics
 {
     private const string OfKind =
-        "latency of all reads, or of all writes: that of the slowest kind of operation among them";
+        "latency of reads or of writes, taken from the slowest operation type";
 
-    private const string OfOne = "latency of one kind of operation";
+    private const string OfOne = "latency of one operation type";
 
     private const string Silence =
-        "downtime: how long reads or writes got no answer, or one of them; pauses below 100 ms do not count";
+        "how long reads, writes, or either got no response; pauses below 100 ms do not count";
 
     private static readonly Subject[] Subjects =
     [
@@ -35,7 +35,7 @@ public static class ThresholdMetrics
             Also = subject.Also is null ? [] : [$"{subject.Also}.{point.Name}"],
             Thing = subject.Thing, IsAbout = subject.IsAbout,
         })),
-        new("goodput", "operations per second that were answered, without aborts", ThresholdUnit.Rate, Goodput),
+        new("goodput", "answered operations per second, excluding aborts", ThresholdUnit.Rate, Goodput),
         new("downtime", Silence, ThresholdUnit.Time,
             (run, phase) => Down(run, phase, null, _ => true, d => d.EitherNs)),
         new("reads.downtime", Silence, ThresholdUnit.Time,
@@ -44,11 +44,11 @@ public static class ThresholdMetrics
         new("writes.downtime", Silence, ThresholdUnit.Time,
             (run, phase) => Down(run, phase, "write", OperationNames.IsWrite, d => d.WriteNs))
             { Also = ["write.downtime"], Thing = "write", IsAbout = OperationNames.IsWrite },
-        new("failed", "share of the operations that certainly had no effect", ThresholdUnit.Share,
+        new("failed", "share of operations that definitely had no effect", ThresholdUnit.Share,
             (run, phase) => Part(run, phase, "failed operations", o => o.Failed)),
-        new("unknown", "share of the operations that may have had an effect or not", ThresholdUnit.Share,
+        new("unknown", "share of operations whose outcome is unknown", ThresholdUnit.Share,
             (run, phase) => Part(run, phase, "unknown operations", o => o.Unknown)),
-        new("aborted", "share of the transactions that were rolled back for a conflict", ThresholdUnit.Share,
+        new("aborted", "share of transactions rolled back because of a conflict", ThresholdUnit.Share,
             (run, phase) => Part(run, phase, "aborted transactions", o => o.Aborted))
         {
             Also = ["abort_rate"], Thing = "transaction",
@@ -56,11 +56,11 @@ public static class ThresholdMetrics
         },
         new("hit_ratio", "share of the answered reads that found a value", ThresholdUnit.Share with { Example = "90%" },
             HitRatio) { Also = ["hit_rate"], Thing = "read", IsAbout = CacheMetrics.IsLookup },
-        new("lost", "share of the acknowledged writes that are gone, or were never seen while an older value "
-            + "was; a lower bound", ThresholdUnit.Share, (run, _) => Lost(run)) { HasPhases = false },
+        new("lost", "share of acknowledged writes that are lost, or after which reads saw only an older "
+            + "value; a lower bound", ThresholdUnit.Share, (run, _) => Lost(run)) { HasPhases = false },
         Whole("keys_unavailable", "share of a sharded store's keys that failed, in the worst second",
             ThresholdUnit.Share, run => 1 - run.KeyAvailability?.LowestShare) with { Source = MetricSource.Shards },
-        new("staleness.share", "share of the reads that began after their answer had been overwritten",
+        new("staleness.share", "share of reads that returned an already overwritten value",
             ThresholdUnit.Share, (run, phase) => Stale(run, phase, "the share of stale reads", row => row.StaleShare)),
         Age("p50", row => row.AgeP50Ns), Age("p99", row => row.AgeP99Ns), Age("max", row => row.AgeMaxNs),
         Whole("node_cpu_us_per_op", "CPU time of all nodes per operation", ThresholdUnit.Micros,
@@ -68,11 +68,11 @@ public static class ThresholdMetrics
             with { Also = ["cpu_us_per_op"], Source = MetricSource.Host },
         Whole("sent_bytes_per_op", "bytes that clients and nodes sent per operation", ThresholdUnit.Bytes,
             run => run.Bytes.SentPerOperation) with { Source = MetricSource.Store },
-        Whole("stored_per_byte", "bytes that all nodes store per byte of the values", ThresholdUnit.Ratio,
+        Whole("stored_per_byte", "bytes stored on all nodes per byte of value data", ThresholdUnit.Ratio,
             run => run.Bytes.StoredPerLogical) with { Source = MetricSource.Store },
         .. NodeMetric.All.Where(metric => metric.IsSummarised).Select(metric => Whole(
             metric.SummaryName,
-            $"{metric.Header ?? metric.Compared} of {(metric.IsCounter ? "all nodes together" : "the node with most")}",
+            $"{metric.Header ?? metric.Compared}, {(metric.IsCounter ? "summed over all nodes" : "maximum over all nodes")}",
             metric.Unit switch
             {
                 MetricUnit.Bytes => ThresholdUnit.Bytes,
@@ -105,7 +105,7 @@ public static class ThresholdMetrics
         string meant = hint(name, names);
         return $"there is no metric '{name}'"
             + (ofSubject is not null ? $"; {ofSubject.Key} has {string.Join(", ", ofSubject)}"
-                : meant.Length > 0 ? meant : "; harness run --help names them");
+                : meant.Length > 0 ? meant : "; see harness run --help for a list");
     }
 
     /// <summary>Letters and digits, in lower case.</summary>
@@ -150,7 +150,7 @@ public static class ThresholdMetrics
     }
 
     private static ThresholdMetric Age(string point, Func<StalenessRow, long> nanos) => new(
-        "staleness." + point, "age of stale reads: how long before a read its answer had been overwritten; 0 without any",
+        "staleness." + point, "age of stale reads: time since the returned value was overwritten; 0 if none were stale",
         ThresholdUnit.Latency, (run, phase) => Stale(run, phase, "staleness " + point, row => nanos(row) / 1e3));
 
     private static MetricValue Stale(Summary run, string phase, string words, Func<StalenessRow, double> value) =>
@@ -181,7 +181,7 @@ public static class ThresholdMetrics
         Offered(run, phase, isAbout).Count == 0 ? MetricValue.Without(thing ?? "operation")
             : run.Downtime?.FirstOrDefault(d => d.Phase == phase) is { } down
                 ? new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s")
-                : MetricValue.Without("downtime measured (the run is of an earlier release)");
+                : MetricValue.Without("downtime measurement (the run is from an earlier release)");
 
     private static MetricValue Part(
         Summary run, string phase, string what, Func<OperationSummary, long> count)

@@ -32,13 +32,13 @@ public static partial class ThresholdText
         why = !form.Success || form.Groups["phase"].Captures.Count > 1 ? Malformed(plain)
             : metric is null ? ThresholdMetrics.Unknown(metricName, hint)
             : phaseName.Length > 0 && !metric.HasPhases
-                ? $"{metric.Name} is known for the whole measured time alone; leave out 'in {phaseName}'"
+                ? $"{metric.Name} is not measured per phase; remove 'in {phaseName}'"
             : phaseName.Length > 0 && phase is null
                 ? $"'{phaseName}' is not one of the phases {string.Join(", ", PhaseNames.OfMeasured)}"
                     + hint(phaseName, PhaseNames.OfMeasured)
             : bound is null ? metric.Unit.WhyNot(value)
             : isRelative && phase is null or PhaseNames.Measured or PhaseNames.Steady
-                ? $"'{value}' compares a phase with steady; say which, such as 'in {PhaseNames.Degraded}'"
+                ? $"'{value}' compares a phase with steady; name the phase, such as 'in {PhaseNames.Degraded}'"
             : "";
         threshold = why.Length > 0 ? null
             : new Threshold(plain, metric!, form.Groups["comparison"].Value, bound!.Value,
@@ -48,7 +48,7 @@ public static partial class ThresholdText
 
     private static string Malformed(string text) =>
         $"'{text}' is not a threshold such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
-        + (text.AsSpan().ContainsAny('<', '>') ? "" : "; a shell takes < and > for itself unless they are quoted");
+        + (text.AsSpan().ContainsAny('<', '>') ? "" : "; quote it, or the shell treats < and > as redirections");
 
     // The phase may stand behind the metric, too: write.p99 in degraded < 50ms.
     [GeneratedRegex(@"^(?<figure>[^<>=]+?)( in (?<phase>[^<>=]+?))? ?(?<comparison>[<>]=?) ?"
