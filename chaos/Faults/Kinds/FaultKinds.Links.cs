@@ -5,7 +5,7 @@ public static partial class FaultKinds
 {
     private const string PacketsStay =
         "Links are cut, slowed and reset by a TCP proxy: no packet is "
-        + "lost, sent twice or out of order, and names and addresses stay reachable.";
+        + "lost, duplicated or reordered, and names and addresses stay reachable.";
 
     /// <summary>Nothing between the node and the other nodes.</summary>
     public static FaultKind Partition { get; } = Cut(
