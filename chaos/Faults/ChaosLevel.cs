@@ -1,25 +1,27 @@
 namespace Testbed.Faults;
 
-/// <summary>How hard faults come that nobody chose: how often, for how long, and to how many nodes.</summary>
+/// <summary>
+/// The intensity of random faults: how often they occur, how long they last and how many nodes they hit.
+/// </summary>
 public sealed record ChaosLevel
 {
     private const long Milli = 1_000_000;
 
     private ChaosLevel(string name) => Name = name;
 
-    /// <summary>One node at a time, with time to recover in between.</summary>
+    /// <summary>Faults hit one node at a time, with time to recover in between.</summary>
     public static ChaosLevel Mild { get; } = new("mild")
     {
         IsOneAtATime = true, Gap = (4_000 * Milli, 10_000 * Milli), Length = (1_000 * Milli, 4_000 * Milli),
     };
 
-    /// <summary>As many nodes as the cluster tolerates, now and then.</summary>
+    /// <summary>Occasional faults hit up to as many nodes as the cluster tolerates.</summary>
     public static ChaosLevel Rough { get; } = new("rough")
     {
         Gap = (1_500 * Milli, 6_000 * Milli), Length = (1_000 * Milli, 6_000 * Milli),
     };
 
-    /// <summary>The same all the time.</summary>
+    /// <summary>Frequent faults hit up to as many nodes as the cluster tolerates.</summary>
     public static ChaosLevel Brutal { get; } = new("brutal")
     {
         Gap = (300 * Milli, 2_000 * Milli), Length = (500 * Milli, 8_000 * Milli),
@@ -30,13 +32,13 @@ public sealed record ChaosLevel
 
     public string Name { get; }
 
-    /// <summary>A fault comes only once the one before is undone.</summary>
+    /// <summary>True if a fault starts only after the previous one is healed.</summary>
     public bool IsOneAtATime { get; private init; }
 
-    /// <summary>The shortest and the longest time from one fault to the next.</summary>
+    /// <summary>The minimum and maximum time between faults, in nanoseconds.</summary>
     public (long Min, long Max) Gap { get; private init; }
 
-    /// <summary>The shortest and the longest time that a fault lasts.</summary>
+    /// <summary>The minimum and maximum duration of a fault, in nanoseconds.</summary>
     public (long Min, long Max) Length { get; private init; }
 
     public override string ToString() => Name;

@@ -9,7 +9,7 @@ public enum ClusterKind
     Docker,
     Kubernetes,
 
-    /// <summary>Wherever somebody else started them.</summary>
+    /// <summary>An existing cluster that this run did not start.</summary>
     Attach,
 
     Simulated,

@@ -11,19 +11,19 @@ public enum CorruptionForm
     Older,
 }
 
-/// <summary>A file by its path within a data directory, and the stretches of it that hold data, in order.</summary>
+/// <summary>A file's path relative to the data directory, and its byte ranges that hold data, in order.</summary>
 public sealed record DataFile(string Name, IReadOnlyList<(long From, long To)> Data)
 {
     public long DataBytes { get; } = Data.Sum(run => run.To - run.From);
 }
 
-/// <summary>One change to a file, which begins at an offset.</summary>
-/// <param name="Bit">Which bit of that byte is flipped, from 0.</param>
+/// <summary>A change to a file, starting at the given offset.</summary>
+/// <param name="Bit">The zero-based index of the bit to flip in the byte at that offset.</param>
 public sealed record FileDamage(string File, long Offset, int Bit = 0);
 
-/// <summary>What <c>corrupt</c> does to a node's files.</summary>
-/// <param name="Amount">Bits, bytes, percent or nanoseconds, by the form.</param>
-/// <param name="Files">A pattern of the files that it is for; null: the seed chooses among all.</param>
+/// <summary>Describes how a <c>corrupt</c> fault damages a node's files.</summary>
+/// <param name="Amount">The amount in bits, bytes, percent or nanoseconds, depending on the form.</param>
+/// <param name="Files">A glob that selects the files to damage. If null, the seed chooses among all files.</param>
 public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, double Amount = 1, string? Files = null)
 {
     internal const string Forms = "one of bits N, truncate SIZE, truncate PERCENT, remove and older";
@@ -32,7 +32,10 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
     private const double DefaultAgeNanos = 1e9;
     private const double MaxAgeNanos = 30e9;
 
-    /// <summary>Null for a value that is none, and <paramref name="expected"/> says what one is.</summary>
+    /// <summary>
+    /// Parses a corruption argument. Returns null if the value is invalid; <paramref name="expected"/> then describes
+    /// the valid values.
+    /// </summary>
     internal static Corruption? Read(string word, string? value, out string expected)
     {
         (var form, var amount, var max, expected) = (word, value) switch
@@ -51,8 +54,9 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
     }
 
     /// <summary>
-    /// Where the damage goes; the same files and random numbers give the same places. Bits are spread over all
-    /// data alike. Without a pattern one file is cut or removed, the more likely the more data it holds.
+    /// Chooses where to damage the files. The result depends only on the files and the random numbers. Bit flips are
+    /// distributed uniformly over all data. Without a glob, one file is truncated or removed, chosen with a probability
+    /// proportional to the amount of data it holds.
     /// </summary>
     public IReadOnlyList<FileDamage> Choose(IEnumerable<DataFile> all, FaultRandom random)
     {
@@ -60,7 +64,7 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
         var total = files.Sum(file => file.DataBytes);
         if (Form == CorruptionForm.Bits)
         {
-            // A bit that is flipped twice would be right again.
+            // Choose distinct bits, because flipping a bit twice would restore it.
             SortedSet<long> bits = [];
             while (bits.Count < Math.Min(Amount, total * 8))
             {
@@ -77,7 +81,7 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
                    select new FileDamage(file.Name, Math.Max(0, end - CutOf(end)))];
     }
 
-    /// <summary>As it is written behind a fault's time.</summary>
+    /// <summary>Formats the arguments in <c>--fault</c> syntax.</summary>
     public override string ToString() => Form switch
     {
         CorruptionForm.Bits => string.Create(CultureInfo.InvariantCulture, $"bits {Amount}"),
@@ -87,7 +91,7 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
         _ => "older " + FaultAmounts.TimeText(Amount),
     } + (Files is null ? "" : " files " + Files);
 
-    /// <summary>The place of the n-th byte of data.</summary>
+    /// <summary>Returns the file and offset of the n-th data byte.</summary>
     private static (DataFile File, long Offset) Find(List<DataFile> files, long n)
     {
         var place = 0;
@@ -105,7 +109,7 @@ public sealed record Corruption(CorruptionForm Form = CorruptionForm.Bits, doubl
         return (files[place], data[run].From + n);
     }
 
-    // Counted from the end of the data: to cut off what was only preallocated would change nothing.
+    // Measured from the end of the data, because truncating only preallocated space would have no effect.
     private long CutOf(long end) => Form switch
     {
         CorruptionForm.TruncateBytes => (long)Amount,

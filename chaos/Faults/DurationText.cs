@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Testbed.Faults;
 
 /// <summary>
-/// Durations as people write them: <c>500ms</c>, <c>30s</c>, <c>30 sec</c>, <c>1.5m</c>, <c>1m30s</c>,
-/// <c>2 hours</c>.
+/// Parses and formats durations such as <c>500ms</c>, <c>30s</c>, <c>30 sec</c>, <c>1.5m</c>, <c>1m30s</c> and <c>2
+/// hours</c>.
 /// </summary>
 public static partial class DurationText
 {
@@ -25,7 +25,7 @@ public static partial class DurationText
         ["hr"] = "h", ["hour"] = "h", ["hours"] = "h",
     };
 
-    /// <summary>Reads a duration of at most 30 days; a number without a unit is none.</summary>
+    /// <summary>Parses a duration of at most 30 days. A number without a unit is rejected.</summary>
     public static bool TryParse(string text, out long nanos)
     {
         nanos = 0;
@@ -52,21 +52,21 @@ public static partial class DurationText
         return match.Success && sum <= MaxNanos;
     }
 
-    /// <summary>Reads a duration; a number without a unit is one of seconds.</summary>
+    /// <summary>Parses a duration, treating a number without a unit as seconds.</summary>
     public static bool TryParseOrSeconds(string text, out long nanos) =>
         TryParse(BareSeconds().IsMatch(text) ? text + "s" : text, out nanos);
 
     /// <summary>
-    /// Writes a duration in the largest unit that keeps it whole; <see cref="TryParse"/> reads it back
-    /// exactly.
+    /// Formats a duration in the largest unit that gives a whole number. The result round-trips through
+    /// <see cref="TryParse"/>.
     /// </summary>
     public static string Format(long nanos)
     {
         for (var i = Units.Length - 1; i > 0; i--)
         {
             var (suffix, unit) = Units[i];
-            // 90 s reads better than 1.5 m, and 60 s than 1 m; only whole minutes from 2 on and hours use the
-            // larger unit.
+            // "90s" reads better than "1.5m", and "60s" better than "1m", so minutes and hours are used only for whole
+            // values of 2 or more.
             if (nanos != 0 && nanos % unit == 0 && (unit < 60_000_000_000 || nanos / unit >= 2))
             {
                 return (nanos / unit).ToString(CultureInfo.InvariantCulture) + suffix;
@@ -80,7 +80,7 @@ public static partial class DurationText
         RegexOptions.ExplicitCapture)]
     private static partial Regex Form();
 
-    // Three digits after the point are refused: to half of Europe 3.600 is an hour.
+    // Three decimals are rejected as ambiguous: in much of Europe, 3.600 means 3600.
     [GeneratedRegex(@"^\s*[0-9]+(\.[0-9]{1,2})?\s*$", RegexOptions.ExplicitCapture)]
     private static partial Regex BareSeconds();
 }

@@ -1,11 +1,11 @@
 namespace Testbed.Faults;
 
-/// <summary>What a fault can wait for.</summary>
+/// <summary>The kinds of event that can trigger a fault.</summary>
 public enum EventKind : byte
 {
     NewLeader,
 
-    /// <summary>A node's process was started again. It does not serve yet.</summary>
+    /// <summary>A node's process was restarted and is not yet serving requests.</summary>
     NodeStart,
 
     /// <summary>Another fault has taken effect.</summary>
@@ -19,23 +19,24 @@ public enum EventKind : byte
     Removal,
 }
 
-/// <summary>Something that happens in a cluster.</summary>
-/// <param name="Node"><see cref="FaultTarget.NoNode"/> for a fault between groups of nodes.</param>
-/// <param name="Subject">The kind of the fault, the line of the log, or the path within the data directory.</param>
+/// <summary>An event observed in a cluster.</summary>
+/// <param name="Node">The node's index, or <see cref="FaultTarget.NoNode"/> for a fault between groups of
+/// nodes.</param>
+/// <param name="Subject">The fault kind, the log line, or the path relative to the data directory.</param>
 public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
 {
     private const int MaxSubjectLength = 2_000;
     private const long NotableDelayNanos = 100_000_000;
 
-    /// <summary>How long ago it may have happened when it was noticed.</summary>
+    /// <summary>The maximum delay between the event and its detection.</summary>
     public long MaxLateNanos { get; init; }
 
-    /// <summary>When a fault came that followed this event by so long, for its evidence.</summary>
+    /// <summary>Describes a fault's timing relative to this event, for use in the fault's evidence.</summary>
     public string Describe(long afterNanos)
     {
         var node = FormattableString.Invariant($"n{Node}");
 
-        // The store wrote this text, and it goes to terminals.
+        // Sanitize the text, because it comes from the store and is printed to terminals.
         var subject = string.Concat(Subject.Take(MaxSubjectLength).Select(c => char.IsControl(c) ? '?' : c));
         var clause = Kind switch
         {
@@ -57,7 +58,7 @@ public sealed record ClusterEvent(EventKind Kind, int Node, string Subject = "")
     }
 }
 
-/// <summary>How events are written behind <c>on</c>.</summary>
+/// <summary>The event keywords that can follow <c>on</c> in a fault.</summary>
 public static class EventKinds
 {
     public const string Forms =
@@ -75,7 +76,7 @@ public static class EventKinds
         _ => "removal",
     };
 
-    /// <summary>The event is a system call, at which the calling thread can be held.</summary>
+    /// <summary>Returns true if the event is a file system call, where the calling thread can be suspended.</summary>
     public static bool IsOnFile(this EventKind kind) => kind is EventKind.Sync or EventKind.Rename or EventKind.Removal;
 
     internal static bool HasSubject(this EventKind kind) => kind is not (EventKind.NewLeader or EventKind.NodeStart);

@@ -3,164 +3,168 @@ using Testbed.Operations;
 
 namespace Testbed.Faults;
 
-/// <summary>What becomes of a node while a fault is in force.</summary>
+/// <summary>The state of a node while a fault is active.</summary>
 public enum NodeFate : byte
 {
-    /// <summary>It answers, if slowly: the cluster counts on it.</summary>
+    /// <summary>The node still responds, possibly slowly, and counts as available.</summary>
     Answers = 0,
 
-    /// <summary>Its process works, but some or all cannot hear it or reach it.</summary>
+    /// <summary>The process is running, but cannot communicate with some or all of its peers.</summary>
     CutOff = 1,
 
-    /// <summary>Its process lives, but serves nobody.</summary>
+    /// <summary>The process exists but serves no requests.</summary>
     Silent = 2,
 
-    /// <summary>Its process ends; the undo is a start.</summary>
+    /// <summary>The process exits. Healing the fault restarts it.</summary>
     Ends = 3,
 }
 
-/// <summary>What a fault does to the data on a node's disk.</summary>
+/// <summary>The effect of a fault on the data on a node's disk.</summary>
 public enum DataHarm : byte
 {
     None,
 
-    /// <summary>What was not synced is gone; a store has to start on what is left.</summary>
+    /// <summary>Unsynced data is lost. The store must be able to start from the remaining data.</summary>
     DropsUnsynced,
 
-    /// <summary>The disk fails the store, which may stop rather than serve wrong data.</summary>
+    /// <summary>The disk fails or corrupts data. The store is allowed to stop rather than serve wrong data.</summary>
     Damages,
 }
 
 /// <summary>
-/// A kind of fault describes itself: what it does, what it means for the node, and how
-/// plans, manual and reports call it. <see cref="FaultKinds"/> holds them all. How it is done to a real node
-/// is said by the clusters' means, and what a simulated one does for it by the simulator.
+/// Describes a kind of fault: its effect on the node, and its wording in plans, the manual and reports.
+/// <see cref="FaultKinds"/> lists all kinds. The real clusters and the simulator each implement the injection
+/// separately.
 /// </summary>
 public sealed class FaultKind
 {
-    /// <summary>Its name in plans, options and <c>faults.csv</c>.</summary>
+    /// <summary>The name used in plans, options and <c>faults.csv</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What it does, as a sentence for the manual.</summary>
+    /// <summary>A one-sentence description of the fault for the manual.</summary>
     public required string Does { get; init; }
 
-    /// <summary>What it is done with.</summary>
+    /// <summary>The mechanism that injects the fault.</summary>
     public required string Means { get; init; }
 
-    /// <summary>What shows that it took effect.</summary>
+    /// <summary>The evidence that the fault took effect.</summary>
     public required string Evidence { get; init; }
 
-    /// <summary>What undoes it, and what shows that.</summary>
+    /// <summary>Describes how the fault is healed, and the evidence of that.</summary>
     public required string Undo { get; init; }
 
-    /// <summary>What the node is then, for a sentence: <c>killed</c>, <c>out of disk</c>.</summary>
+    /// <summary>
+    /// The phrase that reports use for an affected node, such as <c>killed</c> or <c>out of disk</c>.
+    /// </summary>
     public required string Word { get; init; }
 
     /// <summary>
-    /// The same of nodes where it is done to the links between chosen ones; null: it is for one node.
+    /// The phrase that reports use when the fault targets the links between groups of nodes. Null if the fault can only
+    /// target a single node.
     /// </summary>
     public string? WordBetween { get; init; }
 
-    /// <summary>What the cluster and its clients have of the node meanwhile.</summary>
+    /// <summary>The state of the node during the fault, as its peers and clients see it.</summary>
     public required NodeFate Fate { get; init; }
 
-    /// <summary>Values it takes behind its time.</summary>
+    /// <summary>The arguments that may follow the fault's start time.</summary>
     public IReadOnlyList<FaultArgument> Arguments { get; init; } = [];
 
-    /// <summary>Without a duration it is undone as soon as it is done, instead of at the end.</summary>
+    /// <summary>
+    /// True if a fault without a duration is healed immediately, rather than at the end of its phase.
+    /// </summary>
     public bool EndsAtOnce { get; init; }
 
-    /// <summary>It takes effect only once something has run out.</summary>
+    /// <summary>True if the fault takes effect only once a resource is exhausted.</summary>
     public bool RunsOut { get; init; }
 
-    /// <summary>The lowest level at which there is something for it to act on.</summary>
+    /// <summary>The lowest durability level at which the fault can have an effect.</summary>
     public Durability MinLevel { get; init; }
 
-    /// <summary>The lowest level that promises to survive it.</summary>
+    /// <summary>The lowest durability level that guarantees that data survives the fault.</summary>
     public Durability SurvivedAt { get; init; }
 
     public DataHarm Harm { get; init; }
 
-    /// <summary>The node comes back without what it kept, whatever its durability.</summary>
+    /// <summary>True if the node returns without its data, regardless of the durability level.</summary>
     public bool Empties { get; init; }
 
-    /// <summary>It changes who belongs to the cluster, or who leads it: Raft's members change.</summary>
+    /// <summary>True if the fault changes the membership or the leader of a Raft cluster.</summary>
     public bool IsMembership { get; init; }
 
-    /// <summary>
-    /// Whose bytes it is about, where it acts on links through the link proxy; null: it does not.
-    /// </summary>
+    /// <summary>The traffic that the fault affects. Null if the fault does not use the link proxy.</summary>
     public LinkReach? Links { get; init; }
 
-    /// <summary>It acts on links, for which the link proxy must be in place.</summary>
+    /// <summary>True if the fault acts on links and therefore requires the link proxy.</summary>
     public bool NeedsLinkProxy => Links is not null;
 
-    /// <summary>It acts on packets, which is the kernel's work.</summary>
+    /// <summary>True if the fault acts on individual packets, which requires kernel support.</summary>
     public bool ActsOnPackets { get; init; }
 
-    /// <summary>It is none of the catalogue: commands of a store's description do it.</summary>
+    /// <summary>True if the fault is not built in, but implemented by commands in a store's description.</summary>
     public bool IsDescribed { get; init; }
 
-    /// <summary>It is an action of a store's description: a request to a node, and no failure.</summary>
+    /// <summary>
+    /// True for an action from a store's description, which is a request to a node and not a failure.
+    /// </summary>
     public bool IsAction { get; init; }
 
-    /// <summary>It stops a node where it is, so a node that was held for it need not go on until then.</summary>
+    /// <summary>
+    /// True if the fault kills the node immediately, so a node suspended at the trigger event need not be resumed
+    /// first.
+    /// </summary>
     public bool StopsAtOnce { get; init; }
 
-    /// <summary>What it leaves untested, for a reader who might think otherwise; null for nothing.</summary>
+    /// <summary>A caveat for reports about cases that the fault does not test. Null if there is no caveat.</summary>
     public string? Untested { get; init; }
 
-    /// <summary>True when the node counts as away meanwhile.</summary>
+    /// <summary>True if the node counts as unavailable during the fault.</summary>
     public bool TakesAway => Fate != NodeFate.Answers;
 
-    /// <summary>True when the node's process always ends and its undo is a start.</summary>
+    /// <summary>True if the node's process always exits, and healing restarts it.</summary>
     public bool EndsNode => Fate == NodeFate.Ends;
 
     public override string ToString() => Name;
 }
 
-/// <summary>A value that a kind of fault takes behind its time, such as <c>to CPUS</c>.</summary>
+/// <summary>An argument that may follow a fault's start time, such as <c>to CPUS</c>.</summary>
 public sealed record FaultArgument
 {
-    /// <summary>The word before the value.</summary>
+    /// <summary>The keyword that precedes the value.</summary>
     public required string Word { get; init; }
 
-    /// <summary>How the value is written; as a plain number unless said otherwise.</summary>
+    /// <summary>The parser for the value. The default accepts a plain number.</summary>
     public Func<string, double?> Reads { get; init; } = FaultAmounts.Number;
 
-    /// <summary>Stands for the value in help texts; empty for a switch.</summary>
+    /// <summary>The placeholder for the value in help texts. Empty for a switch.</summary>
     public required string Placeholder { get; init; }
 
-    /// <summary>The word stands alone, and means the value 1.</summary>
+    /// <summary>True if the keyword takes no value. Its presence sets the argument to 1.</summary>
     public bool IsSwitch => Placeholder.Length == 0;
 
-    /// <summary>Its name in the JSON form of a plan.</summary>
+    /// <summary>The property name in a plan's JSON.</summary>
     public required string Field { get; init; }
 
-    /// <summary>What it is, with limits and an example, for whoever wrote something else.</summary>
+    /// <summary>A description of the valid values, with limits and an example, for error messages.</summary>
     public required string Is { get; init; }
 
-    /// <summary>Its value when it is not said.</summary>
+    /// <summary>The value used when the argument is omitted.</summary>
     public double Default { get; init; }
 
-    /// <summary>Its value when no argument is said at all; null: as when it alone is not.</summary>
+    /// <summary>The value used when the fault is given no arguments at all. If null, <c>Default</c> applies.</summary>
     public double? Alone { get; init; }
 
-    /// <summary>The least it may be.</summary>
     public required double Min { get; init; }
 
-    /// <summary>The most it may be.</summary>
     public required double Max { get; init; }
 
-    /// <summary>How a value is written so that it is read as the same; decimals have no exponents.</summary>
+    /// <summary>Formats a value so that it parses back unchanged. Converting to decimal avoids exponents.</summary>
     public Func<double, string> Writes { get; init; } =
         value => ((decimal)value).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>
-    /// What to say of a text that is no value because it could be one of two; empty for others.
-    /// </summary>
+    /// <summary>Returns a hint for the error message if the text is ambiguous, or an empty string otherwise.</summary>
     public Func<string, string> Doubt { get; init; } = _ => "";
 
-    /// <summary>The argument as it is written with this value.</summary>
+    /// <summary>Formats the argument with the given value.</summary>
     public string With(string value) => IsSwitch ? Word : $"{Word} {value}";
 }

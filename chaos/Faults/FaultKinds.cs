@@ -1,12 +1,11 @@
 namespace Testbed.Faults;
 
 /// <summary>
-/// The catalogue of faults: each kind is described where it is declared, in a file per family in
-/// <c>Kinds</c>.
+/// The catalogue of built-in faults. The kinds are declared in the <c>Kinds</c> folder, one file per family.
 /// </summary>
 public static partial class FaultKinds
 {
-    /// <summary>All kinds, in the order of messages and manual.</summary>
+    /// <summary>All kinds, in the order in which messages and the manual list them.</summary>
     public static IReadOnlyList<FaultKind> All =>
         field ??= [.. OnNodes, .. OnResources, .. Within, .. OnLinks, .. OnMembers, Corrupt];
 
@@ -14,17 +13,19 @@ public static partial class FaultKinds
     public static string AllNames =>
         string.Join(", ", All.SkipLast(1).Select(k => k.Name)) + " or " + All[^1].Name;
 
-    /// <summary>The kind with this name; null for none.</summary>
+    /// <summary>Returns the kind with the given name, or null if there is none.</summary>
     public static FaultKind? Find(string name) => All.FirstOrDefault(k => k.Name == name);
 
-    /// <summary>A kind that a description names. It is for one node and takes no arguments.</summary>
+    /// <summary>Creates a kind defined by a store's description. It targets one node and takes no arguments.</summary>
     public static FaultKind Described(string name, bool takesAway) => new()
     {
         Name = name, Does = "", Means = "", Evidence = "", Undo = "", Word = Find(name)?.Word ?? $"under {name}",
         Fate = takesAway ? NodeFate.CutOff : NodeFate.Answers, IsDescribed = true,
     };
 
-    /// <summary>An action that a description names, such as a compaction. It is scheduled like a fault.</summary>
+    /// <summary>
+    /// Creates an action defined by a store's description, such as a compaction. It is scheduled like a fault.
+    /// </summary>
     public static FaultKind Action(string name) => new()
     {
         Name = name, Does = "", Means = "", Evidence = "", Undo = "", Word = $"asked for {name}",
@@ -32,11 +33,12 @@ public static partial class FaultKinds
     };
 
     /// <summary>
-    /// Since when a node was certainly away. One that ends or falls silent may answer until that was seen,
-    /// but a cut is in force long before it can be shown. Null: the fault never came.
+    /// Returns the time from which the node was certainly unavailable, or null if the fault was never applied. A node
+    /// that exits or hangs may respond until the effect is observed, whereas a partition is active long before it can
+    /// be confirmed.
     /// </summary>
-    /// <param name="appliedNanos">When it was done.</param>
-    /// <param name="observedNanos">When its effect was seen.</param>
+    /// <param name="appliedNanos">The time at which the fault was applied.</param>
+    /// <param name="observedNanos">The time at which its effect was observed.</param>
     public static long? AwayFrom(string name, long? appliedNanos, long? observedNanos) =>
         Find(name)?.Fate is NodeFate.Ends or NodeFate.Silent ? observedNanos ?? appliedNanos : appliedNanos;
 }

@@ -1,16 +1,18 @@
 namespace Testbed.Faults;
 
-/// <summary>Which faults one node can be under at a time.</summary>
+/// <summary>Decides which faults may affect the same node at the same time.</summary>
 public static class FaultPairs
 {
     /// <summary>
-    /// True where one acts on the node's links and the other on the node, which works on under either: so
-    /// both show that they took effect, and that they are gone.
+    /// Returns true if one fault acts on the node's links, the other acts on the node itself, and the node keeps
+    /// running under both. The injection and healing of each fault can then still be confirmed.
     /// </summary>
     public static bool GoTogether(FaultKind one, FaultKind other) =>
         one.NeedsLinkProxy != other.NeedsLinkProxy && LetsWork(one) && LetsWork(other);
 
-    /// <summary>True where a fault at an event may hit a node that is still starting after an earlier one.</summary>
+    /// <summary>
+    /// Returns true if an event-triggered fault may hit a node that is still restarting after an earlier fault.
+    /// </summary>
     public static bool InterruptsStart(FaultKind earlier, FaultKind next) =>
         earlier is { EndsNode: true, Empties: false, Harm: not DataHarm.Damages }
         && (next == FaultKinds.Kill || next == FaultKinds.PowerOff);

@@ -1,24 +1,24 @@
 namespace Testbed.Faults;
 
-/// <summary>The part of a run in which a fault comes, in order of time.</summary>
+/// <summary>The phases of a run in which a fault can occur, in chronological order.</summary>
 public enum FaultPhase : sbyte
 {
     Load = -2,
 
-    /// <summary>While the load runs and nothing is measured yet.</summary>
+    /// <summary>The workload is running, but measurement has not started.</summary>
     WarmUp = -1,
 
-    /// <summary>In the measured time, as most faults do.</summary>
+    /// <summary>The measurement period. Most faults occur in this phase.</summary>
     Measured = 0,
 
-    /// <summary>After it, while nodes catch up and every key is read back.</summary>
+    /// <summary>The period after measurement, in which nodes catch up and every key is read back.</summary>
     Drain = 1,
 }
 
-/// <summary>How plans call the phases, and how long faults may come in them.</summary>
+/// <summary>The names of the phases in plans, and the time window for faults in each phase.</summary>
 public static class FaultPhases
 {
-    // Load and drain last as long as their work takes.
+    // The fault window for the load and drain phases, which have no fixed duration.
     private const long OpenNanos = 60_000_000_000;
 
     private static readonly (FaultPhase Phase, string Name)[] Names =
@@ -29,7 +29,7 @@ public static class FaultPhases
 
     public static string NameOf(FaultPhase phase) => Array.Find(Names, each => each.Phase == phase).Name;
 
-    /// <summary>The phase of a name, with a hyphen or without; null for none.</summary>
+    /// <summary>Returns the phase with the given name, or null if there is none. The hyphen is optional.</summary>
     public static FaultPhase? Find(string name)
     {
         var place = Array.FindIndex(Names, each => each.Name == name
@@ -37,7 +37,7 @@ public static class FaultPhases
         return place < 0 ? null : Names[place].Phase;
     }
 
-    /// <summary>How long faults may come in a phase, as a number and in words.</summary>
+    /// <summary>Returns the length of a phase's fault window, and a description of it for messages.</summary>
     public static (long Nanos, string Words) SpanOf(FaultPhase phase, FaultLimits limits)
     {
         var nanos = IsOpen(phase) ? OpenNanos
@@ -47,6 +47,6 @@ public static class FaultPhases
             : $"the {(IsOpen(phase) ? "first " : "")}{length} of {NameOf(phase)}");
     }
 
-    /// <summary>True for phases whose end nobody knows beforehand.</summary>
+    /// <summary>Returns true if the phase's duration is not known in advance.</summary>
     public static bool IsOpen(FaultPhase phase) => phase is FaultPhase.Load or FaultPhase.Drain;
 }

@@ -4,12 +4,12 @@ using System.Text.Json;
 
 namespace Testbed.Faults;
 
-/// <summary>A plan that cannot be carried out. The message is one line for a person.</summary>
+/// <summary>Thrown when a fault plan is invalid. The message is a single line for the user.</summary>
 public sealed class FaultPlanException(string message) : Exception(message);
 
 /// <summary>
-/// A schedule of faults as data: the same plan drives real clusters and the simulator. Saved before the run,
-/// so that what was intended is known whatever happens.
+/// A schedule of faults. The same plan drives real clusters and the simulator. It is saved before the run starts, so
+/// the intended faults are known even if the run fails.
 /// </summary>
 public sealed record FaultPlan
 {
@@ -18,12 +18,12 @@ public sealed record FaultPlan
 
     public const int MaxFaults = 10_000;
 
-    /// <summary>Seed of everything the plan leaves open (which follower).</summary>
+    /// <summary>The seed for choices made during the run, such as which follower to target.</summary>
     public required ulong Seed { get; init; }
 
     public required IReadOnlyList<PlannedFault> Faults { get; init; }
 
-    /// <summary>The JSON form, indented, ending with a line feed.</summary>
+    /// <summary>Serializes the plan as indented JSON with a trailing newline.</summary>
     public string ToJson()
     {
         var buffer = new ArrayBufferWriter<byte>();
@@ -90,9 +90,7 @@ public sealed record FaultPlan
         return Encoding.UTF8.GetString(buffer.WrittenSpan) + "\n";
     }
 
-    /// <summary>
-    /// Reads the JSON form; throws <see cref="FaultPlanException"/> with one line where it is none.
-    /// </summary>
+    /// <summary>Parses a plan from JSON. Throws <see cref="FaultPlanException"/> if it is invalid.</summary>
     public static FaultPlan FromJson(string json)
     {
         try
@@ -113,7 +111,7 @@ public sealed record FaultPlan
 
     private static PlannedFault Fault(JsonElement fault)
     {
-        // Whom and what it is for is said as where somebody writes it.
+        // The kind, target, trigger and damage are stored in --fault syntax, so reuse that parser.
         var damage = fault.TryGetProperty("damage", out _) ? Text("damage") : "";
         var trigger = fault.TryGetProperty("trigger", out _) ? Text("trigger") : "";
         List<FaultKind> described = [];

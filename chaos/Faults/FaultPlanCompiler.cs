@@ -1,7 +1,7 @@
 namespace Testbed.Faults;
 
 /// <summary>
-/// Makes a plan of what was asked for, and refuses what cannot be carried out or would prove nothing.
+/// Compiles the requested faults into a plan, rejecting requests that are impossible or would prove nothing.
 /// </summary>
 public static class FaultPlanCompiler
 {
@@ -9,8 +9,8 @@ public static class FaultPlanCompiler
     private const long RoundingNanos = 1_000_000;
 
     /// <summary>
-    /// The plan of a request. The same request, limits and seed give the same plan on any machine. Throws
-    /// <see cref="FaultPlanException"/> with one line.
+    /// Compiles a request. The same request, limits and seed give the same plan on any machine. Throws
+    /// <see cref="FaultPlanException"/> if the request is invalid.
     /// </summary>
     public static FaultPlan Compile(FaultRequest request, FaultLimits limits, ulong seed)
     {
@@ -46,7 +46,7 @@ public static class FaultPlanCompiler
 
         DrawGroups(drafts, limits, random);
 
-        // Which faults an event brings together shows only during the run, unless they wait for the same one.
+        // Whether triggered faults overlap is not known before the run, unless they wait for the same event.
         var atOnce = drafts.Where(draft => !draft.Fault.Kind.IsAction)
             .GroupBy(draft => draft.Fault.Trigger is { } trigger ? (trigger, draft.Fault.AtNanos) : default)
             .Select(group => group.ToList()).ToList();
@@ -61,8 +61,9 @@ public static class FaultPlanCompiler
     }
 
     /// <summary>
-    /// One for each node where it is for all; of a simulated cluster the size is drawn later. Without nodes the fault
-    /// stays as it is, so that it is refused and not dropped.
+    /// Expands the target <c>all</c> into one target per node. The target is left unchanged for a simulated cluster,
+    /// whose size is chosen later, and for a cluster without nodes, so that the fault is rejected rather than silently
+    /// dropped.
     /// </summary>
     private static IEnumerable<FaultTarget> Each(FaultTarget target, FaultLimits limits) =>
         target != FaultTarget.All || limits.IsSimulated || limits.Nodes == 0 ? [target]
@@ -81,9 +82,9 @@ public static class FaultPlanCompiler
     }
 
     /// <summary>
-    /// N faults, at most 1 s apart, undone in the same order and spacing. The default undo is half way
-    /// between the first fault and the end, so that with the default start each third of the measured time
-    /// has its own state.
+    /// Adds a series of faults at most 1 s apart, healed in the same order and with the same spacing. By default,
+    /// healing starts halfway between the first fault and the end. With the default start, this divides the measured
+    /// time into thirds: before, during and after the faults.
     /// </summary>
     private static void AddSeries(
         List<Draft> drafts, FaultLimits limits, FaultKind kind, int count, string role, long? atNanos,
@@ -169,7 +170,7 @@ public static class FaultPlanCompiler
     {
         foreach (var draft in drafts)
         {
-            // A node that is named may be under two of them, and links between several are no single one's.
+            // Two faults may share an explicitly named node. Faults between groups do not occupy any node.
             var met = drafts.FindAll(d => d.Covers(draft.Fault.AtNanos) && d.Fault.OccupiesNode);
             var named = met.FindAll(d => d.Target is { Kind: TargetKind.Node });
             var needed = met.Count - named.Count + named.DistinctBy(d => d.Target).Count();
@@ -194,7 +195,8 @@ public static class FaultPlanCompiler
     }
 
     /// <summary>
-    /// Draws a node for each fault that left it open, none that another fault has at the same time.
+    /// Picks a random node for each fault with the target <c>any</c>, avoiding nodes that have another fault at the
+    /// same time.
     /// </summary>
     private static void DrawNodes(List<Draft> drafts, int nodes, FaultRandom random)
     {
@@ -205,7 +207,7 @@ public static class FaultPlanCompiler
                     d => d.Target == FaultTarget.Node(n) && d.Excludes(draft)))
                 .ToList();
             Refuse(free.Count == 0, $"{draft.Source}: every node already has a fault at that time");
-            // Nodes not yet in any fault come first: a second fault on the same node shows less.
+            // Prefer nodes that no fault targets yet, because a second fault on the same node reveals less.
             var fresh = free.Where(n => !drafts.Exists(d => d.Target == FaultTarget.Node(n))).ToList();
             var from = fresh.Count > 0 ? fresh : free;
             draft.Target = FaultTarget.Node(from[random.Below(from.Count)]);
@@ -229,7 +231,9 @@ public static class FaultPlanCompiler
         }
     }
 
-    /// <summary>Of a simulated cluster the size is not known yet: it draws them itself.</summary>
+    /// <summary>
+    /// Picks the members of group targets. The simulator does this itself once it knows the cluster size.
+    /// </summary>
     private static void DrawGroups(List<Draft> drafts, FaultLimits limits, FaultRandom random)
     {
         foreach (var draft in drafts.Where(d => d.Target is { IsGroup: true } && !limits.IsSimulated))
@@ -259,7 +263,7 @@ public static class FaultPlanCompiler
 
         public bool Covers(long time) => Fault.AtNanos <= time && time < (Fault.HealAtNanos ?? long.MaxValue);
 
-        /// <summary>Both need their node, and at times that are known to overlap.</summary>
+        /// <summary>Returns true if both faults occupy a node and their times are known to overlap.</summary>
         public bool Excludes(Draft other) =>
             Fault.OccupiesNode && other.Fault.OccupiesNode && Fault.Trigger == other.Fault.Trigger && Overlaps(other);
 

@@ -1,15 +1,15 @@
 namespace Testbed.Faults;
 
 /// <summary>
-/// The plan's own seeded generator (SplitMix64: Steele, Lea, Flood 2014), so that a plan does not depend on
-/// what else a seed is used for.
+/// A seeded random number generator for fault plans (SplitMix64: Steele, Lea, Flood 2014). A separate generator keeps
+/// the plan independent of other uses of the seed.
 /// </summary>
 public sealed class FaultRandom(ulong seed)
 {
-    // Keeps the stream apart from other rooms that start from the same seed.
+    // The constant separates this stream from those of other components that use the same seed.
     private ulong _state = seed ^ 0x6661756C74730000UL;
 
-    /// <summary>A number from 0 to <paramref name="bound"/> - 1.</summary>
+    /// <summary>Returns a random number from 0 to <paramref name="bound"/> - 1.</summary>
     public long Below(long bound)
     {
         var z = _state += 0x9E3779B97F4A7C15UL;

@@ -2,59 +2,63 @@ namespace Testbed.Faults;
 
 public enum FaultState : byte
 {
-    /// <summary>Its time has come, it is being applied.</summary>
+    /// <summary>The fault is due and is being applied.</summary>
     Requested = 0,
 
-    /// <summary>It is in force, with evidence.</summary>
+    /// <summary>The fault is active, as confirmed by evidence.</summary>
     Applied = 1,
 
-    /// <summary>It was in force and has been undone, with evidence.</summary>
+    /// <summary>The fault was applied and then healed, as confirmed by evidence.</summary>
     Healed = 2,
 
-    /// <summary>It could not be applied; the run proves nothing about it.</summary>
+    /// <summary>The fault could not be applied, so the run proves nothing about it.</summary>
     NotApplied = 3,
 
-    /// <summary>It was in force and could not be undone.</summary>
+    /// <summary>The fault was applied but could not be healed.</summary>
     NotHealed = 4,
 }
 
-/// <summary>What became of one planned fault. Times are nanoseconds on the run's clock.</summary>
+/// <summary>The outcome of a planned fault. Times are nanoseconds on the run's clock.</summary>
 public sealed record FaultRecord
 {
     public required PlannedFault Fault { get; init; }
 
-    /// <summary>The node it met; null while none is known, and where it is for several.</summary>
+    /// <summary>The affected node. Null if it is not known yet, or if the fault targets a group.</summary>
     public int? Node { get; init; }
 
     public required FaultState State { get; init; }
 
-    /// <summary>When the plan wanted it.</summary>
+    /// <summary>The time at which the fault was due.</summary>
     public required long RequestedNanos { get; init; }
 
-    /// <summary>When the signal was sent.</summary>
+    /// <summary>The time at which the fault was applied, for example by sending a signal.</summary>
     public long? AppliedNanos { get; init; }
 
-    /// <summary>When its effect was seen.</summary>
+    /// <summary>The time at which the fault's effect was observed.</summary>
     public long? ObservedNanos { get; init; }
 
-    /// <summary>When the plan, or the end of the run, wanted it undone.</summary>
+    /// <summary>The time at which healing was requested, by the plan or because the run ended.</summary>
     public long? HealRequestedNanos { get; init; }
 
-    /// <summary>When the node answered again.</summary>
+    /// <summary>The time at which the node responded again.</summary>
     public long? HealedNanos { get; init; }
 
-    /// <summary>What was seen of the effect: exit code, process state; or why it was not applied.</summary>
+    /// <summary>
+    /// The observed effect, such as an exit code or process state, or the reason the fault was not applied.
+    /// </summary>
     public string Evidence { get; init; } = "";
 
-    /// <summary>What was seen of the undoing; or why it failed.</summary>
+    /// <summary>The evidence that the fault was healed, or the reason healing failed.</summary>
     public string HealEvidence { get; init; } = "";
 
-    /// <summary>True when the fault did what the plan says.</summary>
+    /// <summary>True if the fault had the planned effect.</summary>
     public bool TookEffect => !IsRefuted && State is FaultState.Applied or FaultState.Healed or FaultState.NotHealed;
 
-    /// <summary>When it was healed, it turned out not to have been what was asked for. The evidence says why.</summary>
+    /// <summary>
+    /// True if healing revealed that the fault did not have the requested effect. The evidence gives the reason.
+    /// </summary>
     public bool IsRefuted { get; init; }
 
-    /// <summary>The nodes that a cluster of so many may have to do without meanwhile.</summary>
+    /// <summary>Returns the nodes that may be unavailable during the fault, given the cluster size.</summary>
     public IReadOnlyList<int> Away(int nodes) => Node is { } node ? [node] : Fault.Target.Away(nodes);
 }

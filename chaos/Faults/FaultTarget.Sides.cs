@@ -2,36 +2,36 @@ using System.Numerics;
 
 namespace Testbed.Faults;
 
-/// <content>Targets that are no single node: the links between several are at fault.</content>
+/// <content>Group targets, which select the links between several nodes.</content>
 public readonly partial record struct FaultTarget
 {
-    /// <summary>Given in the place of a node's number where a fault is for several.</summary>
+    /// <summary>Used in place of a node index when a fault targets a group.</summary>
     public const int NoNode = -1;
 
-    /// <summary>Follows a role, as in <c>leader|others</c>.</summary>
+    /// <summary>The suffix after a role, as in <c>leader|others</c>.</summary>
     internal const string AgainstOthers = "|others";
 
     private const int MaxNodes = 64;
 
-    /// <summary>Bit by bit, the nodes of the one side.</summary>
+    /// <summary>A bit mask of the nodes on the first side.</summary>
     private ulong Side { get; init; }
 
-    /// <summary>Those of the other side; 0: everybody else.</summary>
+    /// <summary>A bit mask of the nodes on the second side. Zero means all remaining nodes.</summary>
     private ulong OtherSide { get; init; }
 
     /// <summary>
-    /// The fault is for the links between the node that the role names and all other nodes. Clients still reach
-    /// that node, and any other fault may come to it meanwhile.
+    /// True if the fault targets the links between the node with the given role and all other nodes. Clients can still
+    /// reach that node, and any other fault may hit it at the same time.
     /// </summary>
     public bool IsAgainstOthers { get; init; }
 
     public bool IsGroup => Kind >= TargetKind.Sides;
 
-    /// <summary>The links between one node and all others of a cluster of so many.</summary>
+    /// <summary>Returns a target for the links between one node and all other nodes.</summary>
     public static FaultTarget Apart(int node, int nodes) =>
         Between(1UL << node, (ulong.MaxValue >> (MaxNodes - nodes)) & ~(1UL << node));
 
-    /// <summary>True when the links between two nodes of a cluster of so many are at fault.</summary>
+    /// <summary>Returns true if the fault affects the links between the two nodes.</summary>
     public bool AreApart(int one, int other, int nodes)
     {
         if (Kind == TargetKind.Ring)
@@ -43,12 +43,12 @@ public readonly partial record struct FaultTarget
         return (Has(Side, one) && IsOpposite(other)) || (Has(Side, other) && IsOpposite(one));
     }
 
-    /// <summary>True for a node of the first side.</summary>
+    /// <summary>Returns true if the node is on the first side.</summary>
     public bool IsOnSide(int node) => Has(Side, node);
 
     /// <summary>
-    /// Nodes that a cluster of so many may have to do without while none of these links works: the smaller
-    /// side; of a ring all that one node does not reach.
+    /// Returns the nodes that may be unavailable while the targeted links are down. These are the nodes on the smaller
+    /// side or, in a ring, the nodes that n0 cannot reach.
     /// </summary>
     public IReadOnlyList<int> Away(int nodes)
     {
@@ -67,7 +67,7 @@ public readonly partial record struct FaultTarget
         }
     }
 
-    /// <summary>The same for a cluster of so many nodes: what was left open is drawn.</summary>
+    /// <summary>Resolves the target for the given cluster size, choosing unspecified members at random.</summary>
     public FaultTarget Drawn(int nodes, FaultRandom random)
     {
         var all = ulong.MaxValue >> (MaxNodes - nodes);
@@ -86,7 +86,8 @@ public readonly partial record struct FaultTarget
     }
 
     /// <summary>
-    /// Reads <c>n0,n1|n2,n3</c>, <c>n0,n1</c> (apart from everybody else), halves, bridge or ring.
+    /// Parses a group target: <c>n0,n1|n2,n3</c>, <c>n0,n1</c> (separated from all other nodes), halves, bridge or
+    /// ring.
     /// </summary>
     internal static bool TryGroup(string text, out FaultTarget target)
     {
@@ -115,7 +116,9 @@ public readonly partial record struct FaultTarget
         return true;
     }
 
-    /// <summary>Why a kind of fault cannot be done to several nodes so; null: it can.</summary>
+    /// <summary>
+    /// Returns the reason this group target is invalid for the fault kind or cluster, or null if it is valid.
+    /// </summary>
     internal string? Misfit(FaultKind kind, FaultLimits limits)
     {
         if (!IsGroup && !IsAgainstOthers)
@@ -140,7 +143,7 @@ public readonly partial record struct FaultTarget
                 $"there is no node {last}; the cluster has n0 to n{limits.Nodes - 1}");
         }
 
-        // How many nodes a simulated cluster has is drawn later.
+        // The size of a simulated cluster is chosen later.
         var min = limits.IsSimulated ? 0
             : Kind switch { TargetKind.Halves => 2, TargetKind.Bridge => 3, TargetKind.Ring => 4, _ => 0 };
         return limits.Nodes < min ? FormattableString.Invariant($"{this} needs at least {min} nodes")
@@ -168,7 +171,7 @@ public readonly partial record struct FaultTarget
         return true;
     }
 
-    /// <summary>So many of some nodes.</summary>
+    /// <summary>Picks <c>count</c> random nodes from the bit mask <c>from</c>.</summary>
     private static ulong Draw(int count, ulong from, FaultRandom random)
     {
         var drawn = 0UL;

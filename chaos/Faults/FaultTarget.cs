@@ -5,59 +5,58 @@ public enum TargetKind : byte
     /// <summary>The node with a given number, known when the plan is made.</summary>
     Node,
 
-    /// <summary>Whoever leads when the fault is applied.</summary>
+    /// <summary>The node that is the leader when the fault is applied.</summary>
     Leader,
 
-    /// <summary>A node that does not lead when the fault is applied, chosen by the plan's seed.</summary>
+    /// <summary>A node that is a follower when the fault is applied, chosen by the plan's seed.</summary>
     Follower,
 
     /// <summary>
-    /// Every node. The plan of a real cluster has a fault for each of them instead, with its own evidence.
+    /// Every node. For a real cluster, this is expanded into one fault per node, each with its own evidence.
     /// </summary>
     All,
 
-    /// <summary>A node that is still to be drawn; a plan names the one it drew.</summary>
+    /// <summary>A random node. Compiling the plan replaces this with a specific node.</summary>
     Any,
 
-    /// <summary>The node of the event that the fault waits for.</summary>
+    /// <summary>The node on which the trigger event occurred.</summary>
     Same,
 
-    /// <summary>No single node: the links between nodes on one side and nodes on the other.</summary>
+    /// <summary>The links between two groups of nodes.</summary>
     Sides,
 
     /// <summary>The links between two halves of the cluster, chosen by the plan's seed.</summary>
     Halves,
 
-    /// <summary>The same, but one node still reaches both halves.</summary>
+    /// <summary>The links between two halves of the cluster, with one node that still reaches both.</summary>
     Bridge,
 
-    /// <summary>All links but those of neighbours in a ring: majorities that differ.</summary>
+    /// <summary>All links except those between neighbours in a ring, so that nodes see different majorities.</summary>
     Ring,
 }
 
 /// <summary>
-/// The node a fault is for: fixed, or a role that is looked up when the fault is applied; or several nodes,
-/// between which links are at fault.
+/// The target of a fault: a fixed node, a role that is resolved when the fault is applied, or the links between groups
+/// of nodes.
 /// </summary>
 /// <param name="Index">The node's number for <see cref="TargetKind.Node"/>; 0 otherwise.</param>
 public readonly partial record struct FaultTarget(TargetKind Kind, int Index)
 {
     public static FaultTarget Leader => new(TargetKind.Leader, 0);
 
-    /// <summary>A node that does not lead.</summary>
     public static FaultTarget Follower => new(TargetKind.Follower, 0);
 
     public static FaultTarget All => new(TargetKind.All, 0);
 
     public static FaultTarget Any => new(TargetKind.Any, 0);
 
-    /// <summary>The node of the event that the fault waits for.</summary>
+    /// <summary>The node on which the trigger event occurred.</summary>
     public static FaultTarget Same => new(TargetKind.Same, 0);
 
     public static FaultTarget Node(int index) => new(TargetKind.Node, index);
 
     /// <summary>
-    /// The text form: <c>n2</c>, <c>leader</c>, <c>all</c>, <c>n0,n1|n2,n3,n4</c>, <c>ring</c>.
+    /// Formats the target, such as <c>n2</c>, <c>leader</c>, <c>all</c>, <c>n0,n1|n2,n3,n4</c> or <c>ring</c>.
     /// </summary>
     public override string ToString() => Kind switch
     {

@@ -4,18 +4,18 @@ using System.Text.RegularExpressions;
 namespace Testbed.Faults;
 
 /// <summary>
-/// The language of <c>--fault</c>: <c>KIND:TARGET@AT [for DURATION] [WORD NUMBER]</c>, such as
-/// <c>pause:leader@10s for 5s</c>. KIND is one of <see cref="FaultKinds"/>; TARGET is a node (<c>2</c> or
-/// <c>n2</c>), any, all, leader or follower; AT counts from the start of the measured time. Without a
-/// duration the fault lasts until the measured time ends, and a restart as short as it can. What may follow
-/// besides is said by <see cref="WrittenFault"/> and the kind's arguments.
+/// Parses and formats the <c>--fault</c> syntax: <c>KIND:TARGET@AT [for DURATION] [WORD NUMBER]</c>, such as
+/// <c>pause:leader@10s for 5s</c>. KIND is one of <see cref="FaultKinds"/>. TARGET is a node (<c>2</c> or <c>n2</c>),
+/// any, all, leader or follower. AT is relative to the start of the measured time. Without a duration, a fault lasts
+/// until the measured time ends, except that a restart is as short as possible. <see cref="WrittenFault"/> and the
+/// kind's arguments define the remaining clauses.
 /// </summary>
 public static partial class FaultText
 {
     internal const string Form = "write KIND:TARGET@AT [for DURATION], such as \"pause:leader@10s for 5s\"";
 
     /// <summary>
-    /// Reads a fixed node, a role or several nodes; <c>any</c> is not one, a plan names the node it drew.
+    /// Parses a node, a role or a group. Rejects <c>any</c>, because a compiled plan names a specific node instead.
     /// </summary>
     public static bool TryTarget(string text, out FaultTarget target)
     {
@@ -55,7 +55,7 @@ public static partial class FaultText
         return true;
     }
 
-    /// <summary>Throws <see cref="FaultPlanException"/>.</summary>
+    /// <summary>Parses a fault. Throws <see cref="FaultPlanException"/> if the text is invalid.</summary>
     internal static WrittenFault Parse(string text, IReadOnlyList<FaultKind>? described = null)
     {
         described ??= [];
@@ -85,7 +85,7 @@ public static partial class FaultText
         return new WrittenFault(text, kind, target, words);
     }
 
-    /// <summary>A fault as somebody would write it; read again it is the same.</summary>
+    /// <summary>Formats a fault in <c>--fault</c> syntax. Parsing the result gives the same fault.</summary>
     public static string Of(PlannedFault fault)
     {
         List<string> words = [$"{fault.Kind}:{fault.Target}@{DurationText.Format(fault.AtNanos)}"];
@@ -103,7 +103,7 @@ public static partial class FaultText
 
     internal static FaultPlanException Bad(string text, string why) => new($"--fault \"{text}\": {why}");
 
-    // No shell takes the quotes away within a fault's text.
+    // The shell does not remove quotes inside the fault's text, so they are handled here.
     [GeneratedRegex("""'[^']*'(?!\S)|"[^"]*"(?!\S)|\S+""")]
     private static partial Regex Word();
 }

@@ -1,23 +1,22 @@
 namespace Testbed.Faults;
 
-/// <summary>The event that a fault waits for, from its planned time on.</summary>
-/// <param name="Pattern">
-/// The kind of the other fault, a part of the log's line, or the file's name or path. A * stands for any text.
-/// </param>
+/// <summary>The event that triggers a fault. The fault starts waiting for it at its planned time.</summary>
+/// <param name="Pattern">The kind of the other fault, a substring of the log line, or the file's name or path. A *
+/// matches any text.</param>
 public sealed record FaultTrigger(EventKind Kind, string Pattern = "")
 {
     public const int MaxNth = 1_000_000;
 
-    /// <summary>Which of the matching events counts, from 1.</summary>
+    /// <summary>The one-based number of the matching event that triggers the fault.</summary>
     public int Nth { get; init; } = 1;
 
-    /// <summary>The fault comes so long after the event.</summary>
+    /// <summary>The delay between the event and the fault.</summary>
     public long AfterNanos { get; init; }
 
-    /// <summary>How long the fault waits at most; null: until its phase ends.</summary>
+    /// <summary>The maximum time to wait for the event. If null, the fault waits until its phase ends.</summary>
     public long? WithinNanos { get; init; }
 
-    /// <summary>The event as it is written behind <c>on</c>, such as <c>rename *.tmp</c>.</summary>
+    /// <summary>The event as written after <c>on</c>, such as <c>rename *.tmp</c>.</summary>
     public string Event => Kind.HasSubject() ? $"{EventKinds.WordOf(Kind)} {Quoted(Pattern)}" : EventKinds.WordOf(Kind);
 
     public bool Matches(ClusterEvent seen)
@@ -36,7 +35,7 @@ public sealed record FaultTrigger(EventKind Kind, string Pattern = "")
         return IsMatch(Pattern, seen.Subject) || IsMatch(Pattern, name);
     }
 
-    /// <summary>The words of a fault that say this trigger.</summary>
+    /// <summary>Formats the trigger in <c>--fault</c> syntax.</summary>
     public override string ToString()
     {
         var text = "on " + Event;
@@ -53,7 +52,9 @@ public sealed record FaultTrigger(EventKind Kind, string Pattern = "")
         return WithinNanos is { } within ? $"{text} within {DurationText.Format(within)}" : text;
     }
 
-    /// <summary>Each part between stars takes its first place, so no pattern makes this backtrack.</summary>
+    /// <summary>
+    /// Matches a wildcard pattern. Each literal part matches its first occurrence, so there is no backtracking.
+    /// </summary>
     private static bool IsMatch(string pattern, string text)
     {
         var parts = pattern.Split('*');

@@ -1,18 +1,18 @@
 namespace Testbed.Faults;
 
-/// <summary>Whose bytes a fault of links is about, as seen from the node that it meets.</summary>
-/// <param name="Towards">What others send to the node.</param>
-/// <param name="From">What the node sends to others.</param>
-/// <param name="Clients">The others are clients too, not only nodes.</param>
+/// <summary>The traffic that a link fault affects, relative to the target node.</summary>
+/// <param name="Towards">True if incoming traffic is affected.</param>
+/// <param name="From">True if outgoing traffic is affected.</param>
+/// <param name="Clients">True if client traffic is affected as well as traffic between nodes.</param>
 public sealed record LinkReach(bool Towards, bool From, bool Clients = false)
 {
     /// <summary>
-    /// True when a fault is about the bytes that one party sends to another. Where it is for several nodes,
-    /// that is all that passes between the sides.
+    /// Returns true if the fault affects traffic from the source to the sink. A group target affects all traffic
+    /// between its sides.
     /// </summary>
-    /// <param name="node">The node that it met; of no account for several.</param>
-    /// <param name="source">Who sends: a node's number, or from <paramref name="nodes"/> on a client's.</param>
-    /// <param name="sink">Who is to receive, likewise.</param>
+    /// <param name="node">The target node. Ignored for a group target.</param>
+    /// <param name="source">The sender's index. Indexes of <paramref name="nodes"/> and above are clients.</param>
+    /// <param name="sink">The receiver's index, numbered in the same way.</param>
     public bool Covers(FaultTarget target, int node, int source, int sink, int nodes)
     {
         var areNodes = source < nodes && sink < nodes;

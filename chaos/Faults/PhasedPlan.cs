@@ -1,15 +1,15 @@
 namespace Testbed.Faults;
 
 /// <summary>
-/// A plan for several phases is made of one for each: what is in force is undone in between, so that their
-/// faults never meet.
+/// Builds a multi-phase plan from one plan per phase. Active faults are healed between phases, so faults from different
+/// phases never overlap.
 /// </summary>
 internal static class PhasedPlan
 {
-    /// <summary>What is asked for in each phase, in order of time.</summary>
+    /// <summary>Splits a request into one request per phase, in chronological order.</summary>
     public static IReadOnlyList<FaultRequest> Split(FaultRequest request, FaultLimits limits)
     {
-        // All but what is written is for the measured time.
+        // All options other than --fault apply to the measured phase.
         var others = request with { Faults = FaultRequest.None.Faults };
         var texts = request.Faults.ToLookup(text => FaultText.Parse(text, limits.Described).First.Phase);
         var phases = texts.Select(phase => phase.Key)

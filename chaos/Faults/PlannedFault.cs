@@ -3,51 +3,50 @@ namespace Testbed.Faults;
 /// <summary>One fault of a plan. Times are nanoseconds since its phase began.</summary>
 public sealed record PlannedFault
 {
-    /// <summary>Number within the plan, from 1, in order of <see cref="AtNanos"/>.</summary>
+    /// <summary>The fault's one-based number in the plan, ordered by <see cref="AtNanos"/>.</summary>
     public required int Id { get; init; }
 
     public required FaultKind Kind { get; init; }
     public required FaultTarget Target { get; init; }
     public required long AtNanos { get; init; }
 
-    /// <summary>
-    /// When to undo it; null leaves it until everything is healed at the end of its phase.
-    /// </summary>
+    /// <summary>The time at which to heal the fault. If null, it is healed at the end of its phase.</summary>
     public long? HealAtNanos { get; init; }
 
-    /// <summary>The part of the run in which it comes.</summary>
     public FaultPhase Phase { get; init; }
 
     /// <summary>
-    /// The run counts also where it had no effect, as with faults that nobody chose: with many of them one
-    /// always comes at a bad time.
+    /// True if the run remains valid even when the fault has no effect. Random faults set this, because in a long
+    /// schedule some fault is bound to be due when it cannot be applied.
     /// </summary>
     public bool IfPossible { get; init; }
 
     /// <summary>
-    /// The event that it waits for from <see cref="AtNanos"/> on. Both of its times move by as long as it waited.
-    /// Null: it comes by the clock.
+    /// The event that the fault waits for, starting at <see cref="AtNanos"/>. The start and heal times both shift by
+    /// the time spent waiting. If null, the fault starts at its planned time.
     /// </summary>
     public FaultTrigger? Trigger { get; init; }
 
-    /// <summary>Values of the kind's arguments, in their order.</summary>
+    /// <summary>The argument values, in the order of <c>Kind.Arguments</c>.</summary>
     public IReadOnlyList<double> Amounts { get; init; } = [];
 
-    /// <summary>Of <see cref="FaultKinds.Corrupt"/> alone.</summary>
+    /// <summary>The damage to apply. Set only for <see cref="FaultKinds.Corrupt"/>.</summary>
     public Corruption? Corruption { get; init; }
 
-    /// <summary>It keeps most other faults away from its node. Actions and faults between nodes do not.</summary>
+    /// <summary>
+    /// True if the fault excludes most other faults on its node. Actions and faults between groups do not.
+    /// </summary>
     public bool OccupiesNode => !Kind.IsAction && Target is { IsGroup: false, IsAgainstOthers: false };
 
-    /// <summary>The simulator cannot carry it out.</summary>
+    /// <summary>True if the simulator does not support this fault.</summary>
     public bool NeedsRealNodes => Trigger is not null || Target.IsAgainstOthers;
 
-    /// <summary>Its arguments as they are written, those that were not said left out.</summary>
+    /// <summary>The arguments in <c>--fault</c> syntax, omitting those with default values.</summary>
     public string Asked => Corruption?.ToString() ?? string.Join(
         ' ', Kind.Arguments.Where(argument => this[argument] != argument.Default)
             .Select(argument => argument.With(argument.Writes(this[argument]))));
 
-    /// <summary>The value of an argument of its kind, or that argument's default.</summary>
+    /// <summary>Gets the value of an argument, or its default if it is not set.</summary>
     public double this[FaultArgument argument]
     {
         get
@@ -63,7 +62,7 @@ public sealed record PlannedFault
         && Phase == other.Phase && IfPossible == other.IfPossible && Amounts.SequenceEqual(other.Amounts)
         && Corruption == other.Corruption && Trigger == other.Trigger;
 
-    /// <summary>The fault with its beginning and its end moved by so long.</summary>
+    /// <summary>Returns a copy with the start and heal times delayed by the given amount.</summary>
     public PlannedFault Later(long nanos) => this with { AtNanos = AtNanos + nanos, HealAtNanos = HealAtNanos + nanos };
 
     public override int GetHashCode() => Id;

@@ -4,9 +4,9 @@ using System.Text.RegularExpressions;
 namespace Testbed.Faults;
 
 /// <summary>
-/// Numbers with a unit as people type them: <c>2000</c>, <c>2,000</c>, <c>2 000</c>, <c>1.5k</c>,
-/// <c>1 KiB</c>, capitals or not. Counts and rates go by thousands (1k is 1,000), sizes by 1,024 (1k is
-/// 1 KiB) unless the unit says otherwise (1 kB is 1,000 bytes).
+/// Parses numbers with an optional, case-insensitive unit: <c>2000</c>, <c>2,000</c>, <c>2 000</c>, <c>1.5k</c>, <c>1
+/// KiB</c>. Counts and rates use decimal prefixes (1k is 1,000). Sizes use binary prefixes (1k is 1 KiB) unless the
+/// unit is explicitly decimal (1 kB is 1,000 bytes).
 /// </summary>
 public static partial class Quantity
 {
@@ -26,7 +26,7 @@ public static partial class Quantity
 
     private static readonly string[] PerSecond = ["ops/s", "op/s", "/s", "ops"];
 
-    /// <summary>A whole number, with a sign or without; below 0 where the caller's bounds allow it.</summary>
+    /// <summary>Parses an integer with an optional sign. The caller checks the range.</summary>
     public static bool TryCount(string text, out long count)
     {
         var isBelow = text.StartsWith('-');
@@ -35,7 +35,7 @@ public static partial class Quantity
         return isRead;
     }
 
-    /// <summary>A number of bytes; a fraction of a byte is left out.</summary>
+    /// <summary>Parses a size, rounding down to whole bytes.</summary>
     public static bool TrySize(string text, out long bytes)
     {
         bytes = 0;
@@ -48,7 +48,9 @@ public static partial class Quantity
         return true;
     }
 
-    /// <summary>Operations per second. A point is one of decimals: scripts print rates as 250.000.</summary>
+    /// <summary>
+    /// Parses operations per second. A point is always a decimal point, because scripts print rates as 250.000.
+    /// </summary>
     public static bool TryRate(string text, out double rate)
     {
         var unit = Array.Find(PerSecond, u => text.EndsWith(u, StringComparison.OrdinalIgnoreCase)) ?? "";
@@ -64,8 +66,8 @@ public static partial class Quantity
     }
 
     /// <summary>
-    /// Says that a text such as 1,5 or 2.000, whose comma or point parts thousands here and decimals there,
-    /// can be read in two ways; nothing for others.
+    /// Returns a hint for the error message if the meaning of a comma or point depends on the locale, as in 1,5 or
+    /// 2.000. Otherwise returns an empty string.
     /// </summary>
     public static string Doubt(string text) =>
         IsAmbiguous(text) || CommaDecimal().IsMatch(text)
@@ -106,7 +108,7 @@ public static partial class Quantity
         return true;
     }
 
-    /// <summary>Three digits after a point, no unit: 2.000 is two thousand to half of Europe.</summary>
+    /// <summary>Returns true for a unitless number such as 2.000, which means two thousand in much of Europe.</summary>
     private static bool IsAmbiguous(string text) => PointThousands().IsMatch(text);
 
     [GeneratedRegex(@"^(?<number>[0-9]{1,3}([,_' \u00A0\u202F\u2019][0-9]{3})+(\.[0-9]+)?|[0-9]+\.?[0-9]*|\.[0-9]+)"

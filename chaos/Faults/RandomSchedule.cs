@@ -1,30 +1,28 @@
 namespace Testbed.Faults;
 
 /// <summary>
-/// Draws the faults of a run from its seed, of any kinds that describe themselves, so that the cluster can do
-/// without the nodes that are away: a plan that nobody writes by hand.
+/// Generates a random fault schedule from a run's seed. It works with any fault kinds, and keeps the number of
+/// unavailable nodes within the cluster's tolerance.
 /// </summary>
 public static class RandomSchedule
 {
-    // Keeps what is drawn here apart from what the plan leaves open.
+    // Separates this random stream from the one that resolves the plan's targets.
     private const ulong Stream = 0x6368616F73UL;
     private const long Step = 100_000_000;
 
-    // A node that was away needs a while until the cluster can count on it.
+    // The time allowed for a node to recover before it counts as available again.
     private const long ComebackNanos = 2_000_000_000;
 
-    // Something calm comes first, with which the rest can be compared, and time to recover last.
+    // The run starts with a fault-free baseline period and ends with a recovery period.
     private const long MaxCalmNanos = 5_000_000_000;
     private const long MaxRecoveryNanos = 10_000_000_000;
 
     /// <summary>
-    /// The faults by time; none where the measured time is too short for any. The same arguments give the
-    /// same faults on any machine.
+    /// Returns the faults in chronological order, or an empty list if the measured time is too short. The same
+    /// arguments give the same faults on any machine.
     /// </summary>
-    /// <param name="kinds">What may come.</param>
-    /// <param name="limits">
-    /// What they have to fit. Where an outage is allowed, one node more may be away.
-    /// </param>
+    /// <param name="kinds">The fault kinds to choose from.</param>
+    /// <param name="limits">The cluster's limits. If an outage is allowed, one extra node may be down.</param>
     public static IReadOnlyList<PlannedFault> Draw(
         ChaosLevel level, IReadOnlyList<FaultKind> kinds, FaultLimits limits, ulong seed)
     {
@@ -57,7 +55,9 @@ public static class RandomSchedule
         return faults;
     }
 
-    /// <summary>Whom a fault meets beside those in force; null: there is no room for it.</summary>
+    /// <summary>
+    /// Chooses a target given the active faults. Returns null if the cluster cannot take another fault.
+    /// </summary>
     private static FaultTarget? Target(
         FaultKind kind, List<PlannedFault> under, FaultLimits limits, FaultRandom random)
     {
@@ -69,7 +69,7 @@ public static class RandomSchedule
 
         if (limits.HasLeader)
         {
-            // Which follower is open until then: any that is free.
+            // A follower target is resolved to a free follower when the fault is applied.
             return under.Exists(f => f.Target == FaultTarget.Leader) || random.Below(2) == 0
                 ? FaultTarget.Follower : FaultTarget.Leader;
         }

@@ -3,27 +3,29 @@ using System.Globalization;
 namespace Testbed.Faults;
 
 /// <summary>
-/// Parts of a whole as people write them. With <c>%</c> they mean the same everywhere; a bare number is a
-/// share (<c>0.2</c>) where one is asked for, and else a percentage (<c>20</c>). There a bare <c>0.2</c>
-/// could be either, and is none.
+/// Parses fractions and percentages. A value with <c>%</c> is always a percentage. A bare number is a fraction
+/// (<c>0.2</c>) or a percentage (<c>20</c>), whichever the caller expects. Where a percentage is expected, a bare
+/// <c>0.2</c> is rejected as ambiguous.
 /// </summary>
 public static class ShareText
 {
     private const int Whole = 100;
 
-    /// <summary>A share, 1 for the whole: <c>0.2</c> or <c>20%</c>; null for what is none.</summary>
+    /// <summary>Parses <c>0.2</c> or <c>20%</c> as a fraction. Returns null if the text is invalid.</summary>
     public static double? Share(string text) =>
         (double?)(text.EndsWith('%') ? Number(text[..^1]) / Whole : Number(text));
 
-    /// <summary>So many of a hundred: <c>20</c> or <c>20%</c>; null for what is none.</summary>
+    /// <summary>Parses <c>20</c> or <c>20%</c> as a percentage. Returns null if the text is invalid.</summary>
     public static double? Percent(string text) =>
         (double?)(text.EndsWith('%') ? Number(text[..^1]) : Meanings(text).Count > 1 ? null : Number(text));
 
-    /// <summary>What <see cref="Percent"/> reads as the same: <c>0.5%</c>.</summary>
+    /// <summary>
+    /// Formats a percentage, such as <c>0.5%</c>. The result round-trips through <see cref="Percent"/>.
+    /// </summary>
     public static string PercentText(double percent) =>
         ((decimal)percent).ToString(CultureInfo.InvariantCulture) + "%";
 
-    /// <summary>What a bare number can mean where a percentage is asked for.</summary>
+    /// <summary>Returns the percentages that a bare number could mean.</summary>
     public static IReadOnlyList<string> Meanings(string text)
     {
         var sign = text.StartsWith('-') ? "-" : "";
@@ -32,7 +34,7 @@ public static class ShareText
             : [text + "%"];
     }
 
-    /// <summary>Says that a bare number can mean two percentages; nothing of others.</summary>
+    /// <summary>Returns a hint if a bare number could mean two percentages, or an empty string otherwise.</summary>
     public static string Doubt(string text) => Meanings(text) is { Count: > 1 } meanings
         ? $": it could mean {string.Join(" or ", meanings)}, so write one of these" : "";
 

@@ -3,13 +3,13 @@ using System.Globalization;
 namespace Testbed.Faults;
 
 /// <summary>
-/// A fault with the words behind its time: its kind's arguments, <c>for TIME</c>, <c>every TIME</c> and
-/// <c>until TIME</c>, <c>in PHASE</c>, <c>if possible</c>, and <c>on EVENT</c> with <c>nth N</c>, <c>after TIME</c> and
-/// <c>within TIME</c>. Throws <see cref="FaultPlanException"/>.
+/// Parses the clauses after a fault's start time: the kind's arguments, <c>for TIME</c>, <c>every TIME</c>, <c>until
+/// TIME</c>, <c>in PHASE</c>, <c>if possible</c>, and <c>on EVENT</c> with <c>nth N</c>, <c>after TIME</c> and
+/// <c>within TIME</c>. Throws <see cref="FaultPlanException"/> if they are invalid.
 /// </summary>
 internal sealed class WrittenFault
 {
-    // Less than it takes to see most faults.
+    // The shortest repeat interval. Confirming most faults already takes longer than this.
     private const long ShortestNanos = 100_000_000;
 
     private readonly string _text;
@@ -51,15 +51,15 @@ internal sealed class WrittenFault
     public PlannedFault First { get; private set; }
 
     /// <summary>
-    /// Once for each time that it comes. A repeated fault lasts half of the time between two beginnings unless
-    /// something else was said, and the last one is over before its phase is.
+    /// Returns one planned fault per occurrence. By default, a repeated fault lasts half of its interval. The last
+    /// occurrence ends within its phase.
     /// </summary>
     public IEnumerable<PlannedFault> Series(FaultLimits limits)
     {
         var (at, length) = (First.AtNanos, FaultPhases.SpanOf(First.Phase, limits).Nanos);
         if (_every is not { } every)
         {
-            // What begins in the warm-up is undone before anything is measured.
+            // A fault that starts in the warm-up is healed before measurement begins.
             return [First is { Phase: FaultPhase.WarmUp, HealAtNanos: null }
                 ? First with { HealAtNanos = length } : First];
         }
@@ -70,7 +70,7 @@ internal sealed class WrittenFault
             "the fault would repeat before it ends; make 'for' shorter than 'every'");
         Require(!(_until < heal), "the first occurrence would end after the 'until' time");
 
-        // Or two occurrences could wait for one and the same event.
+        // Limit the wait to one interval, or two occurrences could wait for the same event.
         var trigger = First.Trigger is { WithinNanos: null } open ? open with { WithinNanos = every } : First.Trigger;
         var room = Math.Min(length, _until ?? length) - heal;
         return Enumerable.Range(0, (int)Math.Clamp((room / every) + 1, 1, FaultPlan.MaxFaults + 1))
@@ -79,12 +79,12 @@ internal sealed class WrittenFault
                 AtNanos = at + (i * every),
                 HealAtNanos = heal + (i * every),
                 Trigger = trigger,
-                // Load and drain last as long as their work takes, so they may end before a later occurrence.
+                // The load and drain phases have no fixed duration, so they may end before a later occurrence.
                 IfPossible = First.IfPossible || (i > 0 && FaultPhases.IsOpen(First.Phase)),
             });
     }
 
-    /// <summary>Which kinds take this word; null for none.</summary>
+    /// <summary>Returns a message listing the kinds that accept the keyword, or null if no kind does.</summary>
     private static string? WhoTakes(string word)
     {
         var takers = FaultKinds.All.SelectMany(

@@ -2,10 +2,10 @@ using Testbed.Operations;
 
 namespace Testbed.Faults;
 
-/// <content>What happens to a node's files while it is down.</content>
+/// <content>Faults that damage a node's files while it is down.</content>
 public static partial class FaultKinds
 {
-    /// <summary>Its arguments are a <see cref="Corruption"/>.</summary>
+    /// <summary>Kills a node and damages its files as specified by a <see cref="Corruption"/>.</summary>
     public static FaultKind Corrupt { get; } = new()
     {
         Name = "corrupt",

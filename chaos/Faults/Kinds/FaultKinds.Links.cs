@@ -1,41 +1,36 @@
 namespace Testbed.Faults;
 
-/// <content>What keeps bytes from arriving.</content>
+/// <content>Faults that block network traffic.</content>
 public static partial class FaultKinds
 {
     private const string PacketsStay =
         "Links are cut, slowed and reset by a TCP proxy: no packet is "
         + "lost, duplicated or reordered, and names and addresses stay reachable.";
 
-    /// <summary>Nothing between the node and the other nodes.</summary>
     public static FaultKind Partition { get; } = Cut(
         "partition", new LinkReach(Towards: true, From: true),
         "no bytes pass between the node and the other nodes; clients still reach it",
         "bytes held back in both directions, none delivered", "bytes flow both ways",
         "cut off from the other nodes", "cut off from each other");
 
-    /// <summary>Nothing from the other nodes.</summary>
     public static FaultKind PartitionIn { get; } = Cut(
         "partition-in", new LinkReach(Towards: true, From: false),
         "blocks traffic from the other nodes to the node; its outgoing traffic still arrives",
         "incoming bytes held back, none delivered", "bytes flow to the node",
         "unable to receive from peers");
 
-    /// <summary>Nothing to the other nodes.</summary>
     public static FaultKind PartitionOut { get; } = Cut(
         "partition-out", new LinkReach(Towards: false, From: true),
         "blocks traffic from the node to the other nodes; its incoming traffic still arrives",
         "outgoing bytes held back, none delivered", "bytes flow from the node",
         "unable to send to peers");
 
-    /// <summary>Nothing between the node and anybody.</summary>
     public static FaultKind Isolate { get; } = Cut(
         "isolate", new LinkReach(Towards: true, From: true, Clients: true),
         "blocks all traffic to and from the node, including client traffic",
         "as `partition`, client links included", "bytes flow both ways",
         "fully isolated");
 
-    /// <summary>An end of all connections that nobody asked for.</summary>
     public static FaultKind Reset { get; } = new()
     {
         Name = "reset",

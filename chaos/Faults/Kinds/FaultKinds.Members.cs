@@ -1,9 +1,8 @@
 namespace Testbed.Faults;
 
-/// <content>Members that come, go and change places.</content>
+/// <content>Faults that change the membership or the leader.</content>
 public static partial class FaultKinds
 {
-    /// <summary>Another leader; from a node that leads, the next one.</summary>
     public static FaultKind Transfer { get; } = new()
     {
         Name = "transfer",
@@ -17,7 +16,7 @@ public static partial class FaultKinds
         IsMembership = true,
     };
 
-    /// <summary>A member less, until a new one comes in its place.</summary>
+    /// <summary>Removes a member. Healing adds a new member in its place.</summary>
     public static FaultKind Remove { get; } = new()
     {
         Name = "remove",
@@ -31,7 +30,7 @@ public static partial class FaultKinds
         IsMembership = true,
     };
 
-    /// <summary>SIGKILL, and an empty machine in its place.</summary>
+    /// <summary>Kills a node and replaces it with an empty one.</summary>
     public static FaultKind Replace { get; } = new()
     {
         Name = "replace",

@@ -1,12 +1,11 @@
 namespace Testbed.Faults;
 
-/// <content>What signals do to a node.</content>
+/// <content>Faults that send a signal to a node's process.</content>
 public static partial class FaultKinds
 {
     private const string PageCacheStays =
         "kill -9 keeps the operating system's page cache: it never tests fsync.";
 
-    /// <summary>SIGKILL.</summary>
     public static FaultKind Kill { get; } = new()
     {
         Name = "kill",
@@ -20,7 +19,6 @@ public static partial class FaultKinds
         Untested = PageCacheStays,
     };
 
-    /// <summary>SIGTERM.</summary>
     public static FaultKind Stop { get; } = new()
     {
         Name = "stop",
@@ -33,7 +31,6 @@ public static partial class FaultKinds
         Untested = PageCacheStays,
     };
 
-    /// <summary>SIGSTOP or freezer.</summary>
     public static FaultKind Pause { get; } = new()
     {
         Name = "pause",
@@ -45,7 +42,6 @@ public static partial class FaultKinds
         Fate = NodeFate.Silent,
     };
 
-    /// <summary>SIGTERM and a start.</summary>
     public static FaultKind Restart { get; } = new()
     {
         Name = "restart",

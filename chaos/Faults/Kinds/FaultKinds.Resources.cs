@@ -1,11 +1,9 @@
 namespace Testbed.Faults;
 
-/// <content>What a node has too little of.</content>
+/// <content>Faults that limit a node's CPU, memory or disk space.</content>
 public static partial class FaultKinds
 {
-    /// <summary>
-    /// CPUs that a throttled node keeps; the kernel's smallest quota is 1 ms of 100 ms.
-    /// </summary>
+    /// <summary>The CPU limit of a throttled node. The kernel's smallest quota is 1 ms per 100 ms.</summary>
     public static FaultArgument Cpus { get; } = new()
     {
         Word = "to",
@@ -18,7 +16,6 @@ public static partial class FaultKinds
         Max = 64,
     };
 
-    /// <summary>Too little of a CPU.</summary>
     public static FaultKind Throttle { get; } = new()
     {
         Name = "throttle",
@@ -31,7 +28,6 @@ public static partial class FaultKinds
         Arguments = [Cpus],
     };
 
-    /// <summary>Too little memory.</summary>
     public static FaultKind Oom { get; } = new()
     {
         Name = "oom",
@@ -45,7 +41,6 @@ public static partial class FaultKinds
         Untested = PageCacheStays,
     };
 
-    /// <summary>No disk.</summary>
     public static FaultKind DiskFull { get; } = new()
     {
         Name = "disk-full",

@@ -1,15 +1,15 @@
 namespace Testbed.Faults;
 
-/// <content>Links on which bytes arrive, but late.</content>
+/// <content>Faults that slow down network traffic.</content>
 public static partial class FaultKinds
 {
-    /// <summary>How much longer bytes take, in nanoseconds.</summary>
+    /// <summary>The added latency, in nanoseconds.</summary>
     public static FaultArgument Delay { get; } = LinkTime("delay", "delay_ns", "50ms") with { Alone = 50 * Milli };
 
-    /// <summary>By how much the delay is longer or shorter at times, in nanoseconds.</summary>
+    /// <summary>The maximum random deviation from the delay, in nanoseconds.</summary>
     public static FaultArgument Jitter { get; } = LinkTime("jitter", "jitter_ns", "10ms");
 
-    /// <summary>Maximum bytes per second of each link and direction; 0: no limit.</summary>
+    /// <summary>The maximum bytes per second for each link and direction. Zero means unlimited.</summary>
     public static FaultArgument Rate { get; } = new()
     {
         Word = "rate",
@@ -22,19 +22,21 @@ public static partial class FaultKinds
         Max = 1e12,
     };
 
-    /// <summary>Maximum bytes per second of all links of a node together, in each direction; 0: no limit.</summary>
+    /// <summary>
+    /// The maximum bytes per second across all of a node's links, per direction. Zero means unlimited.
+    /// </summary>
     public static FaultArgument NodeRate { get; } = Rate with { Word = "node-rate", Field = "node_bytes_per_second" };
 
-    /// <summary>Packets of 100 that are lost.</summary>
+    /// <summary>The percentage of packets to drop.</summary>
     public static FaultArgument Loss { get; } = Share("loss", alone: 5);
 
-    /// <summary>Packets of 100 that are sent twice.</summary>
+    /// <summary>The percentage of packets to duplicate.</summary>
     public static FaultArgument Duplicate { get; } = Share("duplicate");
 
-    /// <summary>Packets of 100 that overtake others.</summary>
+    /// <summary>The percentage of packets to reorder.</summary>
     public static FaultArgument Reorder { get; } = Share("reorder");
 
-    /// <summary>Everything takes longer, both ways.</summary>
+    /// <summary>Delays the node's traffic in both directions.</summary>
     public static FaultKind SlowLink { get; } = Slow(
         "slow-link",
         "all of the node's traffic, including client traffic, is delayed (`delay TIME`, 50 ms by "
@@ -42,17 +44,17 @@ public static partial class FaultKinds
         + "`node-rate SIZE` across all links)",
         new LinkReach(Towards: true, From: true, Clients: true), "with slow links between them");
 
-    /// <summary>What reaches the node takes longer.</summary>
+    /// <summary>Delays the node's incoming traffic.</summary>
     public static FaultKind SlowLinkIn { get; } = Slow(
         "slow-link-in", "like `slow-link`, for incoming traffic only",
         new LinkReach(Towards: true, From: false, Clients: true), null);
 
-    /// <summary>What the node sends takes longer.</summary>
+    /// <summary>Delays the node's outgoing traffic.</summary>
     public static FaultKind SlowLinkOut { get; } = Slow(
         "slow-link-out", "like `slow-link`, for outgoing traffic only",
         new LinkReach(Towards: false, From: true, Clients: true), null);
 
-    /// <summary>Packets go astray, which TCP makes good in its own time.</summary>
+    /// <summary>Drops, duplicates or reorders packets. TCP recovers from this at the cost of latency.</summary>
     public static FaultKind LossyLink { get; } = new()
     {
         Name = "lossy-link",

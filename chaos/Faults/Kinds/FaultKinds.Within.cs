@@ -2,21 +2,21 @@ using Testbed.Operations;
 
 namespace Testbed.Faults;
 
-/// <content>What goes wrong within a node: with its disk, power, clocks and CPU.</content>
+/// <content>Faults in a node's disk, power supply, clocks and CPU.</content>
 public static partial class FaultKinds
 {
     private const double Milli = 1_000_000;
     private const double Second = 1_000 * Milli;
 
-    // As many as there may come.
+    // A count large enough to mean that every call fails.
     private const double EveryCall = 1_000_000;
     private const string NodeAdminClient = "the node itself, over its admin service";
     private const string SyncFilter = "seccomp, or a built-in node itself";
 
-    /// <summary>The least time of a sync, in nanoseconds.</summary>
+    /// <summary>The delay of each sync, in nanoseconds.</summary>
     public static FaultArgument SyncDelay { get; } = Time("delay", "sync_ns", "20ms") with { Alone = 20 * Milli };
 
-    /// <summary>Maximum syncs in a second; 0: no limit.</summary>
+    /// <summary>The maximum number of syncs per second. Zero means unlimited.</summary>
     public static FaultArgument SyncRate { get; } = new()
     {
         Word = "rate",
@@ -31,19 +31,21 @@ public static partial class FaultKinds
 
     public static FaultArgument FailingSyncs { get; } = Failing("syncs");
 
-    /// <summary>For how long no sync ends before the power is gone, in nanoseconds.</summary>
+    /// <summary>The period before the power loss during which no sync completes, in nanoseconds.</summary>
     public static FaultArgument Losing { get; } = Time("losing", "losing_ns", "200ms") with
     {
         Is = "a time of at most 30s, such as 200ms", Default = 200 * Milli, Min = 0, Max = 30 * Second,
     };
 
-    /// <summary>Sectors of 100 that reach the disk all the same, of those that were written and not synced.</summary>
+    /// <summary>The percentage of unsynced sectors that reach the disk anyway.</summary>
     public static FaultArgument Tearing { get; } = Share("tearing") with
     {
         Is = "a percentage of sectors, such as 50%",
     };
 
-    /// <summary>A name is durable only once its directory is synced, which is all that POSIX promises.</summary>
+    /// <summary>
+    /// Treats a file name as durable only after its directory is synced, which is all that POSIX guarantees.
+    /// </summary>
     public static FaultArgument Strict { get; } = new()
     {
         Word = "strict",
@@ -54,7 +56,7 @@ public static partial class FaultKinds
         Max = 1,
     };
 
-    /// <summary>How far a wall clock is ahead, in nanoseconds; below 0: behind.</summary>
+    /// <summary>The wall clock offset, in nanoseconds. A negative value sets the clock back.</summary>
     public static FaultArgument Ahead { get; } = Time("by", "ahead_ns", "10s") with
     {
         Reads = Signed(FaultAmounts.Time),
@@ -64,7 +66,7 @@ public static partial class FaultKinds
         Max = 720 * 3600 * Second,
     };
 
-    /// <summary>How much faster clocks run, in hundredths; below 0: slower.</summary>
+    /// <summary>The clock drift, in percent. A negative value slows the clocks down.</summary>
     public static FaultArgument Drift { get; } = new()
     {
         Word = "drift",
@@ -78,7 +80,7 @@ public static partial class FaultKinds
         Max = 50,
     };
 
-    /// <summary>What a starving node gets of a CPU.</summary>
+    /// <summary>The fraction of a CPU that a starved node gets.</summary>
     public static FaultArgument ShareLeft { get; } = new()
     {
         Word = "to",
@@ -120,7 +122,7 @@ public static partial class FaultKinds
         MinLevel = Durability.Os,
     };
 
-    /// <summary>A machine that is gone, and with it what its disk had not been given.</summary>
+    /// <summary>Simulates a power failure, which kills the node and discards its unsynced data.</summary>
     public static FaultKind PowerOff { get; } = new()
     {
         Name = "power-off",
@@ -155,7 +157,7 @@ public static partial class FaultKinds
         Untested = "Clock faults affected only the nodes' own logic, not the operating system's clock.",
     };
 
-    /// <summary>Too little of a CPU, for any process.</summary>
+    /// <summary>Limits a node's CPU time. Works for any process, without a CPU quota.</summary>
     public static FaultKind Starve { get; } = new()
     {
         Name = "starve",
@@ -169,7 +171,9 @@ public static partial class FaultKinds
         Arguments = [ShareLeft],
     };
 
-    /// <summary>True for a disk error that its failing syncs alone do not make.</summary>
+    /// <summary>
+    /// Returns true if a disk error requires failing writes, and cannot be injected by failing syncs alone.
+    /// </summary>
     public static bool FailsWrites(PlannedFault fault) => fault[FailingWrites] > 0 && fault[FailingSyncs] < EveryCall;
 
     private static FaultKind[] Within => [SlowDisk, DiskError, PowerOff, Clock, Starve];
