@@ -10,14 +10,14 @@ internal static class AnomalyCharts
     private const int MaxBars = 400;
     private const int MaxShares = 12;
 
-    /// <summary>For the timeline: a panel of each that there is.</summary>
+    /// <summary>Returns timeline panels for lost writes and stale reads, if any occurred.</summary>
     public static IEnumerable<Panel> Panels(Findings findings, TimeFrame frame) => new[]
     {
         Counts(findings, frame, "Lost writes, by time of acknowledgement", row => row.LostWrites),
         Counts(findings, frame, "Stale reads", row => row.StaleReads),
     }.OfType<Panel>();
 
-    /// <summary>How old stale reads were, and how many; none without any.</summary>
+    /// <summary>Charts the age and share of stale reads. Returns no chart if no read was stale.</summary>
     public static IEnumerable<Chart> Staleness(Findings findings)
     {
         Summary summary = findings.Run.Summary;

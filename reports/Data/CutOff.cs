@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What can still be said of a run whose harness ended before it wrote a summary.</summary>
+/// <summary>Reconstructs a summary for a run whose harness exited before writing one.</summary>
 internal static class CutOff
 {
-    /// <summary>A summary of nothing but phases and faults, marked incomplete.</summary>
+    /// <summary>Builds a summary that contains only phases and faults and is marked incomplete.</summary>
     public static Summary Summary(
         Manifest manifest, IReadOnlyList<WindowRow> windows, IReadOnlyList<FaultRow> faults)
     {

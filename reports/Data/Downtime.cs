@@ -4,42 +4,45 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// A fault on the report's clock; End is the end of what the run shows when it was never healed.
+/// The interval of a fault, in report time. If the fault was never healed, <c>End</c> is the end of the run.
 /// </summary>
 internal readonly record struct FaultSpan(
     int Id, string Kind, string Node, double Start, double End, bool Healed)
 {
-    /// <summary>Since when the node was certainly away.</summary>
+    /// <summary>The time from which the node was definitely unavailable.</summary>
     public double Gone { get; init; } = Start;
 
-    /// <summary>When the node was told to come back: until then it was certainly away.</summary>
+    /// <summary>The time when healing was requested. The node was definitely unavailable until then.</summary>
     public double Back { get; init; } = End;
 
-    /// <summary>The nodes that were away where the fault was for several.</summary>
+    /// <summary>The nodes that the fault made unavailable.</summary>
     public IReadOnlyList<string> Away { get; init; } = [Node];
 }
 
-/// <summary>A stretch of time in which this many nodes were under a fault.</summary>
+/// <summary>An interval during which the given number of nodes were unavailable.</summary>
 internal readonly record struct DownSpan(int Nodes, double Start, double End);
 
-/// <summary>When nodes were away, from the times faults were really applied and healed.</summary>
+/// <summary>Computes when nodes were unavailable from the times at which faults were applied and healed.</summary>
 public static class Downtime
 {
     /// <summary>
-    /// What nodes are that suffer these faults: down when their process ended or stands still, away when only
-    /// their links are cut, or when a description names the fault.
+    /// Returns "away" if any fault only cuts network links or is defined by a system description. Otherwise returns
+    /// "down", for stopped or paused processes.
     /// </summary>
     internal static string Word(IReadOnlyList<FaultSpan> spans) =>
         spans.Any(s => FaultKinds.Find(s.Kind)?.Fate is null or NodeFate.CutOff) ? "away" : "down";
 
     /// <summary>
-    /// Faults that were applied in the time that reports show, in order of time: neither those that were over
-    /// before the warm-up nor those that came after the measured time.
+    /// Returns the applied faults in chronological order, excluding any that ended before warm-up or began after
+    /// measurement.
     /// </summary>
     internal static IReadOnlyList<FaultSpan> Spans(RunData run, ReportClock clock) =>
         Spans(run.Faults, run.Manifest.Nodes, clock);
 
-    /// <summary>False for the kinds of a plan in its JSON form under which a description counts on the node.</summary>
+    /// <summary>
+    /// Returns a predicate that tests whether a fault kind makes its node unavailable, according to the given JSON
+    /// fault plan.
+    /// </summary>
     public static Func<string, bool> TakesAway(string? plan)
     {
         try
@@ -54,7 +57,9 @@ public static class Downtime
         }
     }
 
-    /// <summary>What clients got in the deepest stretch, as far as it lies in the measured time.</summary>
+    /// <summary>
+    /// Computes client metrics for the interval with the most nodes down, clipped to the measurement period.
+    /// </summary>
     public static WhileDownMetrics? WhileDown(
         Summary summary, IReadOnlyList<FaultRow> faults, int nodes, Func<OperationTimes> times)
     {
@@ -90,7 +95,7 @@ public static class Downtime
                 spans.Add(new FaultSpan(
                     fault.Id, fault.Kind, fault.Node, start, healed, fault.HealedNs is not null)
                 {
-                    // A node that is restarted is told to come back as soon as it is gone.
+                    // For a restart, healing is requested as soon as the node is down.
                     Gone = gone < back ? gone : start,
                     Back = back,
                     Away = Away(fault.Node, nodes),
@@ -102,11 +107,12 @@ public static class Downtime
     }
 
     /// <summary>
-    /// The longest stretch with the most nodes away at once; null without faults that take nodes away.
+    /// Returns the longest interval with the most nodes unavailable at once, or null if no fault made a node
+    /// unavailable.
     /// </summary>
     internal static DownSpan? Deepest(IReadOnlyList<FaultSpan> all)
     {
-        // Metrics are of the measured time, which begins at 0.
+        // Metrics cover only the measurement period, which begins at 0.
         FaultSpan[] spans = [.. all.Where(s => s.Back > 0 && FaultKinds.Find(s.Kind)?.TakesAway != false)];
         double[] edges = [.. spans.SelectMany(s => new[] { s.Gone, s.Back }).Distinct().Order()];
         DownSpan? best = null;

@@ -3,13 +3,17 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Facts of a run that text, charts and page all state; computed once so that they agree.</summary>
+/// <summary>Values derived from a run. They are computed once so that text, charts and HTML agree.</summary>
 internal sealed class Findings
 {
-    /// <summary>Coming back disturbs too: stalls count until so long after the last heal.</summary>
+    /// <summary>
+    /// How long after the last heal stalls still count, because a rejoining node can also cause them.
+    /// </summary>
     private const double AfterHealSeconds = 5;
 
-    /// <summary>A disturbance may reach into the windows beside it, which it filled too little to mark.</summary>
+    /// <summary>
+    /// The margin around a disturbance, which may extend into adjacent windows without being large enough to flag them.
+    /// </summary>
     private const double AroundDisturbanceSeconds = 0.25;
 
     public Findings(RunData run)
@@ -35,7 +39,7 @@ internal sealed class Findings
 
     public Standing Standing { get; }
 
-    /// <summary>What metrics of a run that did not get to its end cover; null for one that did.</summary>
+    /// <summary>A warning that the metrics cover only part of the run, or null if the run finished.</summary>
     public string? Shortened => Run.Summary switch
     {
         { Complete: true } => null,
@@ -44,54 +48,60 @@ internal sealed class Findings
     };
 
     /// <summary>
-    /// Acknowledged writes that are gone; null where none was seen to be, but nothing could be read in the
-    /// end, and of a cache.
+    /// The number of acknowledged writes that were lost. Null for a cache, or if no loss was observed but no key could
+    /// be read back.
     /// </summary>
     public long? LostWrites => LostWritesOf(Run.Summary);
 
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }
 
-    /// <summary>When other programs or the host took CPUs that the run needed.</summary>
+    /// <summary>The intervals in which other programs or the host took CPU time that the run needed.</summary>
     public IReadOnlyList<(double Start, double End)> Disturbed { get; }
 
-    /// <summary>A stall, and a late recovery, may then be the machine's doing and not the fault's.</summary>
+    /// <summary>
+    /// True if a disturbance overlapped the faults, so that it may be the cause of a stall or slow recovery.
+    /// </summary>
     public bool AreFaultsDisturbed =>
         Faults.Count > 0 && IsDisturbed(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds);
 
-    /// <summary>The stretch with most nodes down.</summary>
+    /// <summary>The interval with the most nodes down.</summary>
     public DownSpan? Deepest { get; }
 
-    /// <summary>What clients got in it; where the summary does not say, only the counts hold.</summary>
+    /// <summary>
+    /// Client metrics for the interval with the most nodes down. If the summary lacks them, they are derived from the
+    /// windows and only the counts are valid.
+    /// </summary>
     public WhileDownMetrics? WhileDown { get; }
 
-    /// <summary>Metrics of the whole measured time, in the order of tables.</summary>
+    /// <summary>Per-operation metrics for the whole measurement, in display order.</summary>
     public IReadOnlyList<OperationSummary> Total { get; }
 
-    /// <summary>Phases that have metrics, in order of time.</summary>
+    /// <summary>The phases that have metrics, in chronological order.</summary>
     public IReadOnlyList<string> Phases { get; }
 
     public WindowSeries Reads { get; }
 
     public WindowSeries Writes { get; }
 
-    /// <summary>Ok and not found per second over the measured time.</summary>
+    /// <summary>Operations per second that returned ok or not found during measurement.</summary>
     public double Goodput => Total.Sum(o => double.IsFinite(o.GoodputPerSecond) ? o.GoodputPerSecond : 0);
 
-    /// <summary>Answered operations of the measured time.</summary>
+    /// <summary>The number of operations answered during measurement.</summary>
     public long Good => Total.Sum(o => o.Answered);
 
-    /// <summary>Every operation of the measured time, whatever became of it.</summary>
+    /// <summary>The number of operations offered during measurement, regardless of outcome.</summary>
     public long Attempted => Total.Sum(o => o.Offered);
 
     /// <summary>
-    /// Longest stall of reads from the first fault to five seconds after the last was healed; null without.
+    /// The longest read stall between the first fault and five seconds after the last heal. Null if there were no
+    /// faults or no reads.
     /// </summary>
     public long? ReadStallNs => Stall(Reads, Run.Summary.KeyOutage?.ReadNs);
 
     public long? WriteStallNs => Stall(Writes, Run.Summary.KeyOutage?.WriteNs);
 
-    /// <summary>The same of a summary alone.</summary>
+    /// <summary>Computes <c>LostWrites</c> from a summary.</summary>
     internal static long? LostWritesOf(Summary s)
     {
         if (s.Check.AllowsMisses)
@@ -105,9 +115,7 @@ internal sealed class Findings
         return s.LostWrites > 0 || wasRead ? s.LostWrites : null;
     }
 
-    /// <summary>
-    /// Metrics of one phase in the order of tables; operations that never happened are left out.
-    /// </summary>
+    /// <summary>Returns the metrics of one phase in display order, omitting operations that never ran.</summary>
     public IEnumerable<OperationSummary> Ordered(string phase)
     {
         OperationSummary[] metrics =

@@ -5,8 +5,8 @@ namespace Testbed.Reports;
 internal readonly record struct ReportPhase(string Name, double Start, double End);
 
 /// <summary>
-/// The report's clock: seconds since the measured time began (the end of warm-up), because that is what the
-/// options of a run are given in. Warm-up is negative.
+/// Converts run timestamps to report time: seconds since measurement began at the end of warm-up. Run options use the
+/// same origin. Warm-up times are negative.
 /// </summary>
 internal sealed class ReportClock
 {
@@ -18,15 +18,15 @@ internal sealed class ReportClock
         Phases = phases;
     }
 
-    /// <summary>Phases in order, without loading.</summary>
+    /// <summary>The phases in order, excluding the load phase.</summary>
     public IReadOnlyList<ReportPhase> Phases { get; }
 
-    /// <summary>Where the measured time begins, in seconds since the run's start.</summary>
+    /// <summary>The start of measurement, in seconds since the start of the run.</summary>
     public double OriginSeconds => originNs / 1e9;
 
     public double Seconds(long nanos) => (nanos - originNs) / 1e9;
 
-    /// <summary>Back from seconds on the report's clock to the run's.</summary>
+    /// <summary>Converts report time in seconds to nanoseconds since the start of the run.</summary>
     public long Nanos(double seconds) => originNs + (long)Math.Round(seconds * 1e9);
 
     public static ReportClock Of(Summary summary)

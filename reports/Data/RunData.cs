@@ -3,23 +3,23 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A run as its directory tells it: the only input of a report.</summary>
+/// <summary>The contents of a run directory. Reports use no other input.</summary>
 public sealed record RunData
 {
-    /// <summary>The directory; empty for data that has none.</summary>
+    /// <summary>The run directory, or an empty string if the data was not loaded from one.</summary>
     public string DirectoryPath { get; init; } = "";
 
     public required Manifest Manifest { get; init; }
     public required Summary Summary { get; init; }
 
-    /// <summary>100 ms windows.</summary>
+    /// <summary>Operation counts and latencies per 100 ms window.</summary>
     public IReadOnlyList<WindowRow> Windows { get; init; } = [];
 
     public IReadOnlyList<LatencyRow> Latencies { get; init; } = [];
 
     public IReadOnlyList<FaultRow> Faults { get; init; } = [];
 
-    /// <summary>The faults as they were planned; none where the manifest has no plan that can be read.</summary>
+    /// <summary>The planned faults. Empty if the manifest has no readable plan.</summary>
     public IReadOnlyList<PlannedFault> PlannedFaults
     {
         get
@@ -41,14 +41,14 @@ public sealed record RunData
 
     public IReadOnlyList<PauseRow> Pauses { get; init; } = [];
 
-    /// <summary>How many nodes may still fail.</summary>
+    /// <summary>The number of additional node failures that the cluster could tolerate, over time.</summary>
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
     public IReadOnlyList<AnomalyRow> Anomalies { get; init; } = [];
 
     /// <summary>
-    /// Reads a run directory, or a link to one; also of a run that was cut off before it could sum up. Throws
-    /// <see cref="ResultsException"/> when it is no run directory.
+    /// Loads a run directory or a link to one, even if the run ended before writing its summary. Throws
+    /// <see cref="ResultsException"/> if the path is not a run directory.
     /// </summary>
     public static RunData Load(string directory)
     {
@@ -72,7 +72,7 @@ public sealed record RunData
         };
     }
 
-    /// <summary>Relative when the directory lies below the current one: that is what a person types.</summary>
+    /// <summary>Makes a path relative if it is under the current directory, as a user would type it.</summary>
     private static string ShortestPath(string path)
     {
         string relative = Path.GetRelativePath(Directory.GetCurrentDirectory(), path);

@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Why a run has no ratio of stored to logical bytes; nothing stored is but one reason.</summary>
+/// <summary>Explains why a run has no ratio of stored to logical bytes.</summary>
 internal static class StoredWords
 {
     public static string Sentence(Summary summary) =>

@@ -4,18 +4,18 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// The 100 ms windows of some operations as parallel arrays; a window without rows is a window of zeros.
+/// The 100 ms windows of selected operations, stored as parallel arrays. Windows without data have zero counts.
 /// </summary>
 internal sealed class WindowSeries
 {
     public const long WindowNs = 100_000_000;
 
-    /// <summary>Maximum windows kept: 27 hours. A directory that claims more is cut there.</summary>
+    /// <summary>The maximum number of windows, about 27 hours. Longer series are truncated.</summary>
     private const int MaxWindows = 1_000_000;
 
     private const double PerSecond = 1e9 / WindowNs;
 
-    // How much of the last window the load has filled.
+    // The fraction of the last window during which the load was running.
     private readonly double lastShare;
 
     private WindowSeries(int count, double lastShare = 1)
@@ -33,32 +33,32 @@ internal sealed class WindowSeries
         MaxUs = [.. Enumerable.Repeat(double.NaN, count)];
     }
 
-    /// <summary>Starts of the windows on the report's clock.</summary>
+    /// <summary>The start of each window, in report time.</summary>
     public double[] Seconds { get; }
 
-    /// <summary>Ok and not found.</summary>
+    /// <summary>The number of operations that returned ok or not found.</summary>
     public long[] Good { get; }
 
-    /// <summary>The good ones, and transactions that were aborted.</summary>
+    /// <summary>The <c>Good</c> count plus aborted transactions.</summary>
     public long[] Answered { get; }
 
-    /// <summary>Every operation the schedule wanted in the window, whatever became of it.</summary>
+    /// <summary>The number of operations scheduled in each window, regardless of outcome.</summary>
     public long[] All { get; }
 
-    /// <summary>Certainly no effect; corrupt answers count here too.</summary>
+    /// <summary>The number of operations that definitely had no effect or returned corrupt data.</summary>
     public long[] Failed { get; }
 
     public long[] Unknown { get; }
 
-    /// <summary>Never sent.</summary>
+    /// <summary>The number of operations that were never sent.</summary>
     public long[] Shed { get; }
 
-    /// <summary>Median latency of ok operations; NaN without one.</summary>
+    /// <summary>The median latency of successful operations, or NaN if there were none.</summary>
     public double[] P50Us { get; }
 
     public double[] P99Us { get; }
 
-    /// <summary>The longest that an operation took, whatever became of it.</summary>
+    /// <summary>The maximum latency of any operation, regardless of outcome.</summary>
     public double[] MaxUs { get; }
 
     public bool IsEmpty => Seconds.Length == 0;
@@ -68,10 +68,9 @@ internal sealed class WindowSeries
     public double[] AllPerSecond => Rates(All);
 
     /// <summary>
-    /// The longest time in [from, to) seconds in which clients got no answer: the longer of the longest
-    /// stretch of windows in which operations were wanted and none succeeded, and the time that the slowest
-    /// one took, also to time out. An outage that operations wait out shows in the second, one in which they
-    /// fail in the first.
+    /// Returns the longest time without a response in [from, to) seconds. This is the larger of two values: the longest
+    /// series of windows in which every scheduled operation failed, and the highest latency, including timeouts. The
+    /// first captures outages in which operations fail, the second outages in which they block.
     /// </summary>
     public long? StallNs(double from, double to)
     {
@@ -95,7 +94,7 @@ internal sealed class WindowSeries
         return any ? Math.Max((long)(slowestUs * 1e3), longest * WindowNs) : null;
     }
 
-    /// <summary>The windows of the operations wanted, over the whole time the run has windows for.</summary>
+    /// <summary>Builds the series for the selected operations, spanning all of the run's windows.</summary>
     public static WindowSeries Of(RunData run, ReportClock clock, Func<string, bool> wanted)
     {
         List<WindowRow> shown = [.. run.Windows.Where(w => PhaseNames.IsShown(w.Phase))];
@@ -128,7 +127,7 @@ internal sealed class WindowSeries
         return series;
     }
 
-    // A part of a window may be too short for a rate of its own: it has that of itself and the one before.
+    // A partial last window may be too short for a reliable rate, so average it with the previous one.
     private double[] Rates(long[] counts)
     {
         double[] rates = [.. counts.Select(c => c * PerSecond)];
@@ -149,7 +148,7 @@ internal sealed class WindowSeries
             case { } outcome when outcome.IsAnswer():
                 Answered[index] += row.Count;
                 Good[index] += outcome == Outcome.Aborted ? 0 : row.Count;
-                // Percentiles of two kinds cannot be merged here: the worse one stands for the window.
+                // Percentiles from different rows cannot be merged, so use the higher value.
                 P50Us[index] = Larger(P50Us[index], row.LatencyP50Us);
                 P99Us[index] = Larger(P99Us[index], row.LatencyP99Us);
                 break;

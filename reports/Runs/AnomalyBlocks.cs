@@ -2,10 +2,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Anomalies of transactions as parts of a report.</summary>
+/// <summary>Builds the report blocks for transaction anomalies.</summary>
 internal static class AnomalyBlocks
 {
-    /// <summary>The gravest kind; on the page the other kinds too, folded.</summary>
+    /// <summary>Shows the most severe anomaly. The HTML page adds the other kinds in a collapsed section.</summary>
     public static Section Of(IsolationFinding found) => new("Anomaly",
     [
         .. found.Anomalies.Take(1).SelectMany(Of),

@@ -2,19 +2,19 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Promises and staleness as parts of a report.</summary>
+/// <summary>Builds the report sections for promises and stale reads.</summary>
 public static class PromiseBlocks
 {
-    /// <summary>Both, for <c>harness check</c>.</summary>
+    /// <summary>Renders promises and stale reads as plain text for <c>harness check</c>.</summary>
     public static string Text(IReadOnlyList<PromiseFinding> promises, IReadOnlyList<StalenessRow> stale, int width) =>
         PlainWriter.Write(new Document("", "") { Blocks = [Promises(promises), Staleness(stale)] }, width)[1..];
 
-    /// <summary>The same for transactions, with the gravest anomaly.</summary>
+    /// <summary>Renders promises and the most severe transaction anomaly as plain text.</summary>
     public static string Text(IReadOnlyList<PromiseFinding> promises, IsolationFinding isolation, int width) =>
         PlainWriter.Write(
             new Document("", "") { Blocks = [Promises(promises), AnomalyBlocks.Of(isolation)] }, width)[1..];
 
-    /// <summary>A table; in brief forms a few words where nothing is broken.</summary>
+    /// <summary>Builds the promise table. Text and Markdown use a short list instead if no promise is broken.</summary>
     internal static Section Promises(IReadOnlyList<PromiseFinding> findings)
     {
         bool isBrief = findings.All(finding => finding.Held != false);
@@ -33,7 +33,7 @@ public static class PromiseBlocks
                     .Select(f => new Labelled(PromiseText.Of(f), f.Example!))])));
     }
 
-    /// <summary>Each phase, and each node over the measured time; nothing without stale reads.</summary>
+    /// <summary>Builds the tables of stale reads by phase and by node. They are empty if no read was stale.</summary>
     internal static Section Staleness(IReadOnlyList<StalenessRow> all)
     {
         IReadOnlyList<StalenessRow> rows = all.Any(row => row.StaleReads > 0) ? all : [];

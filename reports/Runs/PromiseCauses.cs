@@ -3,11 +3,11 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The causes of a verdict that follow from the promises, for a run and for <c>harness check</c>.</summary>
+/// <summary>Derives verdict causes from the promise results, for runs and for <c>harness check</c>.</summary>
 public static class PromiseCauses
 {
-    /// <param name="store">What sentences call the store.</param>
-    /// <param name="excuse">Why broken promises do not count in this run; null: they do.</param>
+    /// <param name="store">The store's display name.</param>
+    /// <param name="excuse">The reason why broken promises do not count in this run, or null if they count.</param>
     public static IEnumerable<Cause> Of(PromiseCheck judged, string store, string? excuse = null)
     {
         HistoryCheck check = judged.Check;
@@ -47,12 +47,16 @@ public static class PromiseCauses
         }
     }
 
-    /// <summary>A power failure asks for lost writes, whatever the store promises.</summary>
+    /// <summary>
+    /// Returns true if the promise was made. After a power failure that left durability in doubt, no-lost-writes is
+    /// included even if the store does not promise it.
+    /// </summary>
     private static bool IsAsked(PromiseFinding finding, PromiseCheck judged) =>
         finding.IsPromised || (finding.Promise == Promise.NoLostWrites && judged.Scope.DurabilityDoubt is not null);
 
     /// <summary>
-    /// A verdict does without a promise only where nothing speaks against the store, and nobody asked for that promise.
+    /// Returns true if the verdict requires a result for this promise. A promise may go unjudged only if there is no
+    /// evidence against the store and the user did not request it.
     /// </summary>
     private static bool MustBeJudged(Promise promise, PromiseCheck judged)
     {
@@ -61,7 +65,7 @@ public static class PromiseCauses
             return true;
         }
 
-        // A cache that always misses gives no wrong answer, and has shown nothing.
+        // A cache that always misses never returns a wrong value, but that proves nothing.
         if (promise == Promise.Cache)
         {
             return true;
@@ -75,7 +79,8 @@ public static class PromiseCauses
         bool hasSilentNode = judged.Replicas?.Gaps.Any(gap => gap.Kind == ReplicaGapKind.Silent) == true;
         bool hasWrongReads = judged.Isolation is null && judged.Check.Verdict != VerdictKind.Valid;
 
-        // Stale reads raise a doubt, which equal answers through all nodes settle as far as this client can see.
+        // Stale reads put convergence in doubt. Equal final reads through all nodes resolve the doubt, as far as this
+        // client can observe.
         bool agreeInTheEnd = judged.Replicas is { AgreeWithoutLocalReads: true, Gaps: [] };
         return hasSilentNode || (hasWrongReads && !agreeInTheEnd);
     }

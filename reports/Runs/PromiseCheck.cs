@@ -3,23 +3,29 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a run knows beyond its history that bears on its promises.</summary>
+/// <summary>Facts about a run that are not in its history but affect how promises are judged.</summary>
 public sealed record PromiseScope
 {
-    /// <summary>The promises were named for this run or check, and are not merely the description's.</summary>
+    /// <summary>True if the user requested the promises, false if they come from the system description.</summary>
     public bool ArePromisesRequested { get; init; }
 
     /// <summary>The run started a single node, so the store has no replicas.</summary>
     public bool IsUnreplicated { get; init; }
 
-    /// <summary>When the final read began; null: it did not.</summary>
+    /// <summary>The start time of the final read, or null if there was none.</summary>
     public long? FinalReadFromNanos { get; init; }
 
-    /// <summary>Why a power failure could not tell which data were durable; null: there was no such doubt.</summary>
+    /// <summary>
+    /// The reason why a simulated power failure could not determine which data was durable, or null if there was no
+    /// such problem.
+    /// </summary>
     public string? DurabilityDoubt { get; init; }
 }
 
-/// <summary>Holds what the checks found against all promises, made or not: for runs and for histories alike.</summary>
+/// <summary>
+/// Evaluates the checker's results against every promise, whether or not the store makes it. Used for both runs and
+/// standalone histories.
+/// </summary>
 public sealed class PromiseCheck
 {
     private const string NoRealTime = "the history has no invocations, so the real-time order is unknown";
@@ -34,8 +40,8 @@ public sealed class PromiseCheck
     private readonly Promises promises;
     private readonly string? whyNotReadBack;
 
-    /// <param name="replicas">Null: they were not compared.</param>
-    /// <param name="whyNotReadBack">Why the last reads of some keys may be no final ones; null: all are.</param>
+    /// <param name="replicas">The replica comparison, or null if replicas were not compared.</param>
+    /// <param name="whyNotReadBack">The reason why some keys lack a final read, or null if every key has one.</param>
     public PromiseCheck(
         HistoryCheck check, Promises promises, ReplicaComparison? replicas, string? whyNotReadBack,
         PromiseScope? scope = null)
@@ -46,26 +52,26 @@ public sealed class PromiseCheck
         Replicas = replicas;
         Scope = scope ?? new PromiseScope();
 
-        // Whether a store is a cache takes a check of its own, which is made only where that is promised.
+        // The cache promise needs a separate check, which runs only if the store makes that promise.
         IEnumerable<Promise> checkable = Isolation is null ? OfKeys.Except([Promise.Cache]) : OfTransactions;
         Findings = [.. checkable.Union(promises.All).Select(Judge)];
 
-        // What linearizability implies breaks with it, and is no news of its own.
+        // If linearizability is promised, do not separately report the weaker promises that it implies.
         bool isImpliedNews = Isolation is not null || !promises.Has(Promise.Linearizable);
         Broken = [.. Findings.Where(finding =>
             finding is { IsPromised: true, Held: false } && (isImpliedNews || promises.Has(finding.Promise)))];
     }
 
-    /// <summary>Every promise that this kind of history can show, and every other one that was made.</summary>
+    /// <summary>The results for all promises that were made or can be checked on this kind of history.</summary>
     public IReadOnlyList<PromiseFinding> Findings { get; }
 
-    /// <summary>Null where there are no transactions.</summary>
+    /// <summary>The result of the isolation check, or null if there are no transactions.</summary>
     public IsolationFinding? Isolation => check.Isolation;
 
     /// <summary>The promises that were made and broken.</summary>
     public IReadOnlyList<PromiseFinding> Broken { get; }
 
-    /// <summary>Something is wrong, whether that breaks a promise or not.</summary>
+    /// <summary>True if any anomaly was found, even one that the store's promises allow.</summary>
     public bool HasAnomalies => Findings.Any(finding => finding.Held == false);
 
     internal HistoryCheck Check => check;
@@ -82,11 +88,11 @@ public sealed class PromiseCheck
 
     private bool LacksHits => check is { AllowsMisses: true, Result.Counts.Hits: 0 };
 
-    /// <summary>The promise that a valid history keeps.</summary>
+    /// <summary>The result for linearizability, or for strict serializability if there are transactions.</summary>
     private PromiseFinding Strongest => Findings.First(finding =>
         finding.Promise == (Isolation is null ? Promise.Linearizable : Promise.StrictSerializable));
 
-    /// <summary>First those of broken promises, then the gravest.</summary>
+    /// <summary>The counterexamples. Broken promises come first, and the rest follow in order of severity.</summary>
     public IReadOnlyList<Counterexample> Counterexamples =>
     [
         .. Broken.Select(finding => finding.Promise)
@@ -123,7 +129,10 @@ public sealed class PromiseCheck
         _ => null,
     };
 
-    /// <summary>Null where the promise was not broken, or no wrong answer shows that.</summary>
+    /// <summary>
+    /// Returns a counterexample for the promise, or null if it was not broken or no response demonstrates the
+    /// violation.
+    /// </summary>
     public Counterexample? CounterexampleOf(Promise promise)
     {
         if (!Findings.Any(finding => finding.Promise == promise && finding.Held == false))
@@ -136,7 +145,7 @@ public sealed class PromiseCheck
             .FirstOrDefault(each => each.Violation.Explanation == explanation);
     }
 
-    /// <summary>The gravest kind of anomaly that there is, with its number.</summary>
+    /// <summary>Describes the most severe kind of anomaly found and how often it occurred.</summary>
     public string Anomalies()
     {
         CheckCounts counts = check.Result.Counts;
@@ -155,7 +164,7 @@ public sealed class PromiseCheck
         return counts.StaleReads > 0 ? Stale() : first;
     }
 
-    /// <param name="store">What the sentence calls the store.</param>
+    /// <param name="store">The store's display name.</param>
     public string WhyBroken(string store)
     {
         if (Broken[0].Promise == Promise.Linearizable)
@@ -172,7 +181,7 @@ public sealed class PromiseCheck
         return $"{store} broke its promise of {string.Join(" and of ", broken)}";
     }
 
-    /// <summary>Why the anomalies break no promise.</summary>
+    /// <summary>Explains why the anomalies do not break any promise.</summary>
     public string WhyNotBroken(string store)
     {
         if (Isolation is not null)
@@ -187,7 +196,7 @@ public sealed class PromiseCheck
             + (kept.Length == 0 ? "" : $", and kept its promises: {kept}");
     }
 
-    /// <summary>What holds of a history without anomalies.</summary>
+    /// <summary>Describes the guarantee that a history without anomalies satisfies.</summary>
     public string WhyValid(string store)
     {
         if (check.AllowsMisses)
@@ -230,7 +239,7 @@ public sealed class PromiseCheck
         };
     }
 
-    /// <summary>Why a promise that was made says nothing about this run; null: it applies.</summary>
+    /// <summary>Explains why one of the store's promises does not apply to this run. Returns null if it does.</summary>
     private string? WhyOutOfScope(Promise promise)
     {
         if (!promises.Has(promise))
@@ -251,7 +260,7 @@ public sealed class PromiseCheck
         return OfTransactions.Contains(promise) ? null : "the workload has only transactions";
     }
 
-    /// <summary>Named, or implied by a stronger promise.</summary>
+    /// <summary>Returns true if the promise was made explicitly or is implied by a stronger one.</summary>
     private bool IsPromised(Promise promise)
     {
         if (promises.Has(promise))
@@ -265,8 +274,8 @@ public sealed class PromiseCheck
     }
 
     /// <summary>
-    /// A level is promised with any stronger one. It names only the kinds that the levels before it have not, where
-    /// there are such; its example is the gravest.
+    /// Judges an isolation level. Promising a level implies all weaker levels. The result lists only the anomalies that
+    /// weaker levels allow, if there are any, and uses the most severe anomaly as its example.
     /// </summary>
     private PromiseFinding Level(Isolation level, IsolationFinding found)
     {
@@ -291,7 +300,7 @@ public sealed class PromiseCheck
         _ => (null, WhyUndecided),
     };
 
-    /// <summary>The check has left the misses out, so what it found is about hits.</summary>
+    /// <summary>Judges the cache promise. The checker ignored misses, so its results cover only hits.</summary>
     private (bool?, string) Cache()
     {
         if (promises.Has(Promise.Staleness) && check.CorruptReads == 0)
@@ -315,7 +324,9 @@ public sealed class PromiseCheck
         _ => (null, "replicas " + Replicas.Describe()),
     };
 
-    /// <summary>A key that cannot be read back does not excuse the losses of keys that can.</summary>
+    /// <summary>
+    /// Judges no-lost-writes. Losses on readable keys count even if other keys could not be read back.
+    /// </summary>
     private (bool?, string) NoLostWrites()
     {
         if (!check.HasRealTime)

@@ -6,7 +6,7 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// How pages end: where the numbers come from, how to read them, and what they do not show.
+/// Builds the closing sections of a report: where the numbers come from, how to read them, and what was not tested.
 /// </summary>
 internal static class Provenance
 {
@@ -24,7 +24,7 @@ internal static class Provenance
         Table.Of(pairs.OrderBy(p => p.Key, StringComparer.Ordinal)).Text("name", p => p.Key)
             .Text("value", p => p.Value);
 
-    /// <summary>The runs behind a comparison, each with its side.</summary>
+    /// <summary>Lists the runs of a comparison and the side that each belongs to.</summary>
     public static Section Runs(
         IEnumerable<(string Side, Findings Run)> runs, params IReadOnlyList<Block> more) =>
         new("Runs",

@@ -4,7 +4,7 @@ namespace Testbed.Reports;
 
 internal static class RunDocument
 {
-    /// <summary>Faults and rebuilds that get a sentence, and a row on the page; the files have all.</summary>
+    /// <summary>Limits the number of faults and rebuilds described. The result files list all of them.</summary>
     private const int MaxSentences = 6;
     private const int MaxShortSentences = 3;
     private const int MaxFaultRows = 100;
@@ -59,7 +59,7 @@ internal static class RunDocument
         };
     }
 
-    /// <summary>What fits a screen of a run that went well: verdict, latencies, and what the faults cost.</summary>
+    /// <summary>Builds a one-screen summary of a successful run: verdict, latencies and impact of faults.</summary>
     public static Document Short(RunData run)
     {
         Findings findings = new(run);
@@ -122,7 +122,7 @@ internal static class RunDocument
                 + (summary.ScheduleLagP99Ns is long lag ? $"; schedule lag p99 {Units.Nanos(lag)}" : "");
     }
 
-    // Nodes that stop together mostly say the same; summary.json has the lines of each.
+    // Nodes that stop together usually log the same lines, so show one node's. summary.json has them all.
     private static Section Reactions(IReadOnlyList<Reaction> reactions) => new("What the store did",
     [
         new LabelledList(new Labelled("reaction", [.. Few(reactions, each => each.ToString(), "summary.json")])),

@@ -9,11 +9,11 @@ public enum SummaryForm
     Markdown,
 }
 
-/// <summary>The summary of a run in each form, and as cases of a test report.</summary>
+/// <summary>Renders a run summary as text, JSON, Markdown or JUnit test cases.</summary>
 public static class SummaryForms
 {
-    /// <summary>The summary.</summary>
-    /// <param name="width">Maximum columns of plain text.</param>
+    /// <summary>Renders the summary in the given format.</summary>
+    /// <param name="width">The maximum line width for plain text.</param>
     public static string Render(RunData run, SummaryForm form = SummaryForm.Text, int width = 100)
     {
         return form switch
@@ -24,14 +24,15 @@ public static class SummaryForms
         };
     }
 
-    /// <summary>The text for a terminal: short where the run went well, so that its verdict stays in sight.</summary>
+    /// <summary>
+    /// Renders the summary for a terminal. A successful run gets the short form, so that the verdict does not scroll
+    /// off the screen.
+    /// </summary>
     public static string ForScreen(RunData run, int width) => Standing.Of(run.Summary).Look == Look.Good
         ? PlainWriter.Write(RunDocument.Short(run), Math.Max(60, width))
         : Render(run, SummaryForm.Text, width);
 
-    /// <summary>
-    /// Writes the test report of a run; throws <see cref="ResultsException"/> where that is not possible.
-    /// </summary>
+    /// <summary>Writes a run's JUnit report. Throws <see cref="ResultsException"/> on failure.</summary>
     public static void WriteJUnit(RunData run, string path) => ResultsException.Guard(path, () =>
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
@@ -39,8 +40,8 @@ public static class SummaryForms
     });
 
     /// <summary>
-    /// A case for the verdict on the history and one for each limit. They are called the same in every run of
-    /// a workload or first label, so that CI servers can follow them.
+    /// Returns one test case for the verdict and one for each threshold. Names are stable across runs with the same
+    /// workload or first label, so that CI servers can track them.
     /// </summary>
     public static IReadOnlyList<JUnitCase> Cases(RunData run)
     {
@@ -61,7 +62,7 @@ public static class SummaryForms
                 suite, claim, summary.MeasuredNs / 1e9,
                 summary.Verdict.Counts() ? null : standing,
 
-                // What a store never promised fails nobody, but it did not hold either.
+                // A violation of something that the store never promised is reported as skipped.
                 isValid ? null : standing)
             {
                 Output = isValid ? standing

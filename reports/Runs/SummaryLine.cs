@@ -3,11 +3,11 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A run in one line: the verdict, why where it is not good, and the main metrics.</summary>
+/// <summary>Summarizes a run in one line: the verdict, the reason for any problem, and the main metrics.</summary>
 public static class SummaryLine
 {
     /// <summary>
-    /// Such as <c>VALID  ECC (5,3), workload b: goodput 1,998/s, read p99 0.91 ms, update p99 1.4 ms</c>.
+    /// Returns a line such as <c>VALID  ECC (5,3), workload b: goodput 1,998/s, read p99 0.91 ms</c>.
     /// </summary>
     public static string Of(RunData run)
     {
@@ -39,7 +39,7 @@ public static class SummaryLine
 
         foreach (bool isRead in (bool[])[true, false])
         {
-            // Percentiles of several kinds cannot be joined: the kind of which there is most stands for them.
+            // Percentiles of different operation types cannot be merged, so show the most frequent type.
             if (findings.Total.Where(o => OperationNames.IsRead(o.Operation) == isRead)
                 .MaxBy(o => o.Offered) is { } max)
             {
@@ -47,7 +47,7 @@ public static class SummaryLine
             }
         }
 
-        // The reason of a run that is not good has them already.
+        // For other runs, the verdict reason already includes the failures.
         if (findings.Standing.Look == Look.Good && SuccessRule.Failures(findings.Total) is { } failures)
         {
             yield return failures;

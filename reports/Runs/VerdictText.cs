@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Puts the causes of a verdict into the sentence that follows its word.</summary>
+/// <summary>Combines the causes of a verdict into the sentence that explains it.</summary>
 public static class VerdictText
 {
     public static string Reason(
@@ -19,7 +19,7 @@ public static class VerdictText
             string[] allowed = [.. Details(CauseKind.AllowedDataLoss), .. Details(CauseKind.AllowedStop).Take(1)];
             clauses.Add(promises.WhyValid(store));
 
-            // A loss or a stop explains by itself what could not be judged.
+            // Data loss or a stopped node already explains why some promises could not be judged.
             clauses.AddRange(allowed.Length > 0 ? allowed : Details(CauseKind.PartlyJudged));
         }
         else if (verdict == VerdictKind.Invalid)
@@ -35,7 +35,7 @@ public static class VerdictText
         {
             clauses.AddRange(Details(CauseKind.AllowedStop).Take(1));
 
-            // Wrong answers raise the question whether the replicas agree in the end.
+            // After anomalous reads, also report whether the replicas eventually converged.
             clauses.AddRange(causes.Where(cause => cause.Promise == Promise.Converges).Select(cause => cause.Detail));
         }
 

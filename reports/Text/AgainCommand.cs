@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The command that runs it again, as text and for <c>harness rerun</c>.</summary>
+/// <summary>Builds the command that repeats a run, both for display and for <c>harness rerun</c>.</summary>
 public static class AgainCommand
 {
     private static readonly (string Option, string Resolved)[] Paths =
@@ -14,7 +14,7 @@ public static class AgainCommand
         ("--certificates", "certificates"),
     ];
 
-    /// <summary>The arguments quoted for a shell, with the environment of then before them.</summary>
+    /// <summary>Returns the shell-quoted command, prefixed with the run's environment variables.</summary>
     public static string Of(Manifest manifest)
     {
         return string.Join(' ',
@@ -23,7 +23,7 @@ public static class AgainCommand
                 .Append("harness").Concat(Arguments(manifest).Select(ShellWord.Quote)));
     }
 
-    /// <summary>The arguments with the seed pinned and files by their whole path.</summary>
+    /// <summary>Returns the run's arguments with the seed pinned and file paths made absolute.</summary>
     public static IReadOnlyList<string> Arguments(Manifest manifest)
     {
         List<string> arguments = [.. manifest.Arguments ?? manifest.Argv];
@@ -44,7 +44,7 @@ public static class AgainCommand
         return arguments;
     }
 
-    /// <summary>True for a word of a command line that is an option, alone or with its value.</summary>
+    /// <summary>Returns true if the argument is the given option, with or without an attached value.</summary>
     public static bool IsOption(string word, string option)
     {
         return word == option

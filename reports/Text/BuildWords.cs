@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>How sentences say that the nodes of a run were compiled.</summary>
+/// <summary>Describes how a run's nodes were compiled.</summary>
 public static class BuildWords
 {
     public static string Of(string build) => build switch

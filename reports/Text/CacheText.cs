@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The hit ratio of a run, and what its faults did to it.</summary>
+/// <summary>Describes a run's cache hit ratio and how faults affected it.</summary>
 internal static class CacheText
 {
     public static string Ratio(double? ratio) => Units.Percent(ratio is double known ? Math.Round(known, 3) : null);

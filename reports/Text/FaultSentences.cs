@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What happened around the faults, in sentences.</summary>
+/// <summary>Describes a run's faults and their effects in sentences.</summary>
 internal static class FaultSentences
 {
-    /// <summary>One fault: applied, healed, caught up.</summary>
+    /// <summary>Describes when a fault was applied, when it was healed, and when the node caught up.</summary>
     public static string Sentence(FaultRow row, FaultMetrics? metrics, ReportClock clock, bool hidesCatchUp = false)
     {
         string node = row.Node.Length == 0 ? "the cluster" : row.Node;
@@ -37,14 +37,14 @@ internal static class FaultSentences
             : text + $", caught up {Units.Nanos(catchUp)} later" + (metrics!.BySnapshot ? " from a snapshot" : "");
     }
 
-    /// <summary>When reads and writes were answered again; empty when they always were.</summary>
+    /// <summary>Describes when service resumed. Returns an empty string if it was never interrupted.</summary>
     private static string ServedAgain(FaultMetrics metrics) =>
         metrics.FirstSuccessNs is long first && first > WindowSeries.WindowNs
             && metrics.UnavailableReadNs + metrics.UnavailableWriteNs > 0
             ? $", service resumed {WithinWindow(first)}" : "";
 
     /// <summary>
-    /// What clients got while most nodes were down, the longest silence, and how many more could have failed.
+    /// Describes the rolling upgrade, how many more nodes could have failed, and the impact of faults on clients.
     /// </summary>
     public static IEnumerable<string> Around(Findings findings)
     {
@@ -65,7 +65,7 @@ internal static class FaultSentences
         }
     }
 
-    /// <summary>What the faults cost the clients.</summary>
+    /// <summary>Describes the impact of faults on clients: success counts, stalls and recovery time.</summary>
     public static IEnumerable<string> Costs(Findings findings)
     {
         if (findings.WhileDown is { Operations.Count: > 0 } down)
@@ -106,7 +106,7 @@ internal static class FaultSentences
         }
     }
 
-    /// <summary>What follows a metric that may be the machine's doing and not the fault's.</summary>
+    /// <summary>Returns the suffix that marks a metric as possibly affected by other load on the machine.</summary>
     public static string Doubt(bool isDisturbed) => isDisturbed ? " (disturbed)" : "";
 
     public static string Keys(KeyAvailability keys) => keys.Seconds.Count == 0 ? "all were available all the time"
@@ -127,17 +127,17 @@ internal static class FaultSentences
         }
     }
 
-    /// <summary>A time that is known to a window: "within 100 ms".</summary>
+    /// <summary>Formats a time rounded up to the end of its window, such as "within 100 ms".</summary>
     public static string WithinWindow(long? nanos) => nanos is long ns
         ? "within " + Units.Nanos(((ns / WindowSeries.WindowNs) + 1) * WindowSeries.WindowNs)
         : Units.None;
 
-    /// <summary>From back to caught up; null when it was not seen.</summary>
+    /// <summary>Returns the time from healing until the node caught up, or null if that was not observed.</summary>
     public static long? CatchUpNs(FaultMetrics? metrics) =>
         metrics is { CaughtUpNs: long caughtUp, HealedNs: long healed } ? Math.Max(0, caughtUp - healed)
             : null;
 
-    /// <summary>A node that came back empty: how long it took, and what it read for it.</summary>
+    /// <summary>Describes the rebuild of a node that restarted empty: its duration and the bytes read.</summary>
     public static string Rebuild(RebuildMetrics rebuild) => $"{rebuild.Node} came back empty, "
         + (rebuild.FullRedundancyNs is long took ? $"full redundancy after {Units.Nanos(took)}"
             : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
@@ -156,7 +156,7 @@ internal static class FaultSentences
 
     private static string Upgrade(UpgradeMetrics upgrade)
     {
-        // The commit in short, with what stands behind it where the source had changed.
+        // Abbreviate the commit hash, but keep the suffix that marks uncommitted changes.
         static string Name(string source) =>
             string.Join(
                 '.', source.Split('.').Select((part, i) =>

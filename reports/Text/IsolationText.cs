@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Isolation levels and their anomalies in words.</summary>
+/// <summary>Formats isolation levels and anomalies as text.</summary>
 public static class IsolationText
 {
-    /// <summary>Transactions of a cycle that are told and drawn; the JSON has all.</summary>
+    /// <summary>The maximum number of transactions shown for a cycle. The JSON output lists all of them.</summary>
     internal const int MaxShown = 40;
 
     private const int MaxSteps = 8;
@@ -22,7 +22,7 @@ public static class IsolationText
         $"{Units.Count(found.Committed)} committed, {Units.Count(found.Aborted)} aborted, "
         + $"{Units.Count(found.Unknown)} unknown";
 
-    /// <summary>Such as <c>lost-update (3), G2-item (14)</c>.</summary>
+    /// <summary>Formats anomaly counts, such as <c>lost-update (3), G2-item (14)</c>.</summary>
     internal static string Counts(IEnumerable<AnomalyEntry> anomalies) =>
         string.Join(", ", anomalies.Select(one => $"{one.Kind} ({Units.Count(one.Count)})"));
 
@@ -32,7 +32,10 @@ public static class IsolationText
         $"process {transaction.Process}" + (transaction.Node is null ? "" : " at " + transaction.Node)
         + transaction.Type switch { "ok" => "", "fail" => ", aborted", _ => ", outcome unknown" };
 
-    /// <summary>Of a long transaction, first those that the cycle passes through; each with its place.</summary>
+    /// <summary>
+    /// Returns a transaction's steps with their indexes. When a long transaction is truncated, the steps on the cycle
+    /// take priority.
+    /// </summary>
     internal static List<(int Index, string Text)> Steps(AnomalyEntry anomaly, int place)
     {
         IReadOnlyList<string> all = anomaly.Transactions[place].Steps;
@@ -41,7 +44,7 @@ public static class IsolationText
         return all.Count <= MaxSteps ? shown : [.. shown, (all.Count, $"and {all.Count - MaxSteps} more")];
     }
 
-    /// <summary>The edge that a step of a transaction makes; null: none.</summary>
+    /// <summary>Returns the cycle edge that starts or ends at the given step, or null if there is none.</summary>
     internal static DependencyEntry? EdgeAt(AnomalyEntry anomaly, int place, int step) =>
         anomaly.Cycle.Count == 0 ? null
         : anomaly.Cycle[place] is var leaving && leaving.FromStep == step ? leaving
@@ -63,7 +66,7 @@ public static class IsolationText
         .. anomaly.Faults.Count > 0 ? [$"Active faults: {string.Join(", ", anomaly.Faults)}."] : Array.Empty<string>(),
     ];
 
-    /// <summary>The whole example, in lines.</summary>
+    /// <summary>Formats the anomaly's title, transactions and explanation as multi-line text.</summary>
     internal static string Example(AnomalyEntry anomaly) => string.Join('\n',
         [Title(anomaly), .. Transactions(anomaly).Select(one => $"{one.Name}: {one.Text}"), .. Sentences(anomaly)]);
 }

@@ -4,22 +4,22 @@ using System.Xml;
 
 namespace Testbed.Reports;
 
-/// <summary>A case of a test report; it passed unless it says why it failed or was skipped.</summary>
-/// <param name="Suite">What it belongs to: readers group by it.</param>
-/// <param name="Name">The same in every run, so that readers can follow it from build to build.</param>
-/// <param name="Seconds">How long it took; 0 where that says nothing.</param>
-/// <param name="Failure">Why it failed: its first line is the headline; null: it did not.</param>
-/// <param name="Skipped">Why it decides nothing; null: it does.</param>
+/// <summary>A test case in a JUnit report. It passed unless it has a failure or skip reason.</summary>
+/// <param name="Suite">The name of the suite. CI servers group cases by it.</param>
+/// <param name="Name">The case name. It must be stable so that CI servers can track the case across builds.</param>
+/// <param name="Seconds">The duration, or 0 if it is not meaningful.</param>
+/// <param name="Failure">The failure text, whose first line is the headline, or null if the case did not fail.</param>
+/// <param name="Skipped">The reason for skipping the case, or null if it was not skipped.</param>
 public sealed record JUnitCase(string Suite, string Name, double Seconds, string? Failure, string? Skipped)
 {
-    /// <summary>What was seen, whatever came of it; null for nothing.</summary>
+    /// <summary>Optional text for the <c>system-out</c> element, written regardless of the outcome.</summary>
     public string? Output { get; init; }
 }
 
 /// <summary>
-/// Test reports in JUnit's XML, in the common part of what CI servers read. Reasons are text and not only
-/// attributes, since GitLab shows the text. It also drops the second of two cases of one name, so
-/// names that come again get a number.
+/// Writes the subset of JUnit XML that CI servers commonly support. Reasons are written both as attributes and as
+/// element text, because GitLab shows the text. GitLab also drops cases with duplicate names, so duplicates get a
+/// numeric suffix.
 /// </summary>
 public static class JUnitText
 {
@@ -28,10 +28,10 @@ public static class JUnitText
         Indent = true, NewLineChars = "\n", OmitXmlDeclaration = true,
     };
 
-    /// <summary>The report, a suite for each that cases name, in their order.</summary>
+    /// <summary>Renders the report, grouping cases into suites in order of first appearance.</summary>
     public static string Render(string name, IReadOnlyList<JUnitCase> cases)
     {
-        // The declaration of a writer into memory would say UTF-16.
+        // Write the declaration by hand, because an XmlWriter over a StringBuilder would declare UTF-16.
         StringBuilder text = new("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
         using (XmlWriter xml = XmlWriter.Create(text, Form))
         {
@@ -116,13 +116,11 @@ public static class JUnitText
 
     private static string Count(int count) => count.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Never an exponent, which readers of times do not know.</summary>
+    /// <summary>Formats a duration without an exponent, which JUnit parsers do not accept.</summary>
     private static string Time(double seconds) =>
         (double.IsFinite(seconds) ? Math.Max(0, seconds) : 0).ToString("F3", CultureInfo.InvariantCulture);
 
-    /// <summary>
-    /// XML has no way to write most control characters; they become the sign for what is not known.
-    /// </summary>
+    /// <summary>Replaces characters that XML cannot represent, such as most control characters, with U+FFFD.</summary>
     private static string Allowed(string text) => string.Concat(text.EnumerateRunes().Select(
         rune => rune.IsBmp && !XmlConvert.IsXmlChar((char)rune.Value) ? Rune.ReplacementChar : rune));
 }

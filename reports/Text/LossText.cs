@@ -2,12 +2,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// What became of acknowledged writes. A history shows a lower bound of those that are lost.
-/// </summary>
+/// <summary>Describes the loss of acknowledged writes. A history gives only a lower bound on the number lost.</summary>
 internal static class LossText
 {
-    /// <summary>For a cell or a tile.</summary>
+    /// <summary>Formats the number of lost writes for a table cell or tile.</summary>
     public static string Count(Findings findings) => findings.LostWrites switch
     {
         null => findings.Run.Summary.Check.AllowsMisses ? "allowed" : "not known",
@@ -42,7 +40,7 @@ internal static class LossText
         return string.Join("; ", Doubts(summary).Prepend($"{lost} {acknowledged}{beside}"));
     }
 
-    /// <summary>The writes that may be lost, too.</summary>
+    /// <summary>Describes the additional writes that may have been lost.</summary>
     public static IEnumerable<string> Doubts(Summary summary)
     {
         CheckMetrics check = summary.Check;

@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What the instrument added to a measurement, and what disturbed it, in sentences.</summary>
+/// <summary>Describes the harness's own overhead and any outside interference with a measurement.</summary>
 public static class NoiseText
 {
     private const int MaxSpans = 3;
@@ -11,7 +11,7 @@ public static class NoiseText
 
     public static string Cpus(double cpus) => cpus.ToString("0.00", CultureInfo.InvariantCulture);
 
-    /// <summary>When and by whom, as a clause; null: the run was not disturbed.</summary>
+    /// <summary>Describes when the run was disturbed and by what. Returns null if it was not disturbed.</summary>
     public static string? Disturbed(Summary summary)
     {
         if (summary.Disturbance is not { Spans: [_, ..] spans } machine)
@@ -28,12 +28,12 @@ public static class NoiseText
                 : $": the host stole {OfAll(worst.StolenCpus, machine)}");
     }
 
-    /// <summary>What belongs to the answer of a report on one run.</summary>
+    /// <summary>Returns the warnings shown with the verdict of a single run.</summary>
     internal static IEnumerable<string> Cautions(Summary summary) =>
         new[] { Disturbed(summary), Throttled(summary), summary.Instrument?.Warning }.OfType<string>()
             .Select(what => $"Warning: {what}.");
 
-    /// <summary>The same for a report on several.</summary>
+    /// <summary>Returns the warnings for a report that covers several runs.</summary>
     public static IEnumerable<string> Cautions(IEnumerable<Summary> runs)
     {
         Summary[] all = [.. runs];
@@ -54,7 +54,10 @@ public static class NoiseText
         }
     }
 
-    /// <summary>CPU time per operation of nodes and instrument, the median of several runs; empty: not known.</summary>
+    /// <summary>
+    /// Describes the median CPU time per operation of the nodes, load generator and link proxy. Unknown values are
+    /// omitted.
+    /// </summary>
     internal static IEnumerable<string> Costs(params IReadOnlyList<Summary> runs)
     {
         string? Cost(Func<Summary, double?> micros, string whose) =>
@@ -68,7 +71,10 @@ public static class NoiseText
         }.OfType<string>();
     }
 
-    /// <summary>What others took over the whole measured time; nothing for runs of earlier releases.</summary>
+    /// <summary>
+    /// Describes the CPU taken by other programs and the host during measurement. Returns an empty list for runs from
+    /// earlier releases.
+    /// </summary>
     internal static IReadOnlyList<string> Machine(Summary summary) => summary.Disturbance switch
     {
         { OtherCpus: double others } machine =>

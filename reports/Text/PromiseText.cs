@@ -5,13 +5,13 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Promises as people write them: <c>read-your-writes, staleness &lt;= 500ms</c>.</summary>
+/// <summary>Parses and formats promises, such as <c>read-your-writes, staleness &lt;= 500ms</c>.</summary>
 public static class PromiseText
 {
     private const string Nothing = "nothing";
     private const long ExampleNanos = 500_000_000;
 
-    /// <summary>All that can be promised, for help and messages.</summary>
+    /// <summary>The names of all promises, for help text and error messages.</summary>
     public static IReadOnlyList<string> Words { get; } =
         [.. Enum.GetValues<Promise>().Select(promise => Of(promise, ExampleNanos)), Nothing];
 
@@ -24,8 +24,10 @@ public static class PromiseText
     public static string Of(Promises promises) =>
         string.Join(", ", promises.All.Select(one => Of(one, promises.MaxStalenessNanos)).DefaultIfEmpty(Nothing));
 
-    /// <summary>Why one of the promises cannot be held against what is checked; null: all can.</summary>
-    /// <param name="remedy">The option that brings transactions.</param>
+    /// <summary>
+    /// Explains why a promise does not apply to this kind of history. Returns null if all promises apply.
+    /// </summary>
+    /// <param name="remedy">The option that enables transactions, which the message suggests.</param>
     public static string? WhyUnfit(Promises promises, bool hasTransactions, string remedy)
     {
         foreach (Promise promise in promises.All)
@@ -47,8 +49,10 @@ public static class PromiseText
         return null;
     }
 
-    /// <summary>Reads promises with commas or line breaks between; throws <see cref="FormatException"/>.</summary>
-    /// <param name="hint">Says which of some names was probably meant, or nothing.</param>
+    /// <summary>
+    /// Parses promises separated by commas or line breaks. Throws <see cref="FormatException"/> on invalid input.
+    /// </summary>
+    /// <param name="hint">Returns a "did you mean" suggestion for a misspelled name, or an empty string.</param>
     public static Promises Parse(string text, Func<string, IEnumerable<string>, string> hint)
     {
         string[] words = text.ToLowerInvariant().Replace("≤", "<=", StringComparison.Ordinal)

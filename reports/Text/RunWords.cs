@@ -2,15 +2,16 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What titles and sentences call a run and its parts.</summary>
+/// <summary>Formats a run's store, workload and settings for titles and sentences.</summary>
 internal static class RunWords
 {
-    /// <summary><c>ECC (5,3)</c> or <c>Raft (5 nodes)</c>.</summary>
+    /// <summary>Formats the store's name and size, such as <c>ECC (5,3)</c> or <c>Raft (5 nodes)</c>.</summary>
     public static string Store(Manifest m, string? label = null) =>
         $"{label ?? m.SystemFacts.Title} ({Size(m)})";
 
     /// <summary>
-    /// <c>workload b</c> for the shipped <c>workloadb</c>; the name alone where it says already what it is.
+    /// Formats the workload name, such as <c>workload b</c> for <c>workloadb</c>. Adds the prefix "workload" unless the
+    /// name already has it.
     /// </summary>
     public static string Workload(Manifest m)
     {
@@ -24,21 +25,21 @@ internal static class RunWords
     public static string Load(Manifest m) =>
         m.OfferedRate is double rate ? $"open loop {Units.Rate(rate)}" : "closed loop";
 
-    /// <summary>What it ran under, for a subtitle.</summary>
+    /// <summary>Formats the load, durability and cluster type for a subtitle.</summary>
     public static string Conditions(Manifest m) =>
         Load(m) + (m.Nodes == 0 ? "" : $" · durability {m.Durability} · {m.Cluster} cluster");
 
     public static string Line(Manifest m) => $"{Store(m)} · {Workload(m)} · {Conditions(m)} · seed {m.Seed}";
 
-    /// <summary>How many clients shared the load of each generator; the first release had one.</summary>
+    /// <summary>Returns the number of connections per load generator. The first release always used one.</summary>
     public static string Connections(Manifest m) => m.Options.GetValueOrDefault("connections") ?? "1";
 
-    /// <summary>What an external store says of itself; null for the built-in ones.</summary>
+    /// <summary>Returns the version that an external store reports, or null for built-in stores.</summary>
     public static string? Version(Manifest m) =>
         m.ClusterFacts.GetValueOrDefault("store")
         ?? (m.ClusterFacts.GetValueOrDefault("version") is { Length: > 0 } version ? version : null);
 
-    /// <summary>All that a reader needs to know of what was run.</summary>
+    /// <summary>Describes the run's store, workload, cluster and seed in one line.</summary>
     public static string Setting(Manifest m)
     {
         int ofCopies = (m.Nodes - 1) / 2;
@@ -48,7 +49,7 @@ internal static class RunWords
                 + $", tolerates {m.Tolerance}"
                 + (m.Tolerance == ofCopies ? "" : $" (Raft with {m.Nodes} nodes: {ofCopies})");
 
-        // Without nodes nothing is known of whatever answers behind the client.
+        // If the harness started no nodes, it knows nothing about the cluster behind the client.
         string?[] cluster = m.Nodes == 0 ? [] :
         [
             $"durability {m.Durability}",

@@ -2,16 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Reports;
 
-/// <summary>Writes a word so that a shell reads it as one, whatever it holds.</summary>
+/// <summary>Quotes arbitrary text so that a shell reads it as a single argument.</summary>
 public static partial class ShellWord
 {
     /// <summary>Whether commands are written for cmd. Unit tests turn it off for their snapshots.</summary>
     internal static bool IsForCmd { get; set; } = OperatingSystem.IsWindows();
 
-    /// <summary>The word for this machine's shell: as it is where that is safe, otherwise in quotes.</summary>
+    /// <summary>Quotes an argument for this machine's shell, unless it is safe without quotes.</summary>
     public static string Quote(string word) => IsForCmd ? ForCmd(word) : ForPosix(word);
 
-    /// <summary>What stands before a command to give it an environment variable.</summary>
+    /// <summary>Returns the command prefix that sets an environment variable.</summary>
     public static string Assignment(string name, string value) =>
         IsForCmd ? $"set {CmdOperator().Replace(Visible($"{name}={value}"), "^$0")}&&" : $"{name}={ForPosix(value)}";
 
@@ -22,13 +22,15 @@ public static partial class ShellWord
             return word;
         }
 
-        // A line break or tab in plain quotes would be lost with the line it stands on.
+        // Escape line breaks and tabs, because the command is printed on a single line.
         return word.Any(char.IsControl)
             ? "$'" + Visible(string.Concat(word.Select(c => c is '\'' or '\\' ? $"\\{c}" : $"{c}"))) + "'"
             : "'" + word.Replace("'", "'\\''", StringComparison.Ordinal) + "'";
     }
 
-    /// <summary>Control characters cannot be typed in cmd, so they are only shown.</summary>
+    /// <summary>
+    /// Quotes an argument for cmd. Control characters cannot be typed in cmd, so their escapes are for display only.
+    /// </summary>
     public static string ForCmd(string word)
     {
         if (IsPlain(word, @"-_=./:,+@\"))
@@ -36,13 +38,13 @@ public static partial class ShellWord
             return word;
         }
 
-        // cmd expands %NAME% within quotes too, and takes a caret as an escape only outside of them.
+        // cmd expands %NAME% even inside quotes, and treats a caret as an escape only outside them.
         return string.Join("^%", Visible(word).Split('%').Select(WindowsArgument));
     }
 
     /// <summary>
-    /// The word as the C runtime of Windows reads it. A doubled quote, unlike one behind a backslash, does not end
-    /// the quoted text for cmd either.
+    /// Quotes an argument for the Windows C runtime. Embedded quotes are doubled, because cmd would treat a
+    /// backslash-escaped quote as the end of the quoted text.
     /// </summary>
     public static string WindowsArgument(string word) =>
         '"' + BackslashesBeforeQuote().Replace(word, "$0$0").Replace("\"", "\"\"", StringComparison.Ordinal) + '"';

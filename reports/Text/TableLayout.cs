@@ -3,20 +3,20 @@ using System.Text;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Lays out plain text tables: columns with two spaces between, none of them where all rows are empty. Where
-/// a row is wider than the screen, it goes on in further lines, its header likewise, so that every metric
-/// stays below its name.
+/// Lays out plain-text tables. Columns are separated by two spaces, and empty columns are omitted. If the table is
+/// wider than the screen, the header and all rows wrap at the same column, so that values stay aligned with their
+/// headings.
 /// </summary>
 public static class TableLayout
 {
-    /// <summary>No limit: what goes into a pipe or a file is not broken.</summary>
+    /// <summary>The width that disables wrapping, for output to a pipe or file.</summary>
     public const int Unlimited = int.MaxValue;
 
     private const string Gap = "  ";
     private const string Hang = "    ";
 
     /// <summary>The lines of a table whose first row is its header.</summary>
-    /// <param name="width">Maximum columns of a line, as far as single cells allow.</param>
+    /// <param name="width">The maximum line width. A single wide cell may exceed it.</param>
     public static IEnumerable<string> Lines(
         IReadOnlyList<IReadOnlyList<string>> rows, Func<int, bool> isLeft, int width = Unlimited)
     {
@@ -43,12 +43,13 @@ public static class TableLayout
     }
 
     /// <summary>
-    /// Text from outside on one line: control characters, which are commands to a terminal, become spaces.
+    /// Replaces control characters and line separators with spaces, so that untrusted text stays on one line and cannot
+    /// send commands to the terminal.
     /// </summary>
     public static string Printable(string text) =>
         string.Concat(text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? ' ' : c));
 
-    /// <summary>Which columns share a line.</summary>
+    /// <summary>Splits the columns into ranges that each fit on one line.</summary>
     private static List<(int From, int To)> Fold(
         List<(int Index, int Width, bool IsLeft)> columns, int width)
     {

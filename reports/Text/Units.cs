@@ -4,24 +4,24 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Numbers as people read them: three digits and a unit, thousands separated, always the same culture.
+/// Formats numbers for display: three significant digits, a unit, thousands separators, and the invariant culture.
 /// </summary>
 public static class Units
 {
-    /// <summary>What stands where there is no metric.</summary>
+    /// <summary>The placeholder for a missing value.</summary>
     public const string None = "-";
 
-    /// <summary>The latency of operations that did not succeed, which is infinity.</summary>
+    /// <summary>The text shown for the infinite latency of operations that did not succeed.</summary>
     public const string NoAnswer = "no answer";
 
-    /// <summary>For files and charts, which have no place for infinity.</summary>
+    /// <summary>Converts non-finite values to null, because files and charts cannot represent them.</summary>
     public static double? Finite(double? value) =>
         value is double known && double.IsFinite(known) ? known : null;
 
-    /// <summary>1,234,567.</summary>
+    /// <summary>Formats a count with thousands separators, such as "1,234,567".</summary>
     public static string Count(long value) => value.ToString("#,0", CultureInfo.InvariantCulture);
 
-    /// <summary>1 key, 2 keys.</summary>
+    /// <summary>Formats a count with a noun, such as "1 key" or "2 keys".</summary>
     public static string Count(long value, string thing) =>
         $"{Count(value)} {thing}{(value == 1 ? "" : "s")}";
 
@@ -40,14 +40,14 @@ public static class Units
     /// <summary>Nanoseconds as 85 us, 1.23 ms, 4.5 s.</summary>
     public static string Nanos(long? nanos) => nanos is long ns ? Duration(ns) : None;
 
-    /// <summary>Seconds with one digit: 11.7 s.</summary>
+    /// <summary>Formats seconds with one decimal place, such as "11.7 s".</summary>
     public static string Seconds(double seconds) =>
         seconds.ToString("0.0", CultureInfo.InvariantCulture) + " s";
 
     /// <summary>Ticks of a latency axis: 100 us, 1 ms, 10 s.</summary>
     public static string LatencyTick(double micros) => Duration(micros * 1e3, Three);
 
-    /// <summary>512 B, 10.5 MB; powers of 1,000.</summary>
+    /// <summary>Formats a size in powers of 1,000, such as "512 B" or "10.5 MB".</summary>
     public static string Bytes(double? bytes)
     {
         if (bytes is not double value || !double.IsFinite(value))
@@ -67,7 +67,7 @@ public static class Units
             + units[unit];
     }
 
-    /// <summary>A size as people choose it: 128 B, 1 KiB, 1.5 MiB; powers of 1,024.</summary>
+    /// <summary>Formats a configured size in powers of 1,024, such as "1 KiB" or "1.5 MiB".</summary>
     public static string Size(long bytes)
     {
         string[] units = ["B", "KiB", "MiB", "GiB"];
@@ -89,16 +89,16 @@ public static class Units
                 CultureInfo.InvariantCulture) + "x"
             : None;
 
-    /// <summary>A share as 99.97 %.</summary>
+    /// <summary>Formats a fraction as a percentage, such as "99.97 %".</summary>
     public static string Percent(double? share) =>
         share is double s && double.IsFinite(s) ? (s * 100).ToString("0.##", CultureInfo.InvariantCulture)
             + " %" : None;
 
-    /// <summary>A share in whole percent, rounded up: 6 %.</summary>
+    /// <summary>Formats a fraction as a whole percentage, rounded up, such as "6 %".</summary>
     public static string WholePercent(double share) =>
         Percent(Math.Ceiling(Math.Round(share * 100, 6)) / 100);
 
-    /// <summary>Operations per second: 1,998/s; below ten with a digit.</summary>
+    /// <summary>Formats a rate, such as "1,998/s". Rates below ten get one decimal place.</summary>
     public static string Rate(double? perSecond) => perSecond is double r && double.IsFinite(r)
         ? r.ToString(Math.Abs(r) is > 0 and < 9.95 ? "0.0" : "#,0", CultureInfo.InvariantCulture) + "/s"
         : None;
@@ -113,7 +113,7 @@ public static class Units
     }
 
     /// <summary>
-    /// Three significant digits with their zeros, so that columns line up: 2.00, 10.0, 494.
+    /// Formats three significant digits and keeps trailing zeros so that columns line up: 2.00, 10.0, 494.
     /// </summary>
     private static string Fixed(double value)
     {

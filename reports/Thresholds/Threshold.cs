@@ -2,43 +2,46 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a run will have, as its options tell; a threshold on anything else is a mistake.</summary>
+/// <summary>
+/// The operations and phases that a run will have, according to its options. A threshold on anything else is a usage
+/// error.
+/// </summary>
 public sealed record ThresholdScope(
     string Workload, IReadOnlyList<string> Operations, IReadOnlyList<string> Phases)
 {
-    /// <summary>Why a source of metrics is missing in this run; those that it has are not listed.</summary>
+    /// <summary>The metric sources that this run lacks, each with the reason.</summary>
     public IReadOnlyDictionary<MetricSource, string> Lacks { get; init; } =
         new Dictionary<MetricSource, string>();
 }
 
-/// <summary>A threshold that a run must keep.</summary>
-/// <param name="Comparison">How the value has to stand to the bound: &lt;, &lt;=, &gt; or &gt;=.</param>
-/// <param name="Bound">In the metric's unit, or so many times the value in phase steady.</param>
-/// <param name="Phase">The phase, or <see cref="PhaseNames.Measured"/>.</param>
+/// <summary>A threshold that a run must meet.</summary>
+/// <param name="Comparison">The comparison operator: &lt;, &lt;=, &gt; or &gt;=.</param>
+/// <param name="Bound">The limit, in the metric's unit or as a multiple of the steady-phase value.</param>
+/// <param name="Phase">The phase name, or <see cref="PhaseNames.Measured"/> for the whole measurement.</param>
 public sealed record Threshold(string Text, ThresholdMetric Metric, string Comparison, double Bound, string Phase)
 {
-    /// <summary>The bound compares the phase with phase steady.</summary>
+    /// <summary>True if the bound is a multiple of the metric's value in the steady phase.</summary>
     public bool IsRelative { get; init; }
 
-    /// <summary>The user has named the phase, even if it is the whole measured time.</summary>
+    /// <summary>True if the user specified a phase explicitly, including <c>measured</c>.</summary>
     public bool NamesPhase { get => field || Phase != PhaseNames.Measured; init; }
 
     /// <summary>
-    /// A run that has no such operations keeps it. The options of the first release are such thresholds: scripts
-    /// give them to any workload.
+    /// True if a run without the relevant operations meets the threshold. The first release's threshold options behave
+    /// this way, because scripts pass them with any workload.
     /// </summary>
     public bool MayLack { get; init; }
 
     private bool IsUpper => Comparison[0] == '<';
 
-    /// <summary>A threshold on the measured time, put together by a program.</summary>
-    /// <param name="shown">The bound as people write it.</param>
+    /// <summary>Creates a threshold that applies to the whole measurement.</summary>
+    /// <param name="shown">The bound, formatted for display.</param>
     public static Threshold Of(string metric, string comparison, double bound, string shown) => new(
         $"{metric} {comparison} {shown}",
         ThresholdMetrics.Find(metric) ?? throw new ArgumentException("there is no such metric", nameof(metric)),
         comparison, bound, PhaseNames.Measured);
 
-    /// <summary>Why such a run cannot have the metric; null: it can.</summary>
+    /// <summary>Explains why a run with this scope cannot produce the metric. Returns null if it can.</summary>
     public string? WhyNotIn(ThresholdScope scope)
     {
         return Phase != PhaseNames.Measured && !scope.Phases.Contains(Phase)
@@ -56,9 +59,8 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
     }
 
     /// <summary>
-    /// Holds it against a run: what is to stand in the summary, and how it was missed, in words that stand in
-    /// a sentence; null: it was kept. A metric that the run does not have misses every threshold, unless it
-    /// <see cref="MayLack"/> one.
+    /// Evaluates the threshold against a run. Returns the finding for the summary and a clause that describes the miss,
+    /// which is null if the threshold was met. An absent metric counts as a miss unless <see cref="MayLack"/> is set.
     /// </summary>
     public (ThresholdFinding Finding, string? Missed) Hold(Summary run)
     {
@@ -87,7 +89,10 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
         _ => value >= bound,
     };
 
-    /// <summary>The bound in the metric's unit and in words; null: nothing to compare with.</summary>
+    /// <summary>
+    /// Returns the absolute bound and its description. The bound is null if it is relative and there is no usable
+    /// steady-phase value.
+    /// </summary>
     private (double? Bound, string Words) BoundIn(Summary run)
     {
         if (!IsRelative)

@@ -2,12 +2,12 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Holds thresholds against what a run found.</summary>
+/// <summary>Evaluates thresholds against a run's results.</summary>
 public static class ThresholdCheck
 {
     /// <summary>
-    /// The summary with its thresholds. A valid run that misses one says so in exit code and reason. Metrics
-    /// of others prove nothing, so their thresholds are not judged.
+    /// Adds the threshold results to the summary. If a valid run misses a threshold, its exit code and reason reflect
+    /// that. Thresholds are not judged for other runs, whose metrics are unreliable.
     /// </summary>
     public static Summary Judge(Summary run, IReadOnlyList<Threshold> thresholds)
     {

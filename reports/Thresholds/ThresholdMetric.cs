@@ -2,34 +2,37 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a run has of a metric.</summary>
-/// <param name="Value">In the metric's unit; infinity: for ever; null: there is none.</param>
-/// <param name="Why">Why there is none, or why it is for ever; null: neither.</param>
+/// <summary>The value of a metric in one run.</summary>
+/// <param name="Value">The value in the metric's unit, infinity if unbounded, or null if missing.</param>
+/// <param name="Why">The reason why the value is missing or infinite; otherwise null.</param>
 public readonly record struct MetricValue(double? Value, string Words, string? Why = null)
 {
-    /// <summary>Why the value is only a lower bound; null: it is exact.</summary>
+    /// <summary>The reason why the value is only a lower bound, or null if it is exact.</summary>
     public string? AtLeast { get; init; }
 
-    /// <summary>The run has none, for it has not this.</summary>
+    /// <summary>Creates a missing value whose reason names the thing that the run lacked.</summary>
     public static MetricValue Without(string thing) => new(null, "", "there was no " + thing);
 }
 
-/// <summary>Something that a threshold can be about.</summary>
-/// <param name="Means">What it is, for the manual; metrics that differ in their names alone share it.</param>
+/// <summary>A metric that can be used in a threshold.</summary>
+/// <param name="Means">The description for the manual. Metrics in the same family share it.</param>
 public sealed record ThresholdMetric(
     string Name, string Means, ThresholdUnit Unit, Func<Summary, string, MetricValue> Of)
 {
-    /// <summary>Other names that people give it.</summary>
+    /// <summary>Aliases for the metric's name.</summary>
     public IReadOnlyList<string> Also { get; init; } = [];
 
-    /// <summary>It is known for each phase, and not only for the measured time as a whole.</summary>
+    /// <summary>True if the metric is available per phase as well as for the whole measurement.</summary>
     public bool HasPhases { get; init; } = true;
 
     public MetricSource Source { get; init; }
 
-    /// <summary>What it is about, one of them: a read; null: nothing that a workload could lack.</summary>
+    /// <summary>
+    /// The kind of operation that the metric needs, as a singular noun such as "read". Null if the metric applies to
+    /// every workload.
+    /// </summary>
     public string? Thing { get; init; }
 
-    /// <summary>Which operations, by their names, are such things.</summary>
+    /// <summary>Tests whether the metric covers the operation with the given name.</summary>
     public Func<string, bool> IsAbout { get; init; } = _ => true;
 }

@@ -4,8 +4,8 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Everything that a threshold can be about. Parser, help and manual take it from here. A threshold on latency is
-/// about every operation that was offered: one that brought no success is over any threshold.
+/// The catalog of threshold metrics, shared by the parser, the help text and the manual. Latency thresholds cover every
+/// offered operation, and an unsuccessful operation counts as infinitely slow.
 /// </summary>
 public static class ThresholdMetrics
 {
@@ -25,7 +25,7 @@ public static class ThresholdMetrics
             .Select(name => new Subject(name, name, OfOne, other => other == name)),
     ];
 
-    /// <summary>All of them, in the order of the manual.</summary>
+    /// <summary>All metrics, in the order in which the manual lists them.</summary>
     public static IReadOnlyList<ThresholdMetric> All { get; } =
     [
         .. Subjects.SelectMany(subject => LatencyPoint.All.Select(point => new ThresholdMetric(
@@ -82,19 +82,19 @@ public static class ThresholdMetrics
             run => metric.Over(run.Nodes)) with { Source = metric.Source }),
     ];
 
-    /// <summary>The names, short where many differ in one part: <c>(reads|writes).(p50|p99)</c>.</summary>
+    /// <summary>The metric families, with names abbreviated like <c>(reads|writes).(p50|p99)</c>.</summary>
     public static IReadOnlyList<(string Names, ThresholdMetric First)> Alike { get; } =
         [.. All.GroupBy(metric => metric.Means).Select(alike => (Short([.. alike]), alike.First()))];
 
     /// <summary>
-    /// The metric of this name; null: there is none. Letters and digits alone count: <c>Read-p999</c> is
+    /// Finds a metric by name, or returns null. Case and punctuation are ignored, so <c>Read-p999</c> matches
     /// <c>read.p99.9</c>.
     /// </summary>
     public static ThresholdMetric? Find(string name) =>
         All.FirstOrDefault(metric => Names(metric).Any(known => Plain(known) == Plain(name)));
 
-    /// <summary>What the one who wrote a name that is none should know.</summary>
-    /// <param name="hint">Says which of some names was probably meant, or nothing.</param>
+    /// <summary>Builds the error message for an unknown metric name.</summary>
+    /// <param name="hint">Returns a "did you mean" suggestion for a misspelled name, or an empty string.</param>
     public static string Unknown(string name, Func<string, IEnumerable<string>, string> hint)
     {
         string[] names = [.. All.SelectMany(Names)];
@@ -108,7 +108,7 @@ public static class ThresholdMetrics
                 : meant.Length > 0 ? meant : "; see harness run --help for a list");
     }
 
-    /// <summary>Letters and digits, in lower case.</summary>
+    /// <summary>Normalizes a name to lowercase letters and digits.</summary>
     internal static string Plain(string name) =>
         string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
@@ -191,7 +191,7 @@ public static class ThresholdMetrics
             : new MetricValue((double)offered.Sum(count) / offered.Sum(o => o.Offered), "the share of " + what);
     }
 
-    /// <summary>Operations whose latencies are limited together.</summary>
+    /// <summary>A group of operations that one latency threshold covers.</summary>
     private sealed record Subject(
         string Name, string Thing, string Means, Func<string, bool> IsAbout, string? Also = null);
 }

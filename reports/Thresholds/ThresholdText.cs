@@ -5,14 +5,14 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Thresholds as people write them: <c>read.p99 &lt; 20ms</c>, <c>write.p99 &lt; 50ms in degraded</c>,
-/// <c>write.p99 &lt; 3x in degraded</c>.
+/// Parses thresholds such as <c>read.p99 &lt; 20ms</c>, <c>write.p99 &lt; 50ms in degraded</c> and <c>write.p99 &lt; 3x
+/// in degraded</c>.
 /// </summary>
 public static partial class ThresholdText
 {
-    /// <summary>Reads a threshold; false: <paramref name="why"/> says what is wrong, and what to write.</summary>
-    /// <param name="hint">Says which of some names was probably meant, or nothing.</param>
-    /// <param name="why">In words that stand in a sentence.</param>
+    /// <summary>Parses a threshold. Returns false if the text is invalid.</summary>
+    /// <param name="hint">Returns a "did you mean" suggestion for a misspelled name, or an empty string.</param>
+    /// <param name="why">On failure, a clause that explains the error and how to fix it.</param>
     public static bool TryParse(
         string text, Func<string, IEnumerable<string>, string> hint, [NotNullWhen(true)] out Threshold? threshold,
         out string why)
@@ -50,7 +50,7 @@ public static partial class ThresholdText
         $"'{text}' is not a threshold such as \"read.p99 < 20ms\" or \"write.p99 < 50ms in degraded\""
         + (text.AsSpan().ContainsAny('<', '>') ? "" : "; quote it, or the shell treats < and > as redirections");
 
-    // The phase may stand behind the metric, too: write.p99 in degraded < 50ms.
+    // The phase may also follow the metric: write.p99 in degraded < 50ms.
     [GeneratedRegex(@"^(?<figure>[^<>=]+?)( in (?<phase>[^<>=]+?))? ?(?<comparison>[<>]=?) ?"
         + @"(?<value>[^<>=]+?)( in (?<phase>[^<>=]+))?$", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase)]
     private static partial Regex Form();

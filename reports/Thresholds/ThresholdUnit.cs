@@ -3,17 +3,17 @@ using Testbed.Faults;
 
 namespace Testbed.Reports;
 
-/// <summary>What a metric counts: how people write a value of it, and how one is shown.</summary>
-/// <param name="Read">The value of such a text; null: it has none.</param>
-/// <param name="Show">A value, exact enough to tell it from a threshold that it just misses.</param>
+/// <summary>The unit of a metric, with functions to parse and format its values.</summary>
+/// <param name="Read">Parses a value. Returns null if the text is invalid.</param>
+/// <param name="Show">Formats a value precisely enough to distinguish it from a narrowly missed threshold.</param>
 public sealed record ThresholdUnit(
     string Name, string Example, Func<string, double?> Read, Func<double, string> Show)
 {
-    /// <summary>Latency, in us; a bare number could be one of seconds.</summary>
+    /// <summary>Latency in microseconds. Input needs a unit, because a bare number could mean seconds.</summary>
     public static ThresholdUnit Latency { get; } =
         new("us", "20ms", text => Nanos(text) / 1e3, us => Millis(us / 1e3)) { Meanings = Times };
 
-    /// <summary>A length of time, in ns.</summary>
+    /// <summary>A duration in nanoseconds.</summary>
     public static ThresholdUnit Time { get; } =
         new("ns", "2s", Nanos, ns => Text(ns / 1e9, "0.###", " s")) { Meanings = Times };
 
@@ -22,12 +22,12 @@ public sealed record ThresholdUnit(
         "per_s", "1900", text => Quantity.TryRate(text, out double rate) ? rate : null,
         rate => Text(rate, "0.##", "/s"));
 
-    /// <summary>A part of a whole, 1 for all of it.</summary>
+    /// <summary>A fraction between 0 and 1, written as a percentage.</summary>
     public static ThresholdUnit Share { get; } = new(
         "share", "0.1%", text => text.EndsWith('%') ? Number(text[..^1].TrimEnd()) / 100 : null,
         share => Text(share * 100, "0.####", " %")) { Meanings = ShareText.Meanings };
 
-    /// <summary>So many times as much.</summary>
+    /// <summary>A multiplier, such as 1.8x.</summary>
     public static ThresholdUnit Ratio { get; } = new(
         "ratio", "1.8", text => Number(text.TrimEnd('x', 'X').TrimEnd()), ratio => Text(ratio, "0.###", "x"));
 
@@ -47,10 +47,10 @@ public sealed record ThresholdUnit(
         "count", "100", text => Quantity.TryCount(text, out long count) ? count : null,
         count => Text(count, "#,0.##", ""));
 
-    /// <summary>What a bare number can mean, with a unit; empty: it needs none.</summary>
+    /// <summary>Suggests ways to add a unit to a bare number. Returns an empty list if no unit is needed.</summary>
     public Func<string, IReadOnlyList<string>> Meanings { get; init; } = _ => [];
 
-    /// <summary>What is wrong with a text that is no value, and what to write.</summary>
+    /// <summary>Builds the error message for an invalid value, with a suggested fix.</summary>
     public string WhyNot(string text) =>
         Meanings(text) is [string first, ..] meanings && Read(first) is not null
         ? $"'{text}' has no unit; write {string.Join(" or ", meanings)}"
@@ -60,7 +60,7 @@ public sealed record ThresholdUnit(
 
     private static double? Nanos(string text) => DurationText.TryParse(text, out long nanos) ? nanos : null;
 
-    /// <summary>A bare number; operations per second have units of their own.</summary>
+    /// <summary>Parses a bare number. Rejects the per-second suffixes that the rate parser accepts.</summary>
     internal static double? Number(string text) =>
         !text.EndsWith('s') && Quantity.TryRate(text, out double number) ? number : null;
 
