@@ -3,24 +3,26 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Whom the client believes to lead, and how it finds out.</summary>
+/// <summary>Discovers and tracks the leader.</summary>
 public sealed partial class RaftClientCore
 {
     private const int NoTarget = -1;
 
-    /// <summary>Time between two rounds of asking the nodes who leads.</summary>
+    /// <summary>Bounds of the interval between two rounds of leader queries.</summary>
     private const long SearchMinMicros = 5_000, SearchMaxMicros = 50_000;
 
-    /// <summary>The node that new operations go to, or none.</summary>
+    /// <summary>The presumed leader, which receives new operations, or <c>NoTarget</c>.</summary>
     private int _target = NoTarget;
 
-    /// <summary>The term in which it claimed to lead; 0 when another node's hint named it.</summary>
+    /// <summary>
+    /// The term in which the target claimed leadership, or 0 if the target came from another node's hint.
+    /// </summary>
     private ulong _targetTerm;
 
-    /// <summary>It has been silent for too long: nothing new is sent to it until it speaks again.</summary>
+    /// <summary>True if the target has been silent for too long. It gets no new operations until it responds.</summary>
     private bool _suspected;
 
-    /// <summary>When the target spoke last, or was first given something to answer.</summary>
+    /// <summary>The time of the target's last message, or of the request that ended its idle period.</summary>
     private long _heardMicros;
 
     private int _hops;
@@ -30,13 +32,13 @@ public sealed partial class RaftClientCore
 
     private bool Searching => _target == NoTarget || _suspected;
 
-    /// <summary>When the target will have been silent for too long, if it owes an answer.</summary>
+    /// <summary>The time at which the target becomes suspected, if it has outstanding requests.</summary>
     private long SuspicionDue =>
         _nodes[_target].Outstanding > 0 ? _heardMicros + _options.SuspicionMicros : long.MaxValue;
 
     /// <summary>
-    /// The node says that there will be no leader any more. So will the others, once they are asked who
-    /// leads.
+    /// Returns true if the reply says that the cluster is LOST and can never elect a leader again. The other nodes
+    /// report the same in response to a leader query.
     /// </summary>
     private static bool IsLost(in KvReply reply) => reply is { Status: KvStatus.Busy, Value.IsEmpty: false };
 
@@ -49,7 +51,7 @@ public sealed partial class RaftClientCore
         }
     }
 
-    /// <summary>Asks all nodes who leads, when it is time to.</summary>
+    /// <summary>Sends a leader query to every connected node if the next round is due.</summary>
     private void Search(IClientOutput output)
     {
         if (!Searching || _now < _searchDue)
@@ -99,7 +101,9 @@ public sealed partial class RaftClientCore
         Search(output);
     }
 
-    /// <summary>The node refused: go where it points, or ask everybody.</summary>
+    /// <summary>
+    /// Handles a refusal by the target: follows its leader hint, or falls back to querying all nodes.
+    /// </summary>
     private void FollowHint(int from, byte hint)
     {
         if (from != _target)
@@ -128,7 +132,7 @@ public sealed partial class RaftClientCore
             StopOpening();
         }
 
-        // What a silent node holds is asked again here.
+        // Resend to the new target the operations that are outstanding on other nodes.
         for (var slot = 0; slot < _slots.Length; slot++)
         {
             if (_slots[slot].State == SlotState.Sent && _slots[slot].SentTo != node)
@@ -140,7 +144,7 @@ public sealed partial class RaftClientCore
 
     private void ForgetLeader() => (_target, _targetTerm, _suspected, _hops) = (NoTarget, 0, false, 0);
 
-    /// <summary>Any message shows that a node lives.</summary>
+    /// <summary>Records a message from a node. Any message shows that the node is alive.</summary>
     private void Heard(int node)
     {
         if (node == _target)
@@ -149,7 +153,7 @@ public sealed partial class RaftClientCore
         }
     }
 
-    /// <summary>The node answered as a leader does.</summary>
+    /// <summary>Resets the redirect count after the target has served a request as leader.</summary>
     private void Trust(int node)
     {
         if (node == _target)

@@ -5,37 +5,34 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The client's session (Ongaro's thesis, 6.3): opened before the first write, and again when the cluster has
-/// forgotten it. A write keeps its number however often it is sent; the cluster applies it once.
+/// Manages the client's session (Ongaro's thesis, 6.3). A session is opened before the first write, and again after it
+/// expires. A write keeps its sequence number across retries, so the cluster applies it only once.
 /// </summary>
-/// <remarks>
-/// A write of a forgotten session is refused. One that was sent only once then certainly had no effect and
-/// goes on in the next session; one whose earlier fate is open ends <see cref="Outcome.Unknown"/>.
-/// </remarks>
+/// <remarks>The cluster rejects writes from an expired session. A write that was sent only once then had no effect and
+/// is retried in the next session. If an earlier attempt may have been applied, the outcome is
+/// <see cref="Outcome.Unknown"/>.</remarks>
 public sealed partial class RaftClientCore
 {
-    /// <summary>In the place of a slot's number: the answer belongs to the session.</summary>
+    /// <summary>The reserved slot number in the correlation id of an open-session request.</summary>
     private const int SessionSlot = (1 << SlotBits) - 1;
 
-    /// <summary>
-    /// So many times the time after which a silent leader is suspected, a session is asked for anew.
-    /// </summary>
+    /// <summary>The retry timeout of an open-session request, as a multiple of the suspicion timeout.</summary>
     private const int OpenTimeoutFactor = 2;
 
-    /// <summary>Which numbers from the first unanswered on are answered, as a ring.</summary>
+    /// <summary>A ring buffer that marks the completed sequence numbers, starting at <c>_firstUnanswered</c>.</summary>
     private readonly bool[] _answered = new bool[Limits.SessionWindow];
 
     private readonly byte[] _nonce = new byte[KvRequest.NonceBytes];
 
-    /// <summary>The open session; 0: none.</summary>
+    /// <summary>The id of the open session, or 0 if there is none.</summary>
     private ulong _session;
 
     private ulong _nextSequence = 1;
 
-    /// <summary>The lowest number whose answer is still waited for, or the next one.</summary>
+    /// <summary>The lowest sequence number that still awaits a reply, or the next number if none does.</summary>
     private ulong _firstUnanswered = 1;
 
-    /// <summary>The request for a session that is under way, and where; 0: none.</summary>
+    /// <summary>The correlation id of the pending open-session request, or 0 if there is none.</summary>
     private ulong _opening;
     private int _openingAt;
     private long _openingMicros;
@@ -43,7 +40,7 @@ public sealed partial class RaftClientCore
 
     private bool IsOfSession(in Slot slot) => slot.Sequence != 0 && slot.Session == _session;
 
-    /// <summary>Whether the first write of the queue may be sent; sees to a session.</summary>
+    /// <summary>Returns true if the first queued write may be sent. Requests a session if none is open.</summary>
     private bool MayWrite(IClientOutput output)
     {
         if (_session == 0)
@@ -63,8 +60,8 @@ public sealed partial class RaftClientCore
             return;
         }
 
-        // A session request has no deadline of its own: the node that was asked may have lost it and lead
-        // again, so it is repeated.
+        // An open-session request has no deadline. It is retried because the node may have dropped it and then become
+        // leader again.
         StopOpening();
         (_opening, _openingAt, _openingMicros) = ((++_sends << SlotBits) | SessionSlot, _target, _now);
         Expect(_target);
@@ -73,7 +70,7 @@ public sealed partial class RaftClientCore
         output.End(request.Write(output.Begin(new NodeId((byte)_openingAt), request.MaxBytes)));
     }
 
-    /// <summary>False: the answer is malformed.</summary>
+    /// <summary>Handles the reply to an open-session request. Returns false if the reply is malformed.</summary>
     private bool OnSessionReply(int from, in KvReply reply, IClientOutput output)
     {
         Heard(from);
@@ -110,7 +107,7 @@ public sealed partial class RaftClientCore
         return true;
     }
 
-    /// <summary>The request for a session has its answer, or will get none.</summary>
+    /// <summary>Stops waiting for the pending open-session request.</summary>
     private void StopOpening()
     {
         if (_opening != 0)
@@ -121,8 +118,8 @@ public sealed partial class RaftClientCore
     }
 
     /// <summary>
-    /// The number and session of a write about to be sent. False: it ended, for what became of an earlier
-    /// sending will never be known.
+    /// Assigns a session and a sequence number to a write that is about to be sent. Returns false if the write was
+    /// completed as unknown instead, because an attempt in an expired session may have been applied.
     /// </summary>
     private bool Number(int slot, IClientOutput output)
     {
@@ -142,7 +139,7 @@ public sealed partial class RaftClientCore
         return true;
     }
 
-    /// <summary>Nobody waits for the write any more.</summary>
+    /// <summary>Marks a write's sequence number as completed and advances the session window.</summary>
     private void Answered(in Slot slot)
     {
         if (!IsOfSession(slot))
@@ -176,7 +173,7 @@ public sealed partial class RaftClientCore
         Requeue(slot);
     }
 
-    /// <summary>Nobody knows whether the write took effect: it is sent again under the same number.</summary>
+    /// <summary>Requeues an operation whose outcome is unknown. A write keeps its sequence number.</summary>
     private void SendAgain(int slot)
     {
         _slots[slot].IsDoubtful |= !_slots[slot].IsRead;

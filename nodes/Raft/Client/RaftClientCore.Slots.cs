@@ -3,16 +3,17 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>The ways of an operation between queue, node and completion.</summary>
+/// <summary>Queues, sends, retries and completes operations.</summary>
 public sealed partial class RaftClientCore
 {
     private const int MaxRefusals = 16;
 
-    /// <summary>The wait after a Busy, which is doubled at each further one.</summary>
+    /// <summary>Bounds of the backoff after a Busy reply. The backoff doubles with each further Busy reply.</summary>
     private const long BusyMinMicros = 1_000, BusyMaxMicros = 64_000;
 
     /// <summary>
-    /// Sends what is queued while a leader is believed in. Completions inside may submit; they do not nest.
+    /// Sends queued operations while a leader is known. Completion callbacks may submit new operations; the resulting
+    /// reentrant call returns immediately.
     /// </summary>
     private void Drain(IClientOutput output)
     {
@@ -79,7 +80,9 @@ public sealed partial class RaftClientCore
         }
     }
 
-    /// <summary>The leader; with a planted bug any node, in turn.</summary>
+    /// <summary>
+    /// Returns the node to read from: the leader, or each node in turn with the planted FollowerRead bug.
+    /// </summary>
     private int ReadFrom()
     {
         if ((_options.Mutants & RaftMutants.FollowerRead) != 0)
@@ -92,7 +95,7 @@ public sealed partial class RaftClientCore
     }
 
     /// <summary>
-    /// Ends what is past its deadline, and puts back into the queue what has waited long enough.
+    /// Expires operations that are past their deadline, and requeues operations whose backoff has ended.
     /// </summary>
     private void ExpireAndWake(IClientOutput output)
     {
@@ -144,12 +147,13 @@ public sealed partial class RaftClientCore
     }
 
     /// <summary>
-    /// There will be no leader any more: whatever waits for one ends now. What comes later ends with the next
-    /// answer, for nodes may be set up anew meanwhile.
+    /// Ends all pending operations because the cluster is LOST. Later operations wait for the next reply to a leader
+    /// query, since the cluster may have been recreated by then.
     /// </summary>
     private void GiveUp(string reason, IClientOutput output)
     {
-        // What completions submit is not ended here: else a client that never waits would hold us for ever.
+        // Bound the loop by the current count: a client that resubmits from its callback could otherwise keep it
+        // running forever.
         var ended = _slots.Count(it => it.State != SlotState.Free);
         for (var slot = 0; slot < _slots.Length && ended > 0; slot++)
         {
@@ -162,11 +166,13 @@ public sealed partial class RaftClientCore
         }
     }
 
-    /// <summary>Only a write that was sent, and not refused each time, may have had an effect.</summary>
+    /// <summary>
+    /// Returns true if the operation may have taken effect: it is a write with an attempt that was not rejected.
+    /// </summary>
     private static bool MayHaveActed(in Slot it) =>
         !it.IsRead && (it.State == SlotState.Sent || it.IsDoubtful);
 
-    /// <summary>Back into the queue: it may be sent again.</summary>
+    /// <summary>Puts an operation back in the queue for a retry.</summary>
     private void Requeue(int slot)
     {
         Leave(slot);
@@ -185,8 +191,8 @@ public sealed partial class RaftClientCore
     }
 
     /// <summary>
-    /// Takes what a scan was answered; when more follows and is wanted, the slot's operation becomes that
-    /// rest, under the same deadline.
+    /// Collects one page of a scan. If more entries are available and needed, requeues the rest of the scan with the
+    /// same deadline.
     /// </summary>
     private void TakePage(int slot, IReadOnlyList<KvEntry> page, bool more, IClientOutput output)
     {
@@ -227,7 +233,7 @@ public sealed partial class RaftClientCore
         output.Complete(slot, result);
     }
 
-    /// <summary>Takes the slot out of whatever it is in.</summary>
+    /// <summary>Removes the slot from its queue, or from its node's count of outstanding requests.</summary>
     private void Leave(int slot)
     {
         ref var it = ref _slots[slot];
@@ -265,7 +271,7 @@ public sealed partial class RaftClientCore
     }
 
     /// <summary>
-    /// Makes a slot another's neighbour on one side; at the end of the line the line's own.
+    /// Sets a slot's previous or next link. If <c>slot</c> is negative, sets the list's tail or head instead.
     /// </summary>
     private void Link(ref Line line, int slot, int neighbour, bool before)
     {

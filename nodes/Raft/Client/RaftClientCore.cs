@@ -4,20 +4,18 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// A client of the Raft strategy: finds and follows the leader. Reads, and writes too, are sent again until
-/// their deadline whenever an answer is lost: a session makes the cluster apply a write once. A write that
-/// was sent and has no answer at its deadline ends <see cref="Outcome.Unknown"/>.
+/// The client of the Raft strategy. It finds the leader and sends all operations there. When a reply is lost, the
+/// operation is retried until its deadline; a session ensures that the cluster applies each write only once. A write
+/// that was sent but has no reply by its deadline ends as <see cref="Outcome.Unknown"/>.
 /// </summary>
-/// <remarks>
-/// While no leader is known, every node whose stream is open is asked who leads, which has no side effect;
-/// the claim of the highest term wins. Operations wait meanwhile, at most
-/// <see cref="RaftClientOptions.MaxInFlight"/>, up to their deadlines.
-/// </remarks>
+/// <remarks>While no leader is known, the client sends a leader query, which has no side effects, to every connected
+/// node. The claim with the highest term wins. Meanwhile up to <see cref="RaftClientOptions.MaxInFlight"/> operations
+/// wait, each until its deadline.</remarks>
 public sealed partial class RaftClientCore : IClientCore
 {
     private const int SlotBits = 20;
 
-    /// <summary>Hints followed in a row without an answer from a leader; then everybody is asked.</summary>
+    /// <summary>The maximum number of consecutive leader hints to follow before querying all nodes.</summary>
     private const int Hops = 2;
 
     private const long ScanMicros = 2_000;
@@ -28,8 +26,8 @@ public sealed partial class RaftClientCore : IClientCore
     private readonly Node[] _nodes;
 
     /// <summary>
-    /// Operations not sent yet, as lists through the slots. Writes that have a number stand before those
-    /// without: else these could wait for room in the window that those keep.
+    /// The queues of unsent operations, linked through the slots. Writes that already have a sequence number go first.
+    /// Otherwise a new write could block the queue while waiting for the window space that they occupy.
     /// </summary>
     private Line _reads = new();
     private Line _writes = new();
@@ -38,14 +36,14 @@ public sealed partial class RaftClientCore : IClientCore
     private long _now;
     private long _scanDue;
 
-    /// <summary>No deadline or back-off ends before this; until then no slot is looked at.</summary>
+    /// <summary>A lower bound on all deadlines and backoff times. The slots are not scanned before this time.</summary>
     private long _earliest = long.MaxValue;
 
     private ulong _sends;
     private bool _draining;
     private Counters _counters;
 
-    /// <summary>A client that knows no leader yet.</summary>
+    /// <summary>Creates a client that does not know the leader yet.</summary>
     public RaftClientCore(RaftClientOptions options)
     {
         options.Validate();
@@ -58,19 +56,22 @@ public sealed partial class RaftClientCore : IClientCore
 
     private enum SlotState : byte
     {
-        /// <summary>No operation.</summary>
+        /// <summary>The slot holds no operation.</summary>
         Free,
 
         Queued,
 
-        /// <summary>Told Busy; back into the queue at <see cref="Slot.NotBefore"/>.</summary>
+        /// <summary>
+        /// The operation is backing off after a Busy reply, and is requeued at <see cref="Slot.NotBefore"/>.
+        /// </summary>
         Waiting,
 
-        /// <summary>On its way; the outcome is open.</summary>
+        /// <summary>The operation was sent and awaits a reply.</summary>
         Sent,
     }
 
-    /// <remarks>Writes that wait for a session want every tick, which may ask for it again.</remarks>
+    /// <remarks>While writes wait for a session, a tick is always due so that the open-session request can be
+    /// retried.</remarks>
     public long DueMicros => long.Min(
         long.Max(_earliest, _scanDue),
         Searching ? _searchDue : _session == 0 && _queued > 0 ? 0 : SuspicionDue);
@@ -186,7 +187,7 @@ public sealed partial class RaftClientCore : IClientCore
         sink.Counter("sessions_expired", _counters.SessionsExpired);
     }
 
-    /// <summary>False: the answer is malformed, and nothing was changed.</summary>
+    /// <summary>Handles a reply. Returns false, without changing any state, if the reply is malformed.</summary>
     private bool OnReply(int from, in KvReply reply, IClientOutput output)
     {
         var slot = (int)(reply.CorrelationId & ((1UL << SlotBits) - 1));
@@ -267,8 +268,8 @@ public sealed partial class RaftClientCore : IClientCore
         public SlotState State;
 
         /// <summary>
-        /// Number of the last send and this slot; answers to earlier ones are ignored. 0: not sent yet, or a
-        /// scan's next page was not.
+        /// The id of the latest attempt, made of the send count and the slot number. Replies to earlier attempts are
+        /// ignored. It is 0 if the operation, or the request for a scan's next page, has not been sent yet.
         /// </summary>
         public ulong CorrelationId;
         public int SentTo;
@@ -276,24 +277,24 @@ public sealed partial class RaftClientCore : IClientCore
         public byte Rounds;
         public byte Refusals;
 
-        /// <summary>A write's number, and the session it is of; 0: none yet.</summary>
+        /// <summary>A write's sequence number within <c>Session</c>, or 0 if none is assigned yet.</summary>
         public ulong Sequence;
         public ulong Session;
 
-        /// <summary>A sending of it got no answer: it may have been applied.</summary>
+        /// <summary>True if an earlier attempt has an unknown outcome, so the write may have been applied.</summary>
         public bool IsDoubtful;
 
-        /// <summary>What a scan's earlier pages showed; null while there are none.</summary>
+        /// <summary>The entries from a scan's earlier pages, or null if there are none.</summary>
         public List<KvEntry>? Gathered;
 
-        /// <summary>Neighbours in the queue while queued.</summary>
+        /// <summary>The links to the adjacent slots while the operation is queued.</summary>
         public int Next;
         public int Previous;
 
         public readonly bool IsRead => Operation.Kind is KvKind.Get or KvKind.Scan;
     }
 
-    /// <summary>A list through the slots; -1 ends it.</summary>
+    /// <summary>A doubly linked list of slots, terminated by -1.</summary>
     private struct Line()
     {
         public int Head = -1;
@@ -303,7 +304,8 @@ public sealed partial class RaftClientCore : IClientCore
     private struct Node
     {
         /// <summary>
-        /// The host has it, from the start or because a leader that was added later was named.
+        /// True if the host has the node's address, either from the initial configuration or from a reply to a leader
+        /// query.
         /// </summary>
         public bool Known;
         public bool Up;

@@ -2,32 +2,34 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>
-/// Everything a Raft client is configured with; validated once by <see cref="RaftClientCore"/>.
-/// </summary>
+/// <summary>The configuration of a Raft client. <see cref="RaftClientCore"/> validates it once.</summary>
 public sealed record RaftClientOptions
 {
     /// <summary>
-    /// Nodes that are known from the start; their ids are 0 to this - 1. Leaders that were added to the
-    /// cluster are learnt of.
+    /// The number of initially known nodes, with ids from 0 to <c>Nodes - 1</c>. The client discovers a node that was
+    /// added later when that node becomes leader.
     /// </summary>
     public required int Nodes { get; init; }
 
     public required ulong Seed { get; init; }
 
-    /// <summary>Operations outstanding at once; slots are 0 to this - 1.</summary>
+    /// <summary>
+    /// The maximum number of outstanding operations. Slots are numbered from 0 to <c>MaxInFlight - 1</c>.
+    /// </summary>
     public required int MaxInFlight { get; init; }
 
     /// <summary>
-    /// Without any answer for so long while operations are outstanding, the leader is suspected and others
-    /// are asked.
+    /// How long the leader may stay silent, with operations outstanding, before the client queries the other nodes.
     /// </summary>
     public long SuspicionMicros { get; init; } = 300_000;
 
     /// <summary>Test only: planted bugs.</summary>
     internal RaftMutants Mutants { get; init; }
 
-    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
+    /// <summary>
+    /// Test only: returns a copy with the named bug planted, or with none if the name is null. See
+    /// docs/guides/simulation.md.
+    /// </summary>
     public RaftClientOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 
     internal void Validate()

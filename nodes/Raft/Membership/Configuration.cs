@@ -2,36 +2,42 @@ using Testbed.Wire;
 
 namespace Testbed.Raft.Membership;
 
-/// <summary>Which slots vote, learn, and are about to change (section 6; thesis, 4.2 and 4.3).</summary>
+/// <summary>
+/// A cluster configuration: the slots of the voters and learners (Raft paper, section 6; thesis, 4.2 and 4.3).
+/// </summary>
 internal readonly record struct Configuration
 {
-    /// <summary>Voters of the configuration, while joint: of the one that is to stay.</summary>
+    /// <summary>The voters. In a joint configuration, the voters of the new configuration.</summary>
     public PeerSet Incoming { get; init; }
 
-    /// <summary>While joint, voters of the configuration that is to go; otherwise empty.</summary>
+    /// <summary>The voters of the old configuration. Empty unless the configuration is joint.</summary>
     public PeerSet Outgoing { get; init; }
 
     /// <summary>Members that receive the log and do not vote. Disjoint from all voters.</summary>
     public PeerSet Learners { get; init; }
 
     /// <summary>
-    /// Demoted voters: outgoing ones still, learners when the joint configuration is left.
+    /// Demoted voters. They still vote in the outgoing half, and become learners when the joint configuration ends.
     /// </summary>
     public PeerSet LearnersNext { get; init; }
 
-    /// <summary>Joint, and to be left by the leader as soon as the entry that began it is applied.</summary>
+    /// <summary>
+    /// True if the leader leaves this joint configuration automatically once the entry that created it is applied.
+    /// </summary>
     public bool AutoLeave { get; init; }
 
     public bool IsJoint => !Outgoing.IsEmpty;
 
-    /// <summary>Everybody with a vote in either half.</summary>
+    /// <summary>The voters of both halves.</summary>
     public PeerSet Voters => Incoming | Outgoing;
 
     public PeerSet Members => Voters | Learners;
 
     public JointQuorum Quorum => new(new MajorityQuorum(Incoming), new MajorityQuorum(Outgoing));
 
-    /// <summary>R10: a member has one part at a time, and only a joint configuration has plans.</summary>
+    /// <summary>
+    /// Checks invariant R10: a member has one role at a time, and only a joint configuration has pending changes.
+    /// </summary>
     public void Check()
     {
         Invariant.Holds((Learners & Voters).IsEmpty, "R10 one part per member");
@@ -40,8 +46,8 @@ internal readonly record struct Configuration
     }
 
     /// <summary>
-    /// R11: every quorum of this configuration meets every quorum of the next, because at most one voter
-    /// changes, or because one of both is joint and holds the other as a half.
+    /// Checks invariant R11: every quorum of this configuration intersects every quorum of the next. This holds if at
+    /// most one voter changes, or if one configuration is joint and has the other as a half.
     /// </summary>
     public void CheckNext(in Configuration next)
     {

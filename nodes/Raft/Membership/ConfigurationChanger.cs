@@ -1,12 +1,12 @@
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// Makes the next roster of a change, or says why there is none. Pure: nothing is in force before the
-/// caller adopts it. A refused change leaves the roster as it was.
+/// Computes the roster that results from a configuration change, or the reason for rejecting the change. The methods
+/// are pure: the result takes effect only when the caller adopts it. A rejected change yields the old roster.
 /// </summary>
 internal static class ConfigurationChanger
 {
-    /// <summary>Takes a change the way its transition and its size demand.</summary>
+    /// <summary>Applies a change as a simple or a joint change, depending on its transition and size.</summary>
     public static ChangeError Apply(Roster now, in ConfigurationChange change, out Roster next)
     {
         if (change.LeavesJoint)
@@ -20,8 +20,8 @@ internal static class ConfigurationChanger
     }
 
     /// <summary>
-    /// Changes the configuration in one step: at most one voter comes or goes (thesis, 4.1), learners as they
-    /// like.
+    /// Changes the configuration in one step. At most one voter may be added or removed (thesis, 4.1); any number of
+    /// learners may change.
     /// </summary>
     public static ChangeError Simple(Roster now, ReadOnlySpan<MemberChange> changes, out Roster next)
     {
@@ -49,8 +49,8 @@ internal static class ConfigurationChanger
     }
 
     /// <summary>
-    /// Enters a joint configuration (section 6): the changes make its incoming half, its outgoing half are
-    /// the voters of before.
+    /// Enters a joint configuration (section 6). The current voters become the outgoing half, and the changes are
+    /// applied to the incoming half.
     /// </summary>
     public static ChangeError EnterJoint(
         Roster now, bool autoLeave, ReadOnlySpan<MemberChange> changes, out Roster next)
@@ -74,7 +74,7 @@ internal static class ConfigurationChanger
     }
 
     /// <summary>
-    /// Leaves a joint configuration: its incoming half decides alone, demoted voters become learners.
+    /// Leaves a joint configuration. Only the incoming voters remain voters, and demoted voters become learners.
     /// </summary>
     public static ChangeError LeaveJoint(Roster now, out Roster next)
     {

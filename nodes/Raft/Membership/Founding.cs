@@ -3,16 +3,16 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// How nodes without memory find out that they are the first ones. Each process draws a nonce and tells it to
-/// all. A process that has heard every node's nonce promises that set of founders, one set in its life; when
-/// all have promised the same set, the cluster is founded. A process that restarts has another nonce, so a
-/// set with its old one can never be completed, and nobody votes twice because it forgot. Contradicting sets
-/// are given up: a process makes no promise while another stands in its way, and one whose own promise cannot
-/// be kept for a while takes a new nonce.
+/// The bootstrap protocol, in which nodes without state agree to found a new cluster. Each process broadcasts a random
+/// nonce. Once it has every node's nonce, it promises that set of founders; it makes only one promise per nonce. The
+/// cluster is founded when all nodes have promised the same set. A restarted process has a new nonce, so it cannot
+/// complete a set that contains its old one, and no node votes twice after losing its state. To resolve conflicts, a
+/// process makes no promise while it sees a conflicting one, and picks a new nonce if its own promise stays
+/// contradicted for too long.
 /// </summary>
-/// <param name="nonce">Another one for each process.</param>
-/// <param name="right">Whether this process may found, as far as its host knows.</param>
-/// <param name="timeoutMicros">After so long a contradicted promise is given up.</param>
+/// <param name="nonce">A seed that is unique to this process.</param>
+/// <param name="right">Whether this process may found a cluster, as far as its host knows.</param>
+/// <param name="timeoutMicros">The time after which a contradicted promise is abandoned.</param>
 /// <param name="majorityFounds">A planted bug.</param>
 internal sealed class Founding(
     int self, int nodes, ulong nonce, FoundingRight right, long timeoutMicros, bool majorityFounds = false)
@@ -21,39 +21,45 @@ internal sealed class Founding(
     private readonly ulong[] _promises = new ulong[nodes];
     private readonly long[] _heardMicros = new long[nodes];
 
-    /// <summary>Nodes whose present process founds nothing, so far: any that did so before is over.</summary>
+    /// <summary>
+    /// Marks the nodes whose current process has said that it may not found a cluster. Any earlier process of such a
+    /// node has exited.
+    /// </summary>
     private readonly bool[] _standsAside = new bool[nodes];
 
-    /// <summary>The nonces that <see cref="Promise"/> stands for.</summary>
+    /// <summary>The nonces from which <see cref="Promise"/> was computed.</summary>
     private ulong[] _promised = [];
     private FoundingRight _right = self < nodes ? right : FoundingRight.No;
     private int _draws;
 
-    /// <summary>Since when others have contradicted the promise; 0: they do not.</summary>
+    /// <summary>The time since which other nodes have contradicted the promise, or 0 if they do not.</summary>
     private long _contradictedMicros;
 
-    /// <summary>This process, as long as it asks; never 0.</summary>
+    /// <summary>Identifies this process while it asks to join. Never 0.</summary>
     public ulong Nonce { get; private set; } = Draw(nonce, 0);
 
     /// <summary>
-    /// The set of founders this process has promised, 0 for none. Kept once founded, to tell who was there.
+    /// The digest of the set of founders that this process has promised, or 0 if it has made no promise. It is kept
+    /// after founding to identify the founders.
     /// </summary>
     public ulong Promise { get; private set; }
 
-    /// <summary>Everybody has promised the same.</summary>
+    /// <summary>True once all nodes have promised the same set of founders.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>This process may promise to found a cluster.</summary>
+    /// <summary>True if this process may promise to found a cluster.</summary>
     public bool MayFound => _right == FoundingRight.Yes;
 
-    /// <summary>What this process tells the others.</summary>
+    /// <summary>The Join message that this process broadcasts.</summary>
     public RaftMessage Join =>
         new() { Kind = RaftMessageKind.Join, Nonce = Nonce, Promise = Promise, MayFound = MayFound };
 
-    /// <summary>Hears another process that asks, too. True when there is news to tell.</summary>
+    /// <summary>
+    /// Handles another process's Join message. Returns true if the state changed and should be broadcast.
+    /// </summary>
     public bool Hear(int from, in RaftMessage join, long nowMicros)
     {
-        // Who renounced still has to find out whether its promise can be kept.
+        // A process that has given up the right to found must still track whether its earlier promise can be kept.
         if (from >= nodes || (_right == FoundingRight.No && Promise == 0))
         {
             return false;
@@ -69,8 +75,9 @@ internal sealed class Founding(
         (_nonces[from], _promises[from]) = (join.Nonce, join.Promise);
         if (_right == FoundingRight.Unknown && Unbound() > (nodes - 1) / 2)
         {
-            // So many founders never voted, and never will in a cluster that we have forgotten, that it had
-            // no leader. Who has promised may be a founder without knowing it, and vote later.
+            // A majority of founders never voted, and never will, in any earlier cluster that we may have forgotten, so
+            // that cluster had no leader. Nodes that have promised do not count: they may be founders without knowing
+            // it, and vote later.
             _right = FoundingRight.Yes;
         }
 
@@ -78,12 +85,14 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// True when that process was among the founders with this one, whatever it knew when it said so.
+    /// Returns true if the given process founded the cluster together with this one, even if it does not know that yet.
     /// </summary>
     public bool IsFounder(int node, ulong processNonce) =>
         IsComplete && node < _promised.Length && _promised[node] == processNonce;
 
-    /// <summary>A node that has founded says so. True when this process was among the founders.</summary>
+    /// <summary>
+    /// Handles a Welcome message from a node of a founded cluster. Returns true if this process is one of the founders.
+    /// </summary>
     public bool HearFounded(in RaftMessage welcome)
     {
         IsComplete |= Promise != 0 && welcome.Promise == Promise && welcome.Nonce == Nonce;
@@ -91,9 +100,9 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// Others have founded a cluster: this process gives no promise any more. One it gave may still be kept,
-    /// for who says so may have joined later. A founder knows better: its set is complete without this
-    /// process, so the one promised here would have to be a later one, and that founder has no part in it.
+    /// Stops making promises, because other nodes have founded a cluster. An existing promise normally stays valid,
+    /// since the sender may have joined later. If the sender is a founder, the promise is dropped: the sender's set is
+    /// complete without this process, and the sender takes no part in a later set.
     /// </summary>
     public void Renounce(bool isFounders)
     {
@@ -105,8 +114,8 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// The cluster that was founded ended before it began. Whoever was founded with it forgets that, which is
-    /// like restarting; and all may promise again.
+    /// Restarts the bootstrap after the new cluster failed before its first election. A founder discards its promise
+    /// and nonce, as in a restart, and all nodes may promise again.
     /// </summary>
     public void BeginAnew()
     {
@@ -119,9 +128,9 @@ internal sealed class Founding(
     }
 
     /// <summary>
-    /// A promise that has been contradicted for long will never be kept, because some process has restarted
-    /// since. Forgetting it is like restarting. It must wait until every other node was heard to ask too:
-    /// before that, one of them could still say that it has heard everybody's promise.
+    /// Abandons a promise that has been contradicted for too long. Such a promise cannot be kept, because some process
+    /// has restarted, and dropping it is equivalent to a restart. Every other node must first have sent a recent Join;
+    /// otherwise one of them could still report that it has received all promises.
     /// </summary>
     public void Tick(long nowMicros)
     {
@@ -141,7 +150,10 @@ internal sealed class Founding(
         }
     }
 
-    /// <summary>A cluster of one needs nobody's word.</summary>
+    /// <summary>
+    /// Makes a promise if possible and checks whether founding is complete, which is immediate in a single-node
+    /// cluster. Returns true if the state changed.
+    /// </summary>
     public bool Consider()
     {
         if (!MayFound)
@@ -178,7 +190,7 @@ internal sealed class Founding(
     private bool IsContradicted => !_nonces.AsSpan().SequenceEqual(_promised)
         || _promises.AsSpan().ContainsAnyExcept(0UL, Promise) || _standsAside.AsSpan().Contains(true);
 
-    /// <summary>Others that may found and have promised nothing.</summary>
+    /// <summary>Counts the other nodes that may found a cluster and have made no promise.</summary>
     private int Unbound() => Others.Count(node => _nonces[node] != 0 && !_standsAside[node] && _promises[node] == 0);
 
     private static ulong Draw(ulong nonce, int draws)
@@ -187,7 +199,7 @@ internal sealed class Founding(
         return ulong.Max(1, random.Next());
     }
 
-    /// <summary>One number for the nonces in the order of the nodes; never 0.</summary>
+    /// <summary>Hashes the nonces in node order. Never returns 0.</summary>
     private ulong Digest() =>
         ulong.Max(1, _nonces.Aggregate(0UL, (digest, one) => new SplitMix64(digest ^ one).Next()));
 }
@@ -198,7 +210,9 @@ internal enum FoundingRight : byte
     /// <summary>An earlier process of the node has voted, or the node is no founder.</summary>
     No,
 
-    /// <summary>What an earlier process did is forgotten; others may know that it cannot matter.</summary>
+    /// <summary>
+    /// It is unknown whether an earlier process voted. Messages from other nodes may prove that it does not matter.
+    /// </summary>
     Unknown,
 
     /// <summary>No earlier process of the node has ever voted.</summary>

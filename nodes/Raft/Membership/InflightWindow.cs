@@ -1,16 +1,16 @@
 namespace Testbed.Raft;
 
-/// <summary>Last index and bytes of each append in flight; acknowledgements are cumulative.</summary>
+/// <summary>Tracks the last index and the size of each append in flight. Acknowledgements are cumulative.</summary>
 internal struct InflightWindow(int messages, long bytesLimit)
 {
     private readonly (ulong Last, int Bytes)[] _sent = new (ulong, int)[messages];
     private int _head;
     private long _bytes;
 
-    /// <summary>Appends in flight.</summary>
+    /// <summary>The number of appends in flight.</summary>
     public int Count { get; private set; }
 
-    /// <summary>True when no further append may leave.</summary>
+    /// <summary>True if no more appends may be sent.</summary>
     public readonly bool Full => Count == _sent.Length || _bytes >= bytesLimit;
 
     public void Add(ulong last, int bytes)

@@ -1,8 +1,8 @@
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// Two majorities that must agree (section 6): the voters that come and those that go. Either half may be
-/// empty; they may overlap.
+/// A quorum that needs a majority of both the new and the old voters (section 6). Either half may be empty, and the
+/// halves may overlap.
 /// </summary>
 internal readonly record struct JointQuorum(MajorityQuorum Incoming, MajorityQuorum Outgoing)
 {
@@ -10,7 +10,9 @@ internal readonly record struct JointQuorum(MajorityQuorum Incoming, MajorityQuo
     public ulong CommittedIndex(ReadOnlySpan<ulong> acknowledged) =>
         ulong.Min(Incoming.CommittedIndex(acknowledged), Outgoing.CommittedIndex(acknowledged));
 
-    /// <summary>Won when both halves won, lost as soon as one has lost.</summary>
+    /// <summary>
+    /// Tallies a vote. It is won if it is won in both halves, and lost as soon as it is lost in either.
+    /// </summary>
     public VoteResult Result(PeerSet granted, PeerSet refused)
     {
         var incoming = Incoming.Result(granted, refused);

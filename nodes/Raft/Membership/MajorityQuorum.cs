@@ -1,19 +1,19 @@
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// Voters that decide by majority. Without voters everything counts as decided, so a joint quorum with an
-/// empty half acts like its other half alone.
+/// A set of voters that decides by majority. An empty set approves everything, so a joint quorum with an empty half
+/// behaves like its other half.
 /// </summary>
 internal readonly record struct MajorityQuorum(PeerSet Voters)
 {
-    /// <summary>What an empty quorum has committed: everything.</summary>
+    /// <summary>The committed index of an empty quorum, which commits every entry.</summary>
     public const ulong Everything = ulong.MaxValue;
 
     public int Needed => Voters.Count / 2 + 1;
 
     /// <summary>
-    /// The highest index that a majority has acknowledged (5.3). <paramref name="acknowledged"/> is by slot;
-    /// 0 stands for a voter that was not heard.
+    /// Returns the highest index that a majority has acknowledged (section 5.3). <paramref name="acknowledged"/> is
+    /// indexed by slot, and holds 0 for a voter that has not responded.
     /// </summary>
     public ulong CommittedIndex(ReadOnlySpan<ulong> acknowledged)
     {
@@ -22,7 +22,7 @@ internal readonly record struct MajorityQuorum(PeerSet Voters)
             return Everything;
         }
 
-        // Sorted while gathered, largest first. Few voters: insertion beats any cleverer order.
+        // Insertion sort in descending order, which is fastest for so few voters.
         Span<ulong> largest = stackalloc ulong[Voters.Count];
         var filled = 0;
         foreach (var slot in Voters)
@@ -39,7 +39,7 @@ internal readonly record struct MajorityQuorum(PeerSet Voters)
         return largest[Needed - 1];
     }
 
-    /// <summary>How a vote stands (5.2); answers of others than the voters do not count.</summary>
+    /// <summary>Tallies a vote (section 5.2). Responses from non-voters are ignored.</summary>
     public VoteResult Result(PeerSet granted, PeerSet refused)
     {
         if (Voters.IsEmpty)

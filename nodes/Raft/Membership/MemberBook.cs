@@ -3,14 +3,14 @@ using Testbed.Wire;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// What the log says of nodes besides who is a member: which incarnations were given, to which process, and
-/// where added nodes are reached. Changes when a configuration entry is applied; part of every snapshot.
+/// Replicated metadata for each node: its highest incarnation, the process that received that incarnation, and the
+/// address of an added node. It changes when a configuration entry is applied, and is part of every snapshot.
 /// </summary>
 internal sealed class MemberBook
 {
     private readonly Page[] _pages = new Page[Limits.Nodes];
 
-    /// <summary>The book of a new cluster: its founders have incarnation 1 and may come back.</summary>
+    /// <summary>Creates the metadata of a new cluster. The founders have incarnation 1 and may rejoin.</summary>
     public MemberBook(int founders)
     {
         for (var node = 0; node < founders; node++)
@@ -20,24 +20,25 @@ internal sealed class MemberBook
     }
 
     /// <summary>
-    /// The highest incarnation this node was ever given. Never falls, so no two processes get the same.
+    /// Returns the highest incarnation ever assigned to the node. It never decreases, so no two processes share an
+    /// incarnation.
     /// </summary>
     public uint Highest(NodeId node) => _pages[node.Index].Highest;
 
     /// <summary>The nonce of the process that <see cref="Highest"/> was given to; 0 for founders.</summary>
     public ulong Nonce(NodeId node) => _pages[node.Index].Nonce;
 
-    /// <summary>True when a process of this node that knows nothing becomes a member by itself.</summary>
+    /// <summary>Returns true if a process of this node that has no state is admitted automatically.</summary>
     public bool MayJoin(NodeId node) => _pages[node.Index].MayJoin;
 
     /// <summary>
-    /// Where an added node is reached; empty for founders, whose addresses every node is told.
+    /// Returns the address of an added node. It is empty for founders, whose addresses are configured on every node.
     /// </summary>
     public ReadOnlyMemory<byte> Address(NodeId node) => _pages[node.Index].Address;
 
     /// <summary>
-    /// False where the cluster certainly had another number of founders: each has a page from the start, and
-    /// nobody else ever has incarnation 1.
+    /// Returns false if the cluster must have had a different number of founders. Every founder has an entry from the
+    /// start, and only founders have incarnation 1.
     /// </summary>
     public bool MayBeOf(int founders)
     {
@@ -52,10 +53,10 @@ internal sealed class MemberBook
         return true;
     }
 
-    /// <summary>Grows with every change, so that a reader sees that there was one.</summary>
+    /// <summary>A version number that is incremented on every change.</summary>
     public int Edition { get; private set; }
 
-    /// <summary>Takes what a committed entry says.</summary>
+    /// <summary>Applies a committed membership entry.</summary>
     public void Apply(in MembershipEntry entry)
     {
         Edition++;
@@ -94,7 +95,7 @@ internal sealed class MemberBook
         }
     }
 
-    /// <summary>Reads what <see cref="Write"/> wrote; failures show at the reader.</summary>
+    /// <summary>Reads the format of <see cref="Write"/>. The caller must check the reader for errors.</summary>
     public static MemberBook Read(ref WireReader reader)
     {
         var book = new MemberBook(0);

@@ -1,17 +1,17 @@
 namespace Testbed.Raft.Membership;
 
-/// <summary>What shall become of a member. Values travel in log entries.</summary>
+/// <summary>The kind of change to a member. The numeric values are stored in log entries.</summary>
 internal enum MemberChangeKind : byte
 {
-    /// <summary>It votes; a learner is promoted.</summary>
+    /// <summary>Adds a voter, or promotes a learner.</summary>
     Voter = 0,
 
     Remove = 1,
 
-    /// <summary>Nothing; the entry carries something for the layers above.</summary>
+    /// <summary>Leaves the member unchanged. The entry only carries data for higher layers.</summary>
     Annotate = 2,
 
-    /// <summary>It receives the log but has no vote; a voter is demoted.</summary>
+    /// <summary>Adds a learner, which receives the log but does not vote, or demotes a voter.</summary>
     Learner = 3,
 }
 
@@ -20,18 +20,18 @@ internal readonly record struct MemberChange(MemberChangeKind Kind, MemberId Mem
 /// <summary>How a configuration change goes from the old configuration to the new one.</summary>
 internal enum Transition : byte
 {
-    /// <summary>In one step where one member is named, otherwise as <see cref="JointAutoLeave"/>.</summary>
+    /// <summary>Uses a single step if only one member changes, and <see cref="JointAutoLeave"/> otherwise.</summary>
     Automatic = 0,
 
-    /// <summary>Through a joint configuration that the leader leaves by itself.</summary>
+    /// <summary>Uses a joint configuration that the leader leaves automatically.</summary>
     JointAutoLeave = 1,
 
-    /// <summary>Through a joint configuration that lasts until somebody proposes to leave it.</summary>
+    /// <summary>Uses a joint configuration that lasts until an explicit proposal to leave it.</summary>
     JointExplicit = 2,
 }
 
 /// <summary>
-/// A configuration change as it is proposed. Without changes, and automatic, it asks to leave the joint
+/// A proposed configuration change. An empty change with the automatic transition is a request to leave the joint
 /// configuration.
 /// </summary>
 internal readonly record struct ConfigurationChange(
@@ -44,14 +44,14 @@ internal readonly record struct ConfigurationChange(
 
     public bool EntersJoint => Transition != Transition.Automatic || Changes.Length > 1;
 
-    /// <summary>Whether the joint configuration it enters is left without a further proposal.</summary>
+    /// <summary>True if the change enters a joint configuration that ends without a further proposal.</summary>
     public bool AutoLeave => EntersJoint && Transition != Transition.JointExplicit;
 }
 
-/// <summary>Why a configuration change is refused.</summary>
+/// <summary>The reason why a configuration change is rejected.</summary>
 internal enum ChangeError : byte
 {
-    /// <summary>It is not refused.</summary>
+    /// <summary>The change is valid.</summary>
     None,
 
     /// <summary>A joint configuration must be left before the next one is entered.</summary>
@@ -60,16 +60,16 @@ internal enum ChangeError : byte
     /// <summary>There is no joint configuration to leave.</summary>
     NotJoint,
 
-    /// <summary>In a joint configuration nothing changes but its end.</summary>
+    /// <summary>The only change allowed in a joint configuration is to leave it.</summary>
     SimpleInJoint,
 
-    /// <summary>An empty configuration has no majority that could be joint with another.</summary>
+    /// <summary>A configuration without voters cannot become joint.</summary>
     NothingToJoin,
 
-    /// <summary>Nobody could ever decide again.</summary>
+    /// <summary>The change would remove all voters.</summary>
     NoVotersLeft,
 
-    /// <summary>Old and new majorities might not meet: this needs a joint configuration.</summary>
+    /// <summary>The old and new majorities might not intersect, so the change needs a joint configuration.</summary>
     NeedsJoint,
 
     /// <summary>The kind of change is not one this node knows.</summary>

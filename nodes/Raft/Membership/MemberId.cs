@@ -3,14 +3,14 @@ using Testbed.Wire;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// One life of a node as the cluster sees it. A node that lost its memory comes back under a higher
-/// incarnation: another member, whose predecessor's acknowledgements count for nothing. Never used twice.
+/// Identifies one incarnation of a node. A node that has lost its state rejoins with a higher incarnation. It is then a
+/// different member, and its predecessor's acknowledgements do not count for it. Ids are never reused.
 /// </summary>
-/// <param name="Node">Where it runs.</param>
-/// <param name="Incarnation">Which life of that node; real members begin at 1.</param>
+/// <param name="Node">The node on which the member runs.</param>
+/// <param name="Incarnation">The incarnation number, starting at 1.</param>
 internal readonly record struct MemberId(NodeId Node, uint Incarnation) : IComparable<MemberId>
 {
-    /// <summary>Nobody. A change that names it is skipped: its proposer has withdrawn it.</summary>
+    /// <summary>The null id. A change with this id was withdrawn by its proposer and is skipped.</summary>
     public static MemberId None => default;
 
     public int CompareTo(MemberId other) => Incarnation != other.Incarnation

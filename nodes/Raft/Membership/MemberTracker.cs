@@ -3,50 +3,50 @@ using Testbed.Wire;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// The configuration in force, which of its members this process is, and what a leader or candidate knows of
-/// them, by slot. Nothing allocates after <see cref="Adopt"/>.
+/// Tracks the active configuration, this process's identity in it, and each member's replication progress and vote, by
+/// slot. It does not allocate after <see cref="Adopt"/>.
 /// </summary>
 internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId self = default)
 {
     private readonly ReplicaProgress[] _progress = new ReplicaProgress[PeerSet.Slots];
 
-    /// <summary>Slots whose window was made; kept for their next holder.</summary>
+    /// <summary>The slots whose in-flight window is allocated. The next member in a slot reuses the window.</summary>
     private PeerSet _made;
 
-    /// <summary>Members that granted, and that refused, the vote under way. Disjoint.</summary>
+    /// <summary>The members that granted and refused the current vote. The two sets are disjoint.</summary>
     private PeerSet _granted;
     private PeerSet _refused;
 
-    /// <summary>The configuration in force: that of the latest applied change.</summary>
+    /// <summary>The active configuration, from the latest applied change.</summary>
     public Roster Roster { get; private set; } = Roster.Empty;
 
     /// <summary>
-    /// Which life of this node we are; 0 while we have no part in a cluster. Set once (R8: a node without
-    /// memory never takes up the part of its former life).
+    /// This node's incarnation, or 0 if it has not joined a cluster. It is set only once (invariant R8: a node that has
+    /// lost its state never resumes its previous incarnation).
     /// </summary>
     public uint Incarnation { get; private set; }
 
-    /// <summary>Our slot in the roster; -1 while we are no member.</summary>
+    /// <summary>This node's slot in the roster, or -1 if it is not a member.</summary>
     public int Self { get; private set; } = -1;
 
-    /// <summary>What is known of the member in a slot; meaningful for members only.</summary>
+    /// <summary>The replication progress of the member in a slot. Undefined for an unused slot.</summary>
     public ref ReplicaProgress this[int slot] => ref _progress[slot];
 
-    /// <summary>R8: a life has one incarnation, for good.</summary>
+    /// <summary>Sets this process's incarnation, which must not change afterwards (invariant R8).</summary>
     public void TakePart(uint incarnation)
     {
         Invariant.Holds(Incarnation == 0 || Incarnation == incarnation, "R8 one vote per term");
         SetIncarnation(incarnation);
     }
 
-    /// <summary>Forgets a founder's part in which nothing was done.</summary>
+    /// <summary>Discards a founder's identity that was never used.</summary>
     public void GiveUpPart()
     {
         Incarnation = 0;
         Restore(Roster.Empty, 1);
     }
 
-    /// <summary>Takes back which life of the node its log belongs to.</summary>
+    /// <summary>Restores the incarnation that is recorded in the log.</summary>
     public void RecoverPart(uint incarnation, int founders)
     {
         SetIncarnation(incarnation);
@@ -56,12 +56,14 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
         }
         else if (incarnation == 0)
         {
-            // It lost its memory earlier and was not welcomed yet.
+            // The node lost its state earlier and has not been readmitted yet.
             Restore(Roster.Empty, 1);
         }
     }
 
-    /// <summary>The first members, in no entry: all who hold the empty log.</summary>
+    /// <summary>
+    /// Installs the initial configuration, in which all founders vote. It is implicit and has no log entry.
+    /// </summary>
     public void Found(int nodes)
     {
         var voters = VoterNote.OfFounders(nodes).Incoming;
@@ -70,9 +72,7 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
         Restore(roster, 1);
     }
 
-    /// <summary>
-    /// Puts a change in force; members that enter are asked first at <paramref name="next"/>.
-    /// </summary>
+    /// <summary>Activates a new roster. New members are first probed at index <paramref name="next"/>.</summary>
     public void Adopt(Roster roster, ulong next)
     {
         var (from, to) = (Roster.Configuration, roster.Configuration);
@@ -90,7 +90,7 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
         Enter(roster, next);
     }
 
-    /// <summary>Replaces everything by what a snapshot says.</summary>
+    /// <summary>Replaces all tracked state with the roster from a snapshot.</summary>
     public void Restore(Roster roster, ulong next)
     {
         Roster = Roster.Empty;
@@ -115,7 +115,7 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
 
     public void ResetVotes() => (_granted, _refused) = (default, default);
 
-    /// <summary>Takes a member's answer; its first one counts.</summary>
+    /// <summary>Records a member's vote. Only its first response counts.</summary>
     public void RecordVote(int slot, bool granted)
     {
         var one = PeerSet.Of(slot) & ~(_granted | _refused);
@@ -129,7 +129,9 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
         }
     }
 
-    /// <summary>How the vote stands in the configuration in force, and how many voters said what.</summary>
+    /// <summary>
+    /// Returns the result of the vote in the active configuration, with the numbers of granted and refused votes.
+    /// </summary>
     public VoteResult TallyVotes(out int granted, out int refused)
     {
         var configuration = Roster.Configuration;
@@ -150,7 +152,7 @@ internal sealed class MemberTracker(int windowMessages, long windowBytes, NodeId
             _progress[slot].Begin(next);
         }
 
-        // A slot's next holder inherits nothing, votes least of all.
+        // A new member must not inherit the vote of the slot's previous member.
         var stayed = roster.Configuration.Members & ~roster.Entered;
         (_granted, _refused) = (_granted & stayed, _refused & stayed);
         _made |= roster.Entered;

@@ -2,10 +2,11 @@ using Testbed.Wire;
 
 namespace Testbed.Raft.Membership;
 
-/// <summary>What a configuration entry notes of one node, for the <see cref="MemberBook"/>.</summary>
-/// <param name="Nonce">The process that its newest incarnation is given to; 0: none.</param>
-/// <param name="MayJoin">Whether a process of it that knows nothing becomes a member by itself.</param>
-/// <param name="Address">Where it is reached, <c>host:port</c>; empty: as before.</param>
+/// <summary>The node metadata that a configuration entry stores in the <see cref="MemberBook"/>.</summary>
+/// <param name="Nonce">The nonce of the process that receives the node's newest incarnation, or 0 if there is
+/// none.</param>
+/// <param name="MayJoin">Whether a process of the node that has no state is admitted automatically.</param>
+/// <param name="Address">The node's address as <c>host:port</c>. If empty, the address is unchanged.</param>
 internal readonly record struct NodeNote(
     NodeId Node, ulong Nonce, bool MayJoin, ReadOnlyMemory<byte> Address);
 
@@ -35,7 +36,7 @@ internal readonly record struct MembershipEntry(ConfigurationChange Change, Node
         }
     }
 
-    /// <summary>Reads an entry's content; false when it is malformed.</summary>
+    /// <summary>Parses an entry's content. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlySpan<byte> content, out MembershipEntry entry)
     {
         var reader = new WireReader(content.ToArray());

@@ -3,13 +3,13 @@ using System.Numerics;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// A set of peer slots as bits. A slot is a node's own number for a member: an index into its arrays. Other
-/// nodes may number the same members differently, so slots never travel.
+/// A bit set of peer slots. A slot is a member's index into this node's arrays. Other nodes may number the same members
+/// differently, so slots are never sent over the network.
 /// </summary>
 internal readonly record struct PeerSet(ulong Bits)
 {
     /// <summary>
-    /// Slots there are; twice <see cref="Wire.Limits.Nodes"/>, so that every node can be replaced in one
+    /// The number of slots. It is twice <see cref="Wire.Limits.Nodes"/>, so that every node can be replaced in one
     /// joint change.
     /// </summary>
     public const int Slots = 64;
@@ -25,7 +25,7 @@ internal readonly record struct PeerSet(ulong Bits)
 
     public static PeerSet operator &(PeerSet left, PeerSet right) => new(left.Bits & right.Bits);
 
-    /// <summary>What is in one of both only.</summary>
+    /// <summary>Returns the symmetric difference.</summary>
     public static PeerSet operator ^(PeerSet left, PeerSet right) => new(left.Bits ^ right.Bits);
 
     public static PeerSet operator ~(PeerSet set) => new(~set.Bits);

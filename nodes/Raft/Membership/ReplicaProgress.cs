@@ -1,41 +1,50 @@
 namespace Testbed.Raft.Membership;
 
-/// <summary>How a leader feeds a member.</summary>
+/// <summary>The mode in which the leader replicates to a member.</summary>
 internal enum ReplicationState : byte
 {
-    /// <summary>Where its log agrees is not known: one append at a time until one is accepted.</summary>
+    /// <summary>
+    /// The member's last matching index is unknown. The leader sends one append at a time until one is accepted.
+    /// </summary>
     Probe,
 
-    /// <summary>Its log agrees: appends are pipelined up to the window.</summary>
+    /// <summary>The member's log matches. Appends are pipelined up to the window size.</summary>
     Replicate,
 
-    /// <summary>It needs entries that are gone: a snapshot is on its way, appends wait.</summary>
+    /// <summary>The member needs compacted entries. Appends are paused while a snapshot is sent.</summary>
     Snapshot,
 }
 
-/// <summary>What a leader knows of one member's log. Written by the leader only.</summary>
+/// <summary>The leader's view of one member's log. Only the leader updates it.</summary>
 internal struct ReplicaProgress(int windowMessages, long windowBytes)
 {
     /// <summary>Appends sent and not acknowledged; empty unless replicating.</summary>
     public InflightWindow Window = new(windowMessages, windowBytes);
 
     /// <summary>
-    /// It holds the log durably up to here, equal to ours. Falls within a term only when it has lost entries.
+    /// The highest index up to which the member's durable log matches the leader's. Within a term it decreases only if
+    /// the member has lost entries.
     /// </summary>
     public ulong Match { get; private set; }
 
-    /// <summary>First entry of the next append; above <see cref="Match"/> once anything matched.</summary>
+    /// <summary>
+    /// The index of the next entry to send. It is greater than <see cref="Match"/> once any entry has matched.
+    /// </summary>
     public ulong Next { get; private set; }
 
     public ReplicationState State { get; private set; }
 
-    /// <summary>Index of the snapshot under way; 0 unless in that state, or when it failed.</summary>
+    /// <summary>
+    /// The index of the snapshot being sent. It is 0 outside the Snapshot state, or if the transfer failed.
+    /// </summary>
     public ulong PendingSnapshot { get; private set; }
 
-    /// <summary>While probing: an append is out, wait for its answer or the next heartbeat's.</summary>
+    /// <summary>
+    /// True if a probe is in flight. The leader then waits for the reply to the probe or to the next heartbeat.
+    /// </summary>
     public bool ProbeSent { get; set; }
 
-    /// <summary>True while no append may leave.</summary>
+    /// <summary>True while no append may be sent.</summary>
     public readonly bool Paused => State switch
     {
         ReplicationState.Probe => ProbeSent,
@@ -43,14 +52,16 @@ internal struct ReplicaProgress(int windowMessages, long windowBytes)
         _ => true,
     };
 
-    /// <summary>Begins anew: nothing is known but where to ask first.</summary>
+    /// <summary>Resets the progress and starts probing at the given index.</summary>
     public void Begin(ulong next)
     {
         Reset(ReplicationState.Probe);
         (Match, Next) = (0, next);
     }
 
-    /// <summary>After a snapshot that arrived, asks behind it; otherwise behind what matches.</summary>
+    /// <summary>
+    /// Starts probing after the delivered snapshot, if there is one, and otherwise after the match index.
+    /// </summary>
     public void BecomeProbe()
     {
         var arrived = State == ReplicationState.Snapshot ? PendingSnapshot : 0;
@@ -70,15 +81,15 @@ internal struct ReplicaProgress(int windowMessages, long windowBytes)
         PendingSnapshot = index;
     }
 
-    /// <summary>The snapshot did not arrive: the next probe asks behind what matches.</summary>
+    /// <summary>Records that the snapshot was not delivered, so the next probe starts after the match index.</summary>
     public void SnapshotFailed() => PendingSnapshot = 0;
 
-    /// <summary>
-    /// Everything up to <paramref name="last"/> is on its way: the next append begins behind it.
-    /// </summary>
+    /// <summary>Records that the entries up to <paramref name="last"/> have been sent.</summary>
     public void SentUpTo(ulong last) => Next = last + 1;
 
-    /// <summary>It acknowledged up to <paramref name="index"/>; false when that is no news.</summary>
+    /// <summary>
+    /// Records an acknowledgement up to <paramref name="index"/>. Returns false if the match index did not advance.
+    /// </summary>
     public bool Acknowledge(ulong index)
     {
         var news = index > Match;
@@ -91,10 +102,10 @@ internal struct ReplicaProgress(int windowMessages, long windowBytes)
         return news;
     }
 
-    /// <summary>It no longer holds what it had acknowledged: nothing is known of its log.</summary>
+    /// <summary>Resets the match index because the member has lost entries that it had acknowledged.</summary>
     public void HasLost() => Match = 0;
 
-    /// <summary>The follower shares our log at most up to before this index: asks there next.</summary>
+    /// <summary>Moves the next probe back to the given index, but not below the entry after the match index.</summary>
     public void StepBack(ulong next)
     {
         Next = ulong.Max(next, Match + 1);

@@ -3,12 +3,12 @@ using Testbed.Wire;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// A configuration and who sits in its slots. Never changes: <see cref="ConfigurationChanger"/> makes the
-/// next one. A member keeps its slot as long as it is a member.
+/// An immutable configuration together with the member id in each slot. <see cref="ConfigurationChanger"/> creates the
+/// next roster. A member keeps its slot until it is removed.
 /// </summary>
 internal sealed class Roster
 {
-    /// <summary>By slot; <see cref="MemberId.None"/> where it is free.</summary>
+    /// <summary>The member ids, indexed by slot. A free slot holds <see cref="MemberId.None"/>.</summary>
     private readonly MemberId[] _members;
 
     internal Roster(in Configuration configuration, ReadOnlySpan<MemberId> members, PeerSet entered)
@@ -31,20 +31,20 @@ internal sealed class Roster
     public Configuration Configuration { get; }
 
     /// <summary>
-    /// Members the change that made this roster brought in: nothing is known of what they hold.
+    /// The members added by the change that produced this roster. The state of their logs is unknown.
     /// </summary>
     public PeerSet Entered { get; }
 
-    /// <summary>By slot.</summary>
+    /// <summary>The member ids, indexed by slot.</summary>
     internal ReadOnlySpan<MemberId> Members => _members;
 
     public MemberId this[int slot] => _members[slot];
 
-    /// <summary>A member's slot, or -1.</summary>
+    /// <summary>Returns a member's slot, or -1 if it is not in the roster.</summary>
     public int SlotOf(MemberId member) =>
         member == MemberId.None ? -1 : _members.AsSpan().IndexOf(member);
 
-    /// <summary>The slot of a node's life that votes in the configuration that is to stay, or -1.</summary>
+    /// <summary>Returns the slot of the node's incarnation that is an incoming voter, or -1 if there is none.</summary>
     public int VoterOn(NodeId node)
     {
         foreach (var slot in Configuration.Incoming)
@@ -59,7 +59,8 @@ internal sealed class Roster
     }
 
     /// <summary>
-    /// The roster that a snapshot or a log's first record describes; false when it contradicts itself.
+    /// Builds the roster that a snapshot or a log's first record describes. Returns false if the record is
+    /// inconsistent.
     /// </summary>
     public static bool TryRestore(RosterRecord record, out Roster roster)
     {
@@ -90,7 +91,7 @@ internal sealed class Roster
         return fits;
     }
 
-    /// <summary>What a snapshot keeps: members by part, each list in ascending order.</summary>
+    /// <summary>Returns the form stored in snapshots: one sorted list of members per role.</summary>
     public RosterRecord ToRecord() => new()
     {
         Voters = Of(Configuration.Incoming),
@@ -100,7 +101,7 @@ internal sealed class Roster
         AutoLeave = Configuration.AutoLeave,
     };
 
-    /// <summary>The members in these slots, in ascending order of their ids, not of the slots.</summary>
+    /// <summary>Returns the members in the given slots, sorted by member id.</summary>
     public MemberId[] Of(PeerSet slots)
     {
         var members = new MemberId[slots.Count];
@@ -114,7 +115,7 @@ internal sealed class Roster
         return members;
     }
 
-    /// <summary>Gives slots in order of appearance.</summary>
+    /// <summary>Assigns slots to members in order of appearance.</summary>
     private ref struct Seats(Span<MemberId> members)
     {
         private readonly Span<MemberId> _members = members;
@@ -149,7 +150,7 @@ internal sealed class Roster
     }
 }
 
-/// <summary>A roster without slots, as snapshots carry it.</summary>
+/// <summary>A roster without slot numbers, as stored in snapshots.</summary>
 internal sealed record RosterRecord
 {
     public MemberId[] Voters { get; init; } = [];

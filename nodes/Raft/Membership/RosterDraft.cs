@@ -2,12 +2,12 @@ using Testbed.Wire;
 
 namespace Testbed.Raft.Membership;
 
-/// <summary>A roster under change: what the changes named so far have made of it.</summary>
+/// <summary>A mutable copy of a roster, to which member changes are applied.</summary>
 internal ref struct RosterDraft
 {
     private readonly Roster _before;
 
-    /// <summary>By slot.</summary>
+    /// <summary>The member ids, indexed by slot.</summary>
     private readonly Span<MemberId> _members;
 
     private PeerSet _incoming;
@@ -16,7 +16,7 @@ internal ref struct RosterDraft
     private PeerSet _learnersNext;
     private PeerSet _entered;
 
-    /// <param name="members">Room for all slots; overwritten.</param>
+    /// <param name="members">A scratch buffer with one element per slot. Its contents are overwritten.</param>
     public RosterDraft(Roster before, Span<MemberId> members)
     {
         _before = before;
@@ -27,10 +27,10 @@ internal ref struct RosterDraft
         (_learners, _learnersNext) = (from.Learners, from.LearnersNext);
     }
 
-    /// <summary>The voters of today become the half that goes, and stay the half that comes.</summary>
+    /// <summary>Enters a joint configuration by copying the current voters to the outgoing half.</summary>
     public void Join() => _outgoing = _incoming;
 
-    /// <summary>The outgoing half goes, with those that have no other part.</summary>
+    /// <summary>Leaves the joint configuration and removes the members that were only outgoing voters.</summary>
     public void Leave()
     {
         _learners |= _learnersNext;
@@ -39,9 +39,7 @@ internal ref struct RosterDraft
         Vacate(gone);
     }
 
-    /// <summary>
-    /// Applies the changes in their order; a change that has happened already changes nothing.
-    /// </summary>
+    /// <summary>Applies the changes in order. A change that is already in effect is a no-op.</summary>
     public ChangeError Apply(ReadOnlySpan<MemberChange> changes)
     {
         foreach (var (kind, member) in changes)
@@ -96,8 +94,8 @@ internal ref struct RosterDraft
     }
 
     /// <summary>
-    /// A voter to be demoted that still votes in the outgoing half waits in the next learners, so that it
-    /// never has two parts at once (R10).
+    /// Makes a member a voter or a learner. A demoted voter that still votes in the outgoing half is staged in
+    /// <c>_learnersNext</c>, so that it never has two roles at once (invariant R10).
     /// </summary>
     private void Place(PeerSet one, bool votes)
     {
@@ -141,9 +139,8 @@ internal ref struct RosterDraft
     }
 
     /// <summary>
-    /// Gives a slot that nobody holds and nobody held before this change, so that comparing the old and the
-    /// new roster slot by slot compares the same members. A member that left within this change gets its own
-    /// slot back.
+    /// Assigns a slot that is free now and was free before this change, so that the old and new rosters can be compared
+    /// slot by slot. A member that was removed earlier in this change gets its old slot back.
     /// </summary>
     private bool TrySeat(MemberId member, out int slot)
     {

@@ -2,10 +2,10 @@ namespace Testbed.Raft.Membership;
 
 internal enum VoteResult : byte
 {
-    /// <summary>Answers that are still missing decide.</summary>
+    /// <summary>The result depends on outstanding responses.</summary>
     Pending,
 
-    /// <summary>No missing answer can win it any more.</summary>
+    /// <summary>The vote cannot be won, whatever the outstanding responses say.</summary>
     Lost,
 
     Won,

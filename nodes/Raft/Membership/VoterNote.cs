@@ -3,23 +3,22 @@ using Testbed.Wire;
 namespace Testbed.Raft.Membership;
 
 /// <summary>
-/// Who votes, as one node knows it. A host keeps the bytes for the node's next process, so they begin with a
-/// version: one that is not known reads as no note at all.
+/// One node's view of the set of voters. The host saves the serialized note for the node's next process, so it starts
+/// with a version. A note with an unknown version is treated as missing.
 /// </summary>
-/// <param name="AsOf">Every change of the members up to this index is in force in it.</param>
-/// <param name="Logged">The last change that stood in the node's log, perhaps not committed.</param>
-/// <param name="Incoming">Voters; while the configuration is joint, of the one that is to stay.</param>
-/// <param name="Outgoing">While it is joint, voters of the one that is to go.</param>
-/// <param name="HasBegun">
-/// False for a founder that knew no term yet: it has voted for nobody and acknowledged nothing.
-/// </param>
+/// <param name="AsOf">The log index up to which the note reflects all membership changes.</param>
+/// <param name="Logged">The index of the last membership change in the node's log, which may be uncommitted.</param>
+/// <param name="Incoming">The voters. In a joint configuration, the new voters.</param>
+/// <param name="Outgoing">The old voters of a joint configuration.</param>
+/// <param name="HasBegun">False for a founder that was still in term 0, and so has neither voted nor acknowledged an
+/// entry.</param>
 internal sealed record VoterNote(
     ulong AsOf, ulong Logged, MemberId[] Incoming, MemberId[] Outgoing, bool HasBegun = true)
 {
     private const byte Version = 1;
     private const int MemberBytes = 5;
 
-    /// <summary>What a process notes that has only promised to found a cluster with the others.</summary>
+    /// <summary>Creates the note of a process that has so far only promised to found a cluster.</summary>
     public static VoterNote OfFounders(int nodes) => new(
         0, 0, [.. Enumerable.Range(0, nodes).Select(node => new MemberId(new NodeId((byte)node), 1))], [],
         HasBegun: false);
@@ -37,7 +36,7 @@ internal sealed record VoterNote(
         return bytes;
     }
 
-    /// <summary>Null for what is no note, or none that this version understands.</summary>
+    /// <summary>Parses a note. Returns null if it is malformed or has an unknown version.</summary>
     public static VoterNote? Read(ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes);
