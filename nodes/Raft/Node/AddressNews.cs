@@ -4,15 +4,15 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Tells the host where added nodes are reached: that stands in the log.</summary>
+/// <summary>Passes the addresses of added nodes from the replicated log to the host.</summary>
 internal sealed class AddressNews(RaftOptions options, RaftProtocol raft)
 {
-    /// <summary>Nodes whose addresses the host was told, as they are now.</summary>
+    /// <summary>The address last reported to the host for each node.</summary>
     private readonly string?[] _told = new string?[Limits.Nodes];
     private MemberBook? _toldOf;
     private int _toldEdition;
 
-    /// <summary>Tells what has changed since the last call.</summary>
+    /// <summary>Reports the addresses that have changed since the last call.</summary>
     public void Tell(ICoreOutput output)
     {
         if (_toldOf == raft.Book && _toldEdition == raft.Book.Edition)

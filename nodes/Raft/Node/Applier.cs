@@ -2,15 +2,17 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Applies committed entries, in order: to the store, the sessions and the members.</summary>
+/// <summary>Applies committed entries in order to the store, the session table and the membership.</summary>
 internal sealed class Applier(
     RaftOptions options, RaftProtocol raft, StateMachine machine, ClientWrites writes)
 {
-    /// <summary>Applies what is committed, up to the bound of a batch, and answers who proposed it.</summary>
+    /// <summary>
+    /// Applies committed entries up to the batch limit, and replies to the clients that proposed them.
+    /// </summary>
     public void Apply(ICoreOutput output)
     {
-        // A change of the members that is known to be committed is in force before anything that follows it
-        // is acknowledged: what is noted of it must not be two changes old (R16).
+        // A committed membership change must be applied before any later entry is acknowledged, even beyond the batch
+        // limit. Otherwise the voter note could be two changes out of date (invariant R16).
         for (var bytes = 0; raft.Applied < raft.Commit
             && (bytes < options.ApplyBytes || raft.Applied < raft.LastConfiguration);)
         {
@@ -19,7 +21,7 @@ internal sealed class Applier(
         }
     }
 
-    /// <summary>Applies what was taken back from the log and is known to be committed.</summary>
+    /// <summary>Applies the recovered entries that are known to be committed.</summary>
     public void CatchUp()
     {
         while (raft.IsAnchored && raft.Applied < raft.Commit)

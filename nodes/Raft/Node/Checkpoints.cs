@@ -4,22 +4,24 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Checkpoints: at levels that keep a log, a snapshot written into it piece by piece, so that what lies
-/// before it can be released. They are ordinary records: a torn or lost checkpoint is ignored, as if it had
-/// never begun.
+/// Writes checkpoints at the durability levels that keep a log. A checkpoint is a snapshot written to the log in
+/// chunks, so that earlier records can be released. The chunks are ordinary records, and recovery ignores an incomplete
+/// checkpoint.
 /// </summary>
 internal sealed class Checkpoints(
     RaftOptions options, RaftProtocol raft, SnapshotMaker maker, SnapshotBacklog backlog, Traffic traffic)
 {
-    /// <summary>Maximum record bytes that one mark stands for.</summary>
+    /// <summary>The maximum number of record bytes that one element of <c>_marks</c> covers.</summary>
     private const int MarkBytes = 64 * 1024;
 
-    /// <summary>Marks that stand for a checkpoint's log at least, where that is short.</summary>
+    /// <summary>
+    /// The minimum number of marks between checkpoints. It matters when the checkpoint threshold is small.
+    /// </summary>
     private const int FewestMarks = 32;
 
     /// <summary>
-    /// For each stretch of records: the sequence of its first entries and the last index. Bounded: a
-    /// checkpoint comes before the log has grown by more than its limit.
+    /// A sparse index of the log. Each mark holds the first sequence number and the last entry index of a range of
+    /// records. The queue is bounded, because a checkpoint is taken once the log has grown by its limit.
     /// </summary>
     private readonly RingQueue<(long Sequence, ulong LastIndex)> _marks = new(256);
 
@@ -27,10 +29,13 @@ internal sealed class Checkpoints(
     private uint _pieces;
     private LogSequence _sequence;
 
-    /// <summary>Everything up to here may go once this batch's records are written; 0: nothing new.</summary>
+    /// <summary>
+    /// The sequence number up to which the log can be released after this batch is written, or 0 if no release is
+    /// pending.
+    /// </summary>
     private long _release;
 
-    /// <summary>Record bytes since the last checkpoint began, its own apart.</summary>
+    /// <summary>The bytes logged since the last checkpoint began, excluding the checkpoint itself.</summary>
     private long _loggedBytes;
     private long _writtenBefore;
     private long _markedAtBytes;
@@ -42,22 +47,24 @@ internal sealed class Checkpoints(
     public bool IsUnderWay => _source is not null;
 
     /// <summary>
-    /// False while the disk is behind with earlier pieces. But a checkpoint writes at least a quarter of what
-    /// is logged meanwhile: otherwise the log could grow to many times the store's size.
+    /// False while the disk has a backlog of chunks. However, a checkpoint always writes at least a quarter as many
+    /// bytes as are logged meanwhile; otherwise the log could grow to many times the store's size.
     /// </summary>
     private bool MayGoOn => !backlog.IsLong || 4 * (BytesWritten - _writtenBefore) < _loggedBytes;
 
-    /// <summary>The log has grown so much that it needs one.</summary>
+    /// <summary>True if the log has grown enough to need a checkpoint.</summary>
     public bool IsDue => !options.Volatile && raft.Applied > 0
         && _loggedBytes > long.Max(options.CheckpointBytes, options.CheckpointStoreTimes * maker.Bytes);
 
-    /// <summary>Bytes were added to the log.</summary>
+    /// <summary>Counts bytes that were appended to the log.</summary>
     public void Logged(long bytes) => _loggedBytes += bytes;
 
-    /// <summary>A whole snapshot was found in the log: what comes before it does not count.</summary>
+    /// <summary>Resets the count of logged bytes when recovery finds a complete snapshot.</summary>
     public void FoundSnapshot() => _loggedBytes = 0;
 
-    /// <summary>Entries up to an index lie in records from a sequence on.</summary>
+    /// <summary>
+    /// Notes that the entries up to <c>lastIndex</c> were written in records starting at <c>sequence</c>.
+    /// </summary>
     public void Mark(long sequence, ulong lastIndex)
     {
         if (_marks.Count > 0 && _loggedBytes >= _markedAtBytes
@@ -72,7 +79,7 @@ internal sealed class Checkpoints(
         _marks.Add() = (sequence, lastIndex);
     }
 
-    /// <summary>Begins a checkpoint when one is due; true when it did.</summary>
+    /// <summary>Starts a checkpoint if one is due. Returns true if it started one.</summary>
     public bool TryBegin()
     {
         if (IsUnderWay || !IsDue)
@@ -85,7 +92,7 @@ internal sealed class Checkpoints(
         return true;
     }
 
-    /// <summary>Writes the next pieces, as many as one batch and the disk may take.</summary>
+    /// <summary>Writes as many chunks as the batch limit and the disk backlog allow.</summary>
     public void Write(ICoreOutput output)
     {
         for (var bytes = 0; _source is { } source && bytes < options.CheckpointBatchBytes && MayGoOn;)
@@ -111,7 +118,7 @@ internal sealed class Checkpoints(
         }
     }
 
-    /// <summary>Gives up the one that is being written.</summary>
+    /// <summary>Cancels the checkpoint in progress.</summary>
     public void Cancel()
     {
         _source?.Cancel();
@@ -119,8 +126,8 @@ internal sealed class Checkpoints(
     }
 
     /// <summary>
-    /// The log now holds a snapshot up to an index. Needed are the snapshot, the entries after its index, and
-    /// term and vote, which are written again.
+    /// Schedules the release of the records that a logged snapshot makes obsolete. The snapshot and the entries after
+    /// its index are kept, and the term and vote are written again.
     /// </summary>
     public void ReleaseBefore(LogSequence snapshot, ulong index)
     {
@@ -133,7 +140,7 @@ internal sealed class Checkpoints(
         raft.Election.MarkDirty();
     }
 
-    /// <summary>Tells the log what it need not keep; after this batch's records.</summary>
+    /// <summary>Releases obsolete log records. Must be called after this batch's records are appended.</summary>
     public void Release(ICoreOutput output)
     {
         if (_release > 0)

@@ -2,7 +2,7 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Reads of clients: each waits until it is certain that this node still leads.</summary>
+/// <summary>Serves client reads. Each read waits until this node has confirmed that it is still the leader.</summary>
 internal sealed class ClientReads(
     RaftOptions options, RaftProtocol raft, ReadAnswers answers, Replies replies)
 {
@@ -15,12 +15,12 @@ internal sealed class ClientReads(
     public long Scans { get; private set; }
     public long Rounds { get; private set; }
 
-    /// <summary>Reads answered without a round.</summary>
+    /// <summary>The number of reads served under a lease, without a read round.</summary>
     public long Leased { get; private set; }
 
     public int Count => _waiting.Count;
 
-    /// <summary>The last batch has left reads that can be answered.</summary>
+    /// <summary>True if the last batch reached its size limit, so more reads may be ready.</summary>
     public bool HasMore { get; private set; }
 
     public void Take(Endpoint from, in KvRequest request, ICoreOutput output)
@@ -42,8 +42,8 @@ internal sealed class ClientReads(
     }
 
     /// <summary>
-    /// One round for all reads that arrived since the last. By lease, none while it holds: then this node
-    /// still leads, and every write completed before is at or below its commit index.
+    /// Starts one read round for all reads that arrived since the previous round. No round is needed while a lease is
+    /// valid: this node is then still the leader, and its commit index covers every completed write.
     /// </summary>
     public void BeginRounds()
     {
@@ -58,7 +58,7 @@ internal sealed class ClientReads(
     }
 
     /// <summary>
-    /// Answers reads whose round is confirmed and whose entries are applied, up to the bound of a batch.
+    /// Serves the reads whose round is confirmed and whose read index is applied, up to the batch limit.
     /// </summary>
     public void Serve(ICoreOutput output)
     {
@@ -73,7 +73,7 @@ internal sealed class ClientReads(
         HasMore = bytes >= options.ReadBytes;
     }
 
-    /// <summary>This node stopped leading: whoever waits must ask another.</summary>
+    /// <summary>Rejects all waiting reads with NotLeader after this node loses leadership.</summary>
     public void EndReign(ICoreOutput output)
     {
         while (_waiting.TryTakeAny(out var read))
@@ -87,13 +87,12 @@ internal sealed class ClientReads(
     /// </summary>
     public void EndLease()
     {
-        // The lease may not know this term yet; without Follow it would start again as soon as it hears of
-        // it.
+        // The lease may not have seen this term yet. Without Follow, it would restart as soon as it saw the term.
         _lease?.Follow(raft.Term, raft.Role == RaftRole.Leader);
         _lease?.End();
     }
 
-    /// <summary>Renews the lease when it is time to; true when it holds.</summary>
+    /// <summary>Renews the lease if a renewal is due. Returns true if the lease is valid.</summary>
     private bool KeepLease(ReadLease lease)
     {
         lease.Follow(raft.Term, raft.Role == RaftRole.Leader);
@@ -108,8 +107,9 @@ internal sealed class ClientReads(
     }
 
     /// <summary>
-    /// A round costs far more than a read. So while others are under way, the next one is for at least half
-    /// as many reads as these: where few come none waits, and where many come they share.
+    /// Returns true if a new read round should start. A round costs far more than a read, so a new round must cover at
+    /// least half as many reads as the rounds in flight. Under low load no read waits, and under high load reads share
+    /// rounds.
     /// </summary>
     private bool IsRoundDue()
     {

@@ -2,15 +2,15 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Takes what clients and operators say to whoever serves it, or refuses it.</summary>
+/// <summary>Dispatches client and operator requests to their handlers, or rejects them.</summary>
 internal sealed class ClientRequests(
     RaftOptions options, RaftProtocol raft, ClientWrites writes, ClientReads reads, ReadAnswers answers,
     Operators operators, Replies replies)
 {
-    /// <summary>Why nothing is served any more, as clients and operators read it.</summary>
+    /// <summary>The reason that a LOST cluster gives to clients and operators for rejecting their requests.</summary>
     private static readonly byte[] s_lost = [.. "LOST: most nodes have lost their memory"u8];
 
-    /// <summary>False for a message that is malformed.</summary>
+    /// <summary>Handles a client message. Returns false if it is malformed.</summary>
     public bool Receive(Endpoint from, ReadOnlyMemory<byte> message, ICoreOutput output)
     {
         var kind = message.IsEmpty ? default : (RaftMessageKind)message.Span[0];
@@ -50,7 +50,7 @@ internal sealed class ClientRequests(
         }
         else if (raft.IsLost)
         {
-            // As the other strategy refuses: without effect, and with the reason.
+            // Reject in the same way as the other strategy: Busy, meaning no effect, with the reason as the value.
             replies.Refuse(from, KvReply.Plain(request.CorrelationId, KvStatus.Busy) with { Value = s_lost }, output);
         }
         else if (raft.Role != RaftRole.Leader)
@@ -69,7 +69,7 @@ internal sealed class ClientRequests(
 
     private void AnswerLeaderQuery(Endpoint from, in RaftMessage query, ICoreOutput output)
     {
-        // Who came to the cluster before the leader did does not know where to find it.
+        // Include the leader's address: the leader may have been added after the client was configured.
         var address = raft.IsLost ? s_lost
             : raft.Leader == RaftProtocol.None
             ? default

@@ -3,15 +3,16 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Writes of clients: proposed as entries, answered once applied.</summary>
+/// <summary>Proposes client writes as log entries, and replies once they are applied.</summary>
 internal sealed class ClientWrites(
     RaftOptions options, RaftProtocol raft, StateMachine machine, Replies replies)
 {
-    /// <summary>The test-only lie is told once in so many puts.</summary>
+    /// <summary>With <c>TestLie</c>, one in this many puts is acknowledged without being executed.</summary>
     private const long LieEvery = 50;
 
     /// <summary>
-    /// Writes proposed in this reign and not applied, in log order. Bounded by the uncommitted bytes.
+    /// The writes that this leader has proposed but not yet applied, in log order. The limit on uncommitted bytes
+    /// bounds the queue.
     /// </summary>
     private readonly RingQueue<PendingWrite> _waiting = new(256);
     private readonly byte[] _opened = new byte[sizeof(ulong)];
@@ -23,7 +24,7 @@ internal sealed class ClientWrites(
 
     public long CompareAndSets { get; private set; }
 
-    /// <summary>Writes that wait for their entry to be applied.</summary>
+    /// <summary>The number of writes that are waiting to be applied.</summary>
     public int Count => _waiting.Count;
 
     public void Take(Endpoint from, in KvRequest request, ICoreOutput output)
@@ -34,7 +35,7 @@ internal sealed class ClientWrites(
             return;
         }
 
-        // One write is always let in, however large; none while the leadership is being handed over.
+        // Admit a write of any size if nothing is uncommitted. Admit none during a leadership transfer.
         var uncommitted = raft.UncommittedBytes;
         if (raft.Transfer.IsUnderWay || (uncommitted > 0
             && uncommitted + request.Value.Length + request.Expected.Length > options.UncommittedBytes))
@@ -70,8 +71,8 @@ internal sealed class ClientWrites(
     }
 
     /// <summary>
-    /// Whether the store takes a write; one that it does not is answered. Decided before it is proposed,
-    /// because what is committed must be applied everywhere.
+    /// Returns true if the store has capacity for a write, and rejects the write otherwise. The check precedes the
+    /// proposal because every node must apply a committed entry.
     /// </summary>
     private bool HasRoom(Endpoint from, in KvRequest request, ICoreOutput output)
     {
@@ -84,7 +85,7 @@ internal sealed class ClientWrites(
 
         if (!machine.Store.HasRoomFor(bytes + raft.UnappliedBytes))
         {
-            // What is under way takes the rest, or gives some back.
+            // Unapplied writes may use up the remaining capacity or free some, so the client should retry.
             replies.Answer(from, request.CorrelationId, KvStatus.Busy, output);
             return false;
         }
@@ -92,7 +93,7 @@ internal sealed class ClientWrites(
         return true;
     }
 
-    /// <summary>An entry was applied: who proposed it here is told the outcome.</summary>
+    /// <summary>Sends the result of an applied entry to its client, if this node proposed the entry.</summary>
     public void Applied(ulong index, KvStatus status, bool opensSession, ICoreOutput output)
     {
         if (_waiting.Count > 0 && _waiting[0].Index == index)
@@ -105,8 +106,9 @@ internal sealed class ClientWrites(
     }
 
     /// <summary>
-    /// This node stopped leading. What it knew to be committed is still answered when applied; what lies
-    /// beyond may have been overruled in the same step, whatever the commit index says now.
+    /// Replies Unknown to uncommitted writes after this node loses leadership. Writes that were committed before it
+    /// stepped down still get their reply when applied. Later entries may have been overwritten in the same step, so
+    /// the current commit index says nothing about them.
     /// </summary>
     public void EndReign(ICoreOutput output)
     {
@@ -119,8 +121,8 @@ internal sealed class ClientWrites(
     }
 
     /// <summary>
-    /// A snapshot took the place of the state. Writes of an earlier reign are committed, but their results
-    /// are inside it.
+    /// Replies Unknown to all waiting writes after a snapshot has replaced the state. The writes are committed, but
+    /// they are part of the snapshot and will not be applied individually.
     /// </summary>
     public void LoseResults(ICoreOutput output)
     {

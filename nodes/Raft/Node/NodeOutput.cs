@@ -2,12 +2,13 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Gives the host what the protocol wants written and sent at the end of a batch.</summary>
+/// <summary>Passes the protocol's log records and messages to the host at the end of a batch.</summary>
 internal sealed class NodeOutput(
     RaftOptions options, RaftProtocol raft, Checkpoints checkpoints, Traffic traffic)
 {
     /// <summary>
-    /// Records before messages: whatever leaves after durable then covers what this batch wrote.
+    /// Writes this batch's records. Must be called before sending messages, so that messages held until the log is
+    /// durable also wait for these records.
     /// </summary>
     public void WriteRecords(ICoreOutput output)
     {
@@ -39,7 +40,7 @@ internal sealed class NodeOutput(
         }
     }
 
-    /// <summary>Sends everything but appends.</summary>
+    /// <summary>Sends all queued messages. Appends are sent separately.</summary>
     public void SendOutbox(ICoreOutput output)
     {
         foreach (var outgoing in raft.Outbox)
@@ -70,7 +71,7 @@ internal sealed class NodeOutput(
         raft.Outbox.Clear();
     }
 
-    /// <summary>Sends what members lack, as leader.</summary>
+    /// <summary>Sends each member the entries that it is missing, if this node is the leader.</summary>
     public void SendAppends(ICoreOutput output)
     {
         if (raft.Role != RaftRole.Leader)

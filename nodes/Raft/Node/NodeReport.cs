@@ -4,22 +4,25 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The node's metrics, under the names that status, metrics and tests know. Reads all parts, changes none.
+/// Reports the node's metrics without modifying any component. The status output, metrics and tests depend on these
+/// names.
 /// </summary>
 internal sealed class NodeReport(
     RaftOptions options, RaftProtocol raft, StateMachine machine, Replies replies, ClientWrites writes,
     ClientReads reads, SnapshotSender sender, SnapshotReceiver receiver, Checkpoints checkpoints,
     Traffic traffic)
 {
-    /// <summary>Entries a node may be behind the known commit index and still count as caught up.</summary>
+    /// <summary>
+    /// The number of entries by which a node may lag the known commit index and still count as caught up.
+    /// </summary>
     private const ulong CaughtUpEntries = 256;
 
     private int _lastLeader = RaftProtocol.None;
     private long _leaderChanges;
 
     /// <summary>
-    /// While a life is replaced, the half that is to go still needs the vote of the one that is over: then
-    /// another node's memory is one too many.
+    /// True if this node is an up-to-date voter and the configuration is not joint. During a replacement, the outgoing
+    /// half still includes the dead incarnation, so the cluster cannot yet tolerate another node losing its state.
     /// </summary>
     private bool HasCaughtUp => IsVoter && !raft.Roster.Configuration.IsJoint
         && raft.KnownCommit - raft.Applied <= CaughtUpEntries;
@@ -29,7 +32,7 @@ internal sealed class NodeReport(
 
     private MemberId Me => new(options.Self, raft.Incarnation);
 
-    /// <summary>Counts another leader than the last one.</summary>
+    /// <summary>Increments the count of leader changes if the leader has changed.</summary>
     public void NoticeLeader()
     {
         if (raft.Leader != RaftProtocol.None && raft.Leader != _lastLeader)
@@ -64,7 +67,8 @@ internal sealed class NodeReport(
         sink.Gauge("lost", raft.IsLost ? 1 : 0);
         if (raft.IsLost && !IsVoter)
         {
-            // The word that nodes of the other strategy use; who remembers is no part of the loss.
+            // The other strategy reports the same word. A voter still has its state, so it does not report itself as
+            // lost.
             sink.Text("standing", "lost");
         }
 

@@ -4,10 +4,10 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>What operators ask for: members come and go, the leadership moves.</summary>
+/// <summary>Handles operator requests: membership changes and leadership transfers.</summary>
 internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies replies)
 {
-    /// <summary>Does what is asked, as leader, and answers with a sentence.</summary>
+    /// <summary>Executes a request if this node is the leader, and replies with a human-readable message.</summary>
     public void Take(Endpoint from, in RaftMessage request, ICoreOutput output)
     {
         if (raft.Role != RaftRole.Leader)
@@ -25,11 +25,12 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
     }
 
     /// <summary>
-    /// Ok: the change is proposed, <c>Report</c> shows when it is in force. Busy: another one is under way.
+    /// Executes a request. Ok means that the change was proposed; <c>Report</c> shows when it takes effect. Busy means
+    /// that it cannot start yet, for example because another change is in progress.
     /// </summary>
     private (KvStatus Status, string Text) Carry(in RaftMessage request, NodeId node)
     {
-        // A former life of the node may still be a member, and vote.
+        // An earlier incarnation of the node may still be a member, and even a voter.
         var lives = raft.Roster.Members.ToArray().Where(life => life != MemberId.None && life.Node == node).ToArray();
         var (member, isMember) = (lives.DefaultIfEmpty().Max(), lives.Length > 0);
         var isVoter = raft.Roster.VoterOn(node) >= 0;
@@ -69,7 +70,8 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
     }
 
     /// <summary>
-    /// Votes for the successor do not wait for a lease, so it ends before the successor is asked.
+    /// Starts a leadership transfer. Votes for the successor ignore the read lease, so the lease must end before the
+    /// successor is told to campaign.
     /// </summary>
     private bool TryTransfer(NodeId node)
     {
@@ -93,7 +95,10 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
             : (KvStatus.Busy, "another change of the members is under way");
     }
 
-    /// <summary>Which process has the newest incarnation stays known: it must not get another.</summary>
+    /// <summary>
+    /// Builds a node note that preserves the nonce, so that the process with the newest incarnation is not assigned a
+    /// second one.
+    /// </summary>
     private NodeNote Note(NodeId node, bool mayJoin, ReadOnlyMemory<byte> address) =>
         new(node, raft.Book.Nonce(node), mayJoin, address);
 }

@@ -5,13 +5,14 @@ namespace Testbed.Raft;
 /// <summary>
 /// A get or scan that waits for a read round and for the store to reach the round's commit index.
 /// </summary>
-/// <param name="Key">A slice of the request; held for a round at most, or until leadership is lost.</param>
+/// <param name="Key">A slice of the request buffer. It is held for at most one round, or until leadership is
+/// lost.</param>
 internal readonly record struct PendingRead(
     Endpoint From, ulong CorrelationId, KvKind Kind, ReadOnlyMemory<byte> Key, int ScanLimit);
 
 /// <summary>
-/// Reads in order of arrival: first those of rounds under way, oldest round first, then those that wait for
-/// the next round.
+/// The queue of waiting reads in arrival order. Reads that are assigned to a round come first, followed by the reads
+/// that wait for the next round.
 /// </summary>
 internal sealed class PendingReads
 {
@@ -21,12 +22,12 @@ internal sealed class PendingReads
 
     public int Count => _reads.Count;
 
-    /// <summary>Reads that no round covers yet.</summary>
+    /// <summary>The number of reads not yet assigned to a round.</summary>
     public int Unassigned => _reads.Count - _assigned;
 
     public ref PendingRead Add() => ref _reads.Add();
 
-    /// <summary>Rounds that are not confirmed yet, and how many reads wait for them.</summary>
+    /// <summary>Counts the unconfirmed rounds and the reads that wait for them.</summary>
     public (int Rounds, int Reads) UnderWay(ulong confirmedRound)
     {
         var (rounds, reads) = (0, 0);
@@ -41,7 +42,7 @@ internal sealed class PendingReads
     }
 
     /// <summary>
-    /// Puts all reads without a round under this one; the commit index is that of the round's begin.
+    /// Assigns all unassigned reads to a round. <c>commit</c> is the commit index at the start of the round.
     /// </summary>
     public void Assign(ulong round, ulong commit)
     {
@@ -70,7 +71,7 @@ internal sealed class PendingReads
         return true;
     }
 
-    /// <summary>Takes any read, rounds or not: leadership is lost.</summary>
+    /// <summary>Dequeues the oldest read regardless of its round. Used after leadership is lost.</summary>
     public bool TryTakeAny(out PendingRead read)
     {
         read = default;

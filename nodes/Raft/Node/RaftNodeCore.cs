@@ -7,20 +7,19 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// A replica of the Raft strategy: the thin layer between <see cref="RaftProtocol"/> and the host. It maps
-/// client requests to proposals and read rounds, writes records and messages, applies committed entries to
-/// the store and answers. Answers that need no consensus leave at once; everything else is gathered until
+/// A replica of the Raft strategy: the thin layer between <see cref="RaftProtocol"/> and the host. It turns client
+/// requests into proposals and read rounds, writes records and messages, applies committed entries to the store, and
+/// replies to clients. Replies that need no consensus are sent immediately. All other output is buffered until
 /// <see cref="Flush"/>, so a batch of requests becomes one record, one append per peer and one read round.
 /// </summary>
 public sealed class RaftNodeCore : INodeCore
 {
     /// <summary>
-    /// Version of the records a node's log holds, see <see cref="RaftRecords"/> and
-    /// <see cref="RaftEntryCodec"/>.
+    /// The format version of log records. See <see cref="RaftRecords"/> and <see cref="RaftEntryCodec"/>.
     /// </summary>
     public const int RecordVersion = 1;
 
-    /// <summary>Version of the snapshots in it, see <see cref="SnapshotFormat"/>.</summary>
+    /// <summary>The format version of snapshots in the log. See <see cref="SnapshotFormat"/>.</summary>
     public const int SnapshotVersion = 1;
 
     private readonly RaftOptions _options;
@@ -40,19 +39,20 @@ public sealed class RaftNodeCore : INodeCore
     private readonly SnapshotBacklog _backlog = new();
 
     /// <summary>
-    /// Pending writes and reads are this reign's; false once they were answered for lack of leadership.
+    /// True if this node was the leader at the last role check. It becomes false once the pending requests have been
+    /// told of the loss of leadership.
     /// </summary>
     private bool _leading;
 
-    /// <summary>Snapshots that had been begun for members when the last checkpoint was.</summary>
+    /// <summary>The number of snapshot transfers that had started when the last checkpoint began.</summary>
     private long _sentBefore;
 
-    /// <summary>Records taken back so far; the sequence of the last one.</summary>
+    /// <summary>The number of records recovered so far, which is also the sequence number of the last one.</summary>
     private long _recovered;
     private VoterNote? _noted;
     private byte[] _note = [];
 
-    /// <summary>A replica over an empty store, before recovery.</summary>
+    /// <summary>Creates a replica with an empty store, ready for recovery.</summary>
     public RaftNodeCore(RaftOptions options, KvStore store)
     {
         options.Validate();
@@ -86,7 +86,7 @@ public sealed class RaftNodeCore : INodeCore
     /// <summary>The protocol, for tests that look at its state.</summary>
     internal RaftProtocol Protocol => _raft;
 
-    /// <summary>Snapshots of others that became this node's state, for tests.</summary>
+    /// <summary>The number of snapshots installed from other nodes, for tests.</summary>
     internal long SnapshotsInstalled => _receiver.Installed;
 
     internal KvStore Store => _machine.Store;
@@ -97,7 +97,8 @@ public sealed class RaftNodeCore : INodeCore
     internal StateMachine Machine => _machine;
 
     /// <summary>
-    /// True also for a process that has promised to found a cluster: its note shows that it never voted.
+    /// True if this process has an incarnation or has promised to found a cluster. In the latter case, its voter note
+    /// shows that it never voted.
     /// </summary>
     public bool HasPart => _raft.Incarnation > 0 || _raft.FoundersPromise != 0;
 
@@ -203,8 +204,8 @@ public sealed class RaftNodeCore : INodeCore
 
     public void LinkDown(Endpoint endpoint, ICoreOutput output)
     {
-        // The client's pending requests stay: their effects do not depend on who waits, and answers to it may
-        // get lost.
+        // A disconnected client's pending requests are kept. They take effect regardless, and it is safe to drop their
+        // replies.
         if (IsPeer(endpoint))
         {
             _raft.LinkDown(endpoint.Id);
@@ -227,8 +228,8 @@ public sealed class RaftNodeCore : INodeCore
         _addresses.Tell(output);
         _reads.BeginRounds();
 
-        // Pieces of two snapshots must not mix in the log; one that came in part is outdated once we are past
-        // it.
+        // Chunks of two snapshots must not interleave in the log. A partially received snapshot is obsolete once we
+        // have applied its index.
         if (!_sender.IsBusy && !_receiver.IsBusy && _checkpoints.TryBegin())
         {
             _receiver.Forget();
@@ -250,7 +251,7 @@ public sealed class RaftNodeCore : INodeCore
     public ulong Peek(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) =>
         _machine.Store.TryGet(key, out _, out value) ? XxHash3.HashToUInt64(value) | 1 : 0;
 
-    /// <summary>Tells those who wait when this node stops leading.</summary>
+    /// <summary>Detects a loss of leadership and notifies the waiting clients.</summary>
     private void NoticeRole(ICoreOutput output)
     {
         _report.NoticeLeader();
@@ -265,13 +266,13 @@ public sealed class RaftNodeCore : INodeCore
     }
 
     /// <summary>
-    /// Only one of both can be made at a time. Where members need one snapshot after another, a checkpoint
-    /// has its turn between two of them: without any the log would grow for ever.
+    /// True if a checkpoint must run before the next snapshot transfer. The two cannot run concurrently, so they
+    /// alternate when members need repeated snapshots. Otherwise the log would grow without bound.
     /// </summary>
     private bool IsCheckpointNext =>
         _checkpoints.IsDue && !_receiver.IsBusy && _sender.Sent > _sentBefore;
 
-    /// <summary>The protocol has taken it for a message of this term to this life.</summary>
+    /// <summary>Returns true if the message is from the current term and is addressed to this incarnation.</summary>
     private bool IsForUsNow(in RaftMessage message) =>
         message.Term == _raft.Term && message.To == _raft.Incarnation && _raft.Incarnation > 0;
 

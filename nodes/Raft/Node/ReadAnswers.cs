@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Answers gets and scans from the store as it is now.</summary>
+/// <summary>Serves gets and scans from the current state of the store.</summary>
 internal sealed class ReadAnswers
 {
     private readonly RaftOptions _options;
@@ -11,7 +11,7 @@ internal sealed class ReadAnswers
     private readonly Replies _replies;
     private readonly ScanVisitor _visit;
 
-    /// <summary>The answer to a scan that is being made, and how far it is.</summary>
+    /// <summary>The buffer and progress of the scan reply being built.</summary>
     private byte[] _page = [];
     private int _bytes;
     private int _found;
@@ -30,7 +30,7 @@ internal sealed class ReadAnswers
     /// <inheritdoc cref="KvStore.FetchExpected"/>
     public void FetchExpected() => _machine.Store.FetchExpected();
 
-    /// <summary>Answers a read; returns the bytes that the answer takes.</summary>
+    /// <summary>Replies to a read and returns the size of the reply in bytes.</summary>
     public int Answer(in PendingRead read, ICoreOutput output)
     {
         if (read.Kind == KvKind.Scan)
@@ -62,7 +62,8 @@ internal sealed class ReadAnswers
     }
 
     /// <summary>
-    /// Takes one record of a scan; the first one however large it is, so that a scan always gets on.
+    /// Adds one record to the scan reply. The first record is added regardless of size, so that a scan always makes
+    /// progress.
     /// </summary>
     private bool Visit(ReadOnlySpan<byte> key, in RecordHeader header, ReadOnlySpan<byte> payload)
     {

@@ -2,19 +2,19 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Answers to clients that hold nothing but an outcome, and how many refused.</summary>
+/// <summary>Sends status-only replies to clients and counts the rejections.</summary>
 internal sealed class Replies(RaftProtocol raft)
 {
-    /// <summary>Whom a client should ask instead, in every answer.</summary>
+    /// <summary>The leader's index, which every reply includes so that clients can redirect.</summary>
     public byte LeaderHint => raft.Leader == RaftProtocol.None ? KvReply.NoLeader : (byte)raft.Leader;
 
-    /// <summary>Requests refused because this node does not lead.</summary>
+    /// <summary>The number of requests rejected because this node is not the leader.</summary>
     public long NotLeader { get; private set; }
 
-    /// <summary>Requests refused for lack of room.</summary>
+    /// <summary>The number of requests rejected for lack of capacity.</summary>
     public long Busy { get; private set; }
 
-    /// <summary>Writes whose outcome this node could not tell.</summary>
+    /// <summary>The number of writes whose outcome this node could not determine.</summary>
     public long Unknown { get; private set; }
 
     public void Answer(Endpoint to, ulong correlationId, KvStatus status, ICoreOutput output)
@@ -26,7 +26,7 @@ internal sealed class Replies(RaftProtocol raft)
         output.End(reply.Write(output.Begin(to, KvReply.HeaderBytes)));
     }
 
-    /// <summary>Refuses a request without effect, and says why.</summary>
+    /// <summary>Sends a rejection that includes a reason. The request has no effect.</summary>
     public void Refuse(Endpoint to, in KvReply refusal, ICoreOutput output)
     {
         Busy++;

@@ -4,12 +4,12 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Begins snapshots of the applied state: members, notes on nodes, sessions, records. One is made at a time:
-/// the store keeps one picture of itself.
+/// Starts snapshots of the applied state: members, node metadata, sessions and records. Only one snapshot can be in
+/// progress, because the store supports one point-in-time view.
 /// </summary>
 internal sealed class SnapshotMaker(RaftOptions options, RaftProtocol raft, StateMachine machine)
 {
-    /// <summary>What a snapshot would take, about; the store itself may have room to spare.</summary>
+    /// <summary>The approximate size of a snapshot, which excludes the store's unused capacity.</summary>
     public long Bytes => machine.Store.Bytes.KeyBytes + machine.Store.Bytes.PayloadBytes;
 
     public SnapshotSource Begin()

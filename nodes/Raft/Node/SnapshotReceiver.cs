@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Takes in snapshots: from the leader piece by piece (section 7), or from the own log at a start. Nothing
-/// counts before the whole has arrived; then it becomes our state at once.
+/// Receives snapshots in chunks, either from the leader (section 7) or from the local log during recovery. A snapshot
+/// has no effect until it is complete; it then replaces the state atomically.
 /// </summary>
 internal sealed class SnapshotReceiver(
     RaftOptions options, RaftProtocol raft, StateMachine machine, Checkpoints checkpoints,
@@ -14,25 +14,25 @@ internal sealed class SnapshotReceiver(
     private SnapshotStaging? _staging;
     private (int Node, ulong Term) _from;
 
-    /// <summary>The record of the first piece, and of the last one.</summary>
+    /// <summary>The log sequence numbers of the first and last chunks.</summary>
     private LogSequence _firstRecord;
     private LogSequence _lastRecord;
 
-    /// <summary>Snapshots of others that became this node's state.</summary>
+    /// <summary>The number of snapshots installed from other nodes.</summary>
     public long Installed { get; private set; }
 
-    /// <summary>Snapshots given up because a piece was damaged.</summary>
+    /// <summary>The number of snapshots discarded because of a corrupt chunk.</summary>
     public long Damaged { get; private set; }
 
-    /// <summary>A snapshot newer than our state has come in part.</summary>
+    /// <summary>True if a snapshot newer than the applied state has been partially received.</summary>
     public bool IsBusy => _staging is { } staging && staging.Index > raft.Applied;
 
-    /// <summary>Drops what has come in part.</summary>
+    /// <summary>Discards the partially received snapshot.</summary>
     public void Forget() => _staging = null;
 
     /// <summary>
-    /// Takes a piece in its order; others only tell the leader where we are. Pieces of another leader or
-    /// snapshot begin anew.
+    /// Accepts the next chunk in sequence. An out-of-order chunk only triggers a progress reply. The first chunk from a
+    /// different leader or snapshot restarts the transfer.
     /// </summary>
     public void OnPiece(int from, in RaftMessage chunk, ICoreOutput output)
     {
@@ -46,7 +46,7 @@ internal sealed class SnapshotReceiver(
             && now.Term == chunk.LogTerm;
         if (!same && chunk.Piece == 0)
         {
-            // The log holds the pieces of one snapshot at a time.
+            // Chunks of two snapshots must not interleave in the log.
             checkpoints.Cancel();
             _staging = new SnapshotStaging(chunk.Index, chunk.LogTerm);
             (_from, same) = ((from, chunk.Term), true);
@@ -77,14 +77,14 @@ internal sealed class SnapshotReceiver(
             Index = chunk.Index, PiecesHeld = same ? _staging!.Pieces : 0,
         };
 
-        // The leader sends more once it has this.
+        // This reply lets the leader send more chunks, so delay it while the disk is behind.
         var to = Endpoint.Peer(new NodeId((byte)from));
         output.End(reply.Write(backlog.IsLong
             ? output.BeginAfterDurable(to, RaftMessage.HeadBytes) : output.Begin(to, RaftMessage.HeadBytes)));
         traffic.MessagesSent++;
     }
 
-    /// <summary>A piece of a checkpoint, or of a leader's snapshot, found in the log at a start.</summary>
+    /// <summary>Replays a chunk of a checkpoint, or of a leader's snapshot, during log recovery.</summary>
     public void Recover(
         ulong index, ulong term, uint number, ReadOnlyMemory<byte> piece, LogSequence sequence)
     {
@@ -94,7 +94,7 @@ internal sealed class SnapshotReceiver(
             _staging.Store.BeginLoad();
         }
 
-        // A snapshot without its head was given up, or released together with everything before a later one.
+        // Ignore a snapshot whose first chunk is missing. It was abandoned, or partly released after a later snapshot.
         if (_staging is not { } staging || staging.Index != index || staging.Term != term
             || staging.Pieces != number
             || !staging.TryTake(piece))
@@ -129,9 +129,7 @@ internal sealed class SnapshotReceiver(
         _lastRecord = chunk.IsLast ? sequence : _lastRecord;
     }
 
-    /// <summary>
-    /// The whole has arrived: it becomes our state at once, and is acknowledged when durable.
-    /// </summary>
+    /// <summary>Installs the complete snapshot immediately, and acknowledges it once it is durable.</summary>
     private void Install(int from, uint incarnation, ICoreOutput output)
     {
         var staged = _staging!;

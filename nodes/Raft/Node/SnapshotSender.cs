@@ -4,15 +4,13 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>Sends a snapshot to a member that needs one (section 7); one at a time.</summary>
+/// <summary>Sends snapshots to members that need them (section 7), one transfer at a time.</summary>
 internal sealed class SnapshotSender(
     RaftOptions options, RaftProtocol raft, SnapshotMaker maker, Traffic traffic)
 {
     private Transfer? _transfer;
 
-    /// <summary>
-    /// Bytes that may still leave now; refilled with time, so that clients keep the larger part.
-    /// </summary>
+    /// <summary>The bytes that may be sent now. This token bucket leaves most of the bandwidth to clients.</summary>
     private long _allowance;
     private long _nowMicros;
 
@@ -22,7 +20,7 @@ internal sealed class SnapshotSender(
 
     public bool IsBusy => _transfer is not null;
 
-    /// <summary>Time passes, and more bytes may leave.</summary>
+    /// <summary>Refills the token bucket for the elapsed time.</summary>
     public void Tick(long nowMicros)
     {
         var elapsed = long.Min(nowMicros - _nowMicros, 1_000_000);
@@ -31,7 +29,9 @@ internal sealed class SnapshotSender(
         _allowance = long.Min(max, _allowance + (options.SnapshotBytesPerSecond / 1000 * elapsed / 1000));
     }
 
-    /// <summary>Sends what may leave; begins with the next member when nobody is served.</summary>
+    /// <summary>
+    /// Sends as many chunks as the limits allow. Starts a transfer to the next member if none is in progress.
+    /// </summary>
     public void Send(bool mayBegin, ICoreOutput output)
     {
         if (_transfer is { } old && (raft.Roster[old.Slot] != old.Member || raft.Role != RaftRole.Leader
@@ -41,7 +41,7 @@ internal sealed class SnapshotSender(
             End();
         }
 
-        // Answers may be lost while our own stream stays up: the member says where it is when it is asked
+        // Replies can be lost while our outgoing connection stays up. Resending makes the member report its progress
         // again.
         _transfer?.ResendAfter(options.ElectionTimeoutMicros, _nowMicros);
         if (_transfer is null && mayBegin && raft.Snapshots.Target() is >= 0 and var slot)
@@ -72,7 +72,7 @@ internal sealed class SnapshotSender(
         }
     }
 
-    /// <summary>A member says how many pieces it holds.</summary>
+    /// <summary>Handles a member's report of how many chunks it has received.</summary>
     public void OnReply(int from, in RaftMessage reply)
     {
         if (_transfer is { } transfer && transfer.Member == new MemberId(new NodeId((byte)from), reply.From)
@@ -82,7 +82,7 @@ internal sealed class SnapshotSender(
         }
     }
 
-    /// <summary>The stream to a node is there again: what was under way leaves once more.</summary>
+    /// <summary>Resends the unacknowledged chunks after the connection to a node is restored.</summary>
     public void LinkUp(NodeId node)
     {
         if (_transfer is { } transfer && transfer.Member.Node == node)
@@ -91,7 +91,7 @@ internal sealed class SnapshotSender(
         }
     }
 
-    /// <summary>The snapshot has arrived, is outdated or given up.</summary>
+    /// <summary>Ends the current transfer, whether it is complete, obsolete or abandoned.</summary>
     public void End()
     {
         if (_transfer is { } ended)
@@ -115,10 +115,12 @@ internal sealed class SnapshotSender(
 
         public SnapshotSource Source { get; } = source;
 
-        /// <summary>When the last piece was acknowledged.</summary>
+        /// <summary>The time of the last acknowledgement of a chunk.</summary>
         public long ProgressMicros { get; private set; } = nowMicros;
 
-        /// <summary>The next piece that may leave; false while the window is full or all have left.</summary>
+        /// <summary>
+        /// Gets the next chunk to send. Returns false if the window is full or all chunks have been sent.
+        /// </summary>
         public bool TryNext(int window, out ulong number, out byte[] piece, out bool isLast)
         {
             (number, piece, isLast) = (_first + (ulong)_next, [], false);
@@ -138,7 +140,7 @@ internal sealed class SnapshotSender(
         }
 
         /// <summary>
-        /// The member holds that many pieces; false when it has forgotten some that it had acknowledged.
+        /// Records how many chunks the member has. Returns false if it has lost chunks that it had acknowledged.
         /// </summary>
         public bool TryAcknowledge(ulong pieces, long nowMicros)
         {
@@ -158,10 +160,12 @@ internal sealed class SnapshotSender(
             return true;
         }
 
-        /// <summary>What was under way may be lost: it leaves again.</summary>
+        /// <summary>Schedules all unacknowledged chunks for retransmission.</summary>
         public void Resend() => _next = 0;
 
-        /// <summary>The same when nothing was acknowledged for so long, once in that time.</summary>
+        /// <summary>
+        /// Retransmits if no chunk was acknowledged within the given interval, at most once per interval.
+        /// </summary>
         public void ResendAfter(long micros, long nowMicros)
         {
             if (nowMicros - long.Max(ProgressMicros, _resentMicros) > micros)

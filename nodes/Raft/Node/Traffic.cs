@@ -1,6 +1,6 @@
 namespace Testbed.Raft;
 
-/// <summary>Counts what a node writes and says; whoever does it adds it here.</summary>
+/// <summary>Counters of log records and messages, shared by the node's components.</summary>
 internal sealed class Traffic
 {
     public long Records { get; set; }

@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// What this node tells of its lives, and what it concludes from what others tell: whether the cluster is
-/// lost.
+/// Exchanges accounts with other nodes to detect whether the cluster is LOST. An account is a node's report of its
+/// current incarnation and of the voters that it knows.
 /// </summary>
 internal sealed class Accounts(
     RaftOptions options, ProtocolTime time, MemberTracker members, ReplicaLog log, Election election,
@@ -13,18 +13,21 @@ internal sealed class Accounts(
 {
     private readonly LossWatch _loss = new(options.Nonce >> 1, options.IsPlanted(RaftMutants.SilenceIsLoss));
 
-    /// <summary>What an earlier process knew, until this one knows more.</summary>
+    /// <summary>
+    /// The voter note saved by an earlier process. It is used until this process has a configuration.
+    /// </summary>
     private VoterNote? _former = VoterNote.Read(options.FormerNote);
     private VoterNote? _note;
     private Roster? _noted;
     private long _askedMicros;
 
     /// <summary>
-    /// Most voters have lost their memory for good: no leader can ever be elected again (R16).
+    /// True if a majority of voters have permanently lost their state, so no leader can ever be elected (invariant
+    /// R16).
     /// </summary>
     public bool IsLost => _loss.IsLost && election.Leader == RaftProtocol.None;
 
-    /// <summary>Who votes, as this node or its earlier process knows it; null: neither does.</summary>
+    /// <summary>The voters known to this process or to its predecessor. Null if neither knows any.</summary>
     public VoterNote? Note
     {
         get
@@ -52,29 +55,29 @@ internal sealed class Accounts(
     }
 
     /// <summary>
-    /// So many founders died before the first election that there can never be one, and this one has done
-    /// nothing in its part.
+    /// True if bootstrap must restart: too many founders died before the first election for it ever to succeed, and
+    /// this node has not yet acted as a member.
     /// </summary>
     public bool MustBeginAnew => _loss.HasNeverBegun && !HasBegun;
 
     /// <summary>
-    /// False for a founder at level memory that knows no term yet: nobody can have counted on it. No cluster
-    /// has a leader before most of its founders know a term.
+    /// False for a founder at durability level "memory" that is still in term 0, so no other node can have relied on
+    /// it. A cluster has no leader until a majority of its founders have left term 0.
     /// </summary>
     private bool HasBegun => !options.Volatile || members.Incarnation > 1 || election.Term > 0;
 
     /// <summary>
-    /// False for a process that has promised founders: it is perhaps one, and its part is not over but about
-    /// to begin.
+    /// False while this process has an unresolved founding promise. It may be about to become a founder, so it must not
+    /// report that the founder's incarnation is dead.
     /// </summary>
     private bool IsCertain => members.Incarnation > 0 || founding.Promise == 0;
 
-    /// <summary>From now on a node that hears no leader asks now and then.</summary>
+    /// <summary>Starts the timer for the periodic queries that are sent while there is no leader.</summary>
     public void Start() => _askedMicros = time.Now;
 
     /// <summary>
-    /// Asks all nodes, now and then while there is no leader, what became of them. Members take the question
-    /// for a join that asks for nothing, and so do nodes that cannot answer it yet.
+    /// Periodically requests an account from every node while there is no leader. The query is sent as a Join message,
+    /// which members and nodes that cannot reply yet treat as an empty join request.
     /// </summary>
     public void Ask()
     {
@@ -102,7 +105,7 @@ internal sealed class Accounts(
         }
     }
 
-    /// <summary>Answers such a question.</summary>
+    /// <summary>Replies to a query with this node's incarnation and voter note.</summary>
     public void Give(int to, ulong question)
     {
         if (IsCertain)
@@ -115,13 +118,13 @@ internal sealed class Accounts(
         }
     }
 
-    /// <summary>This process gets a founder's part: what was heard of another cluster is void.</summary>
+    /// <summary>Discards the accounts of any earlier cluster when this process becomes a founder.</summary>
     public void BeginPart() => _loss.Forget();
 
-    /// <summary>This process gives up a part in which it has done nothing.</summary>
+    /// <summary>Resets the voter note when this process discards an unused founder identity.</summary>
     public void GiveUpPart() => _former = VoterNote.OfFounders(options.Nodes);
 
-    /// <summary>Hears such an answer.</summary>
+    /// <summary>Records another node's account.</summary>
     public void Hear(int from, in RaftMessage account) =>
         _loss.Hear(from, account.Question, account.From, VoterNote.Read(account.Payload));
 }

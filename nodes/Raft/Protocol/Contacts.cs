@@ -3,22 +3,22 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>When a leader heard each member last, and to which nodes our streams are broken.</summary>
+/// <summary>Tracks when the leader last heard from each member, and which outgoing connections are down.</summary>
 internal sealed class Contacts(RaftOptions options, ProtocolTime time, MemberTracker members)
 {
-    /// <summary>By slot; for check-quorum.</summary>
+    /// <summary>The time of the last contact with each member, indexed by slot. Used for check-quorum.</summary>
     private readonly long[] _heardMicros = new long[PeerSet.Slots];
 
-    /// <summary>Nodes to which our stream broke and is not there again, as bits.</summary>
+    /// <summary>A bit set of the nodes whose connection broke and has not been restored.</summary>
     private uint _cutOff;
 
-    /// <summary>The member in a slot was heard now, or is given the time to say something.</summary>
+    /// <summary>Sets a member's last contact to now, either on a message or to grant a grace period.</summary>
     public void Heard(int slot) => _heardMicros[slot] = time.Now;
 
-    /// <summary>True for a member that was heard within the shortest election timeout.</summary>
+    /// <summary>Returns true if the member has responded within the minimum election timeout.</summary>
     public bool IsHeard(int slot) => time.Now - _heardMicros[slot] <= options.ElectionTimeoutMicros;
 
-    /// <summary>True when this node and the voters that are heard are a quorum.</summary>
+    /// <summary>Returns true if this node and the recently active voters form a quorum.</summary>
     public bool HearsQuorum(in Configuration configuration)
     {
         var heard = default(PeerSet);
@@ -30,17 +30,19 @@ internal sealed class Contacts(RaftOptions options, ProtocolTime time, MemberTra
         return configuration.Quorum.Result(heard, ~heard) == VoteResult.Won;
     }
 
-    /// <summary>True while nothing can be said to a member's node.</summary>
+    /// <summary>Returns true if the connection to the member's node is down.</summary>
     public bool IsCutOff(int slot) => IsCutOff(members.Roster[slot].Node);
 
-    /// <summary>True while nothing can be said to a node.</summary>
+    /// <summary>Returns true if the connection to the node is down.</summary>
     public bool IsCutOff(NodeId node) => (_cutOff >> node.Index & 1) != 0;
 
     public void LinkUp(int peer) => _cutOff &= ~(1u << peer);
 
     public void LinkDown(int peer) => _cutOff |= 1u << peer;
 
-    /// <summary>So much time does not count as silence: this process stood still.</summary>
+    /// <summary>
+    /// Shifts all contact times forward, so that a pause of this process does not count as silence of its peers.
+    /// </summary>
     public void Forgive(long micros)
     {
         foreach (ref var heard in _heardMicros.AsSpan())

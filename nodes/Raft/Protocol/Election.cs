@@ -4,25 +4,28 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Term, vote and role: section 5.2 and 5.4.1, pre-vote and check-quorum from the thesis (9.6, 6.2). It says
-/// when this node is elected; what a leader then does is <see cref="Replication"/>'s business.
+/// Implements leader election (Raft paper, sections 5.2 and 5.4.1) with pre-vote and check-quorum (thesis, 9.6 and
+/// 6.2). A node that hears from no leader for a randomized timeout first runs a pre-vote. If a quorum would vote for
+/// it, it increments its term and requests votes. A node votes once per term, and only for a candidate whose log is at
+/// least as up to date as its own. <see cref="Replication"/> takes over once this node is elected.
 /// </summary>
 internal sealed class Election
 {
     /// <summary>
-    /// Pre-votes in quick succession after the leader's stream broke; then the usual timeout again.
+    /// The number of fast pre-votes after the connection to the leader breaks. The normal timeout applies afterwards.
     /// </summary>
     private const int Hurries = 12;
 
-    /// <summary>The wait before each of them.</summary>
+    /// <summary>Bounds of the delay before each fast pre-vote.</summary>
     private const long HurriedMinMicros = 10_000, HurriedMaxMicros = 50_000;
 
     /// <summary>
-    /// Requests and answers, and the disks of both sides: each may wait until a slow process runs again.
+    /// The number of election steps that a slow process can delay: the request, the reply, and a disk write on each
+    /// side.
     /// </summary>
     private const int ElectionSteps = 4;
 
-    /// <summary>Election timeouts for which a slow disk is waited for at most.</summary>
+    /// <summary>The maximum time to wait for a slow disk, in election timeouts.</summary>
     private const int DiskTimeoutFactor = 4;
 
     private readonly RaftOptions _options;
@@ -34,31 +37,32 @@ internal sealed class Election
     private readonly SplitMix64 _random;
 
     /// <summary>
-    /// When a node that is not leader begins a pre-vote. Renewed by leaders and by granted votes (5.2).
+    /// The time at which a non-leader starts a pre-vote. It is reset by a message from the leader or by granting a vote
+    /// (section 5.2).
     /// </summary>
     private long _deadline;
 
     /// <summary>
-    /// When a follower heard its leader last; within an election timeout of it no vote is given (thesis,
-    /// 4.2.3).
+    /// The time of the last message from the leader. A follower grants no vote for one election timeout afterwards
+    /// (thesis, 4.2.3).
     /// </summary>
     private long _leaderContact;
 
     /// <summary>
-    /// The leader seen in this term, kept when its link breaks; None before any was seen. For R1.
+    /// The leader seen in this term, or None. It is kept when the connection breaks, to check invariant R1.
     /// </summary>
     private int _termLeader = RaftProtocol.None;
 
-    /// <summary>Quick pre-votes left.</summary>
+    /// <summary>The number of fast pre-votes remaining.</summary>
     private int _hurry;
 
-    /// <summary>The timeout under way is the one that a candidate got together with our vote.</summary>
+    /// <summary>True if the current timeout was started by granting our vote to a candidate.</summary>
     private bool _helps;
 
-    /// <summary>What voters promise to a leader that reads by lease.</summary>
+    /// <summary>This voter's promise not to vote while the leader's read lease may be valid.</summary>
     private VotePromise _promise;
 
-    /// <summary>Our vote on its way to the disk; a candidate's for itself counts only then.</summary>
+    /// <summary>Tracks the disk write of our vote. A candidate's own vote counts only once it is durable.</summary>
     private VoteWrite _voteWrite;
 
     public Election(
@@ -71,60 +75,64 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Latest term seen; written before anything that depends on it leaves. Never falls (R9).
+    /// The latest term seen. It is persisted before any message that depends on it is sent, and never decreases
+    /// (invariant R9).
     /// </summary>
     public ulong Term { get; private set; }
 
     /// <summary>
-    /// Whom this node voted for in <see cref="Term"/>, or nobody. Set at most once per term (R8).
+    /// The member that this node voted for in <see cref="Term"/>, or None. It is set at most once per term (invariant
+    /// R8).
     /// </summary>
     public MemberId Vote { get; private set; }
 
     public RaftRole Role { get; private set; }
 
     /// <summary>
-    /// The leader this node follows, itself when it leads, or None. A hint, not part of safety.
+    /// The current leader, which may be this node, or None. It is only a hint; safety does not depend on it.
     /// </summary>
     public int Leader { get; private set; } = RaftProtocol.None;
 
-    /// <summary>Term, vote or what goes into the same record changed since they were written.</summary>
+    /// <summary>True if the hard state (term, vote and the other fields of that record) needs to be written.</summary>
     public bool IsDirty { get; private set; }
 
     /// <summary>
-    /// The commit index when this node last stopped leading: what it had proposed beyond is undecided.
+    /// The commit index when this node last stepped down. The outcome of its proposals above this index is unknown.
     /// </summary>
     public ulong CommitAtStepDown { get; private set; }
 
-    /// <summary>Elections this node began (real ones).</summary>
+    /// <summary>The number of elections that this node started, excluding pre-votes.</summary>
     public long Elections { get; private set; }
 
     public long PreVotes { get; private set; }
 
-    /// <summary>Elections this node began because the leader asked it to.</summary>
+    /// <summary>The number of elections that this node started because of a leadership transfer.</summary>
     public long Transfers { get; private set; }
 
-    /// <summary>When this node begins a pre-vote unless it hears a leader.</summary>
+    /// <summary>The time at which this node starts a pre-vote unless it hears from a leader.</summary>
     public long DueMicros => long.Max(_deadline, _voteWrite.TimeoutEnds);
 
     /// <summary>
-    /// What any disk is given for a vote or an entry, judged by how long our last vote took to ours.
+    /// The time allowed for any node to persist a vote or an entry, estimated from the write latency of our last vote.
     /// </summary>
     public long DiskMicros { get; private set; }
 
     public bool Leads => Role == RaftRole.Leader;
 
     /// <summary>
-    /// True when a leader was heard within the shortest election timeout: then nobody else is helped.
+    /// True if a leader was active within the minimum election timeout. Vote requests are then refused.
     /// </summary>
     private bool HasLiveLeader => Leads || _promise.Holds(_time.Now)
         || (Leader != RaftProtocol.None && _time.Now - _leaderContact < _options.ElectionTimeoutMicros);
 
-    /// <summary>A voter that has applied every change it knows to be committed.</summary>
+    /// <summary>
+    /// True if this node is a voter and has applied every membership change that it knows to be committed.
+    /// </summary>
     private bool MayCampaign => _members.Self >= 0
         && _members.Roster.Configuration.Voters.Contains(_members.Self)
         && _log.Applied >= ulong.Min(_log.Commit, _log.LastConfiguration);
 
-    /// <summary>Takes back term and vote (5.1: on stable storage).</summary>
+    /// <summary>Restores the term and vote from stable storage (section 5.1).</summary>
     public void Recover(ulong term, MemberId vote)
     {
         Invariant.Holds(term >= Term, "R9 term never falls");
@@ -132,8 +140,8 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Begins after recovery. A node that hears no leader asks soon: a pre-vote harms nobody. A promise holds
-    /// after a restart, whoever led before; but a node that knows no term has never heard a leader.
+    /// Starts the election timer after recovery. The first timeout is short, because a pre-vote is harmless. The lease
+    /// promise must survive a restart, so it is renewed unless the node is in term 0 and thus never had a leader.
     /// </summary>
     public void Start()
     {
@@ -144,7 +152,7 @@ internal sealed class Election
         Hurry();
     }
 
-    /// <summary>Time was read anew.</summary>
+    /// <summary>Passes the current time to the lease promise.</summary>
     public void Tick() => _promise.Tick(_time.Now);
 
     /// <summary>
