@@ -53,7 +53,7 @@ public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
     public override string ToString() => Kind switch
     {
         ReplicaGapKind.Down => $"{Node} is down",
-        ReplicaGapKind.NoMember => $"{Node} is no member",
+        ReplicaGapKind.NoMember => $"{Node} is not a member",
         ReplicaGapKind.CatchingUp => $"{Node} is still catching up",
         _ => Invariant($"{Node} gave no answer for {Keys:N0} of the keys"),
     };
