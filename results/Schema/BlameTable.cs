@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>Whose a cause is.</summary>
+/// <summary>The party that is responsible for a cause.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Blame>))]
 public enum Blame
 {
@@ -18,17 +18,18 @@ public enum Blame
 }
 
 /// <summary>
-/// Says whose each cause is. Whatever repeats, discards or accuses a run asks here, with all causes of that run.
+/// Attributes each cause to the store, the machine or the test. Code that retries or discards a run, or blames the
+/// store for it, must consult this table with all causes of that run.
 /// </summary>
 public static class BlameTable
 {
-    /// <summary>Something other than the store has taken a node away.</summary>
+    /// <summary>Causes that mean a node was lost through no fault of the store.</summary>
     private static readonly CauseKind[] LostNode =
         [CauseKind.PortTaken, CauseKind.NodeKilled, CauseKind.HarnessInterfered];
 
     private static readonly CauseKind[] LostClient = [CauseKind.ClientFailed, CauseKind.GeneratorFailed];
 
-    /// <summary>After any of these, a correct store may give no answers.</summary>
+    /// <summary>Causes after which even a correct store may stop responding.</summary>
     private static readonly CauseKind[] Outage = [.. LostNode, .. LostClient, CauseKind.Interrupted];
 
     private static readonly Dictionary<CauseKind, Row> Rows = new()
@@ -47,7 +48,7 @@ public static class BlameTable
         [CauseKind.KeysUnanswered] = new(Blame.Store) { ExplainedBy = Outage },
         [CauseKind.NeverSucceeded] = new(Blame.Store) { ExplainedBy = Outage },
 
-        // A late generator sends in bursts, which any store may be too slow for.
+        // A generator that falls behind sends in bursts, which can overload any store.
         [CauseKind.LoadShed] = new(Blame.Store) { ExplainedBy = [.. Outage, CauseKind.LoadLate] },
         [CauseKind.AllowedAnomaly] = new(Blame.Store),
         [CauseKind.ThresholdMissed] = new(Blame.Store),
@@ -84,23 +85,27 @@ public static class BlameTable
         return run.Causes.Where(cause => !kinds.Overlaps(Rows[cause.Kind].ExplainedBy));
     }
 
-    /// <summary>The root causes of which each alone would keep the run's measurements from counting.</summary>
+    /// <summary>Returns the root causes that are each sufficient to disqualify the run's measurements.</summary>
     public static IEnumerable<Cause> Failures(this Summary run) =>
         run.RootCauses().Where(cause => !VerdictTable.VerdictOf(cause).Counts());
 
     public static bool HasStoreFailed(this Summary run) => run.Failures().Any(cause => cause.Blame == Blame.Store);
 
-    /// <summary>Another try may count, and would hide no failure of the store.</summary>
+    /// <summary>
+    /// Returns true if the run failed for transient reasons, so that a retry may succeed and would not hide a failure
+    /// of the store.
+    /// </summary>
     public static bool HasFailedByChance(this Summary run)
     {
         var deciding = VerdictTable.Deciding(run.Failures());
         return deciding.Count > 0 && deciding.All(cause => Rows[cause.Kind].IsTransient) && !run.HasStoreFailed();
     }
 
-    /// <param name="IsTransient">The cause comes and goes between equal runs, whatever the store does.</param>
+    /// <param name="IsTransient">True if the cause may or may not recur in an identical run, regardless of the
+    /// store.</param>
     private sealed record Row(Blame Blame, bool IsTransient = false)
     {
-        /// <summary>Beside one of these, the cause is only a consequence.</summary>
+        /// <summary>If the run also has one of these causes, this cause is a consequence, not a root cause.</summary>
         public IReadOnlyList<CauseKind> ExplainedBy { get; init; } = [];
     }
 }

@@ -2,12 +2,12 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>How many more nodes could have failed, over the measured time.</summary>
-/// <param name="UntilOutage">Before clients got no answers.</param>
-/// <param name="UntilLoss">Before data were lost.</param>
+/// <summary>The failure budget: how many more nodes could have failed during the measured time.</summary>
+/// <param name="UntilOutage">The further node failures that were tolerable without an outage.</param>
+/// <param name="UntilLoss">The further node failures that were tolerable without data loss.</param>
 public sealed record BudgetMetrics(BudgetSpan UntilOutage, BudgetSpan UntilLoss)
 {
-    /// <summary>The metrics of a stretch of time; null when no sample lies in it.</summary>
+    /// <summary>Computes the metrics for an interval. Returns null if it contains no sample.</summary>
     public static BudgetMetrics? Of(IEnumerable<BudgetRow> rows, long fromNanos, long untilNanos)
     {
         var since = rows.Where(row => row.TNs >= fromNanos).ToList();
@@ -17,8 +17,8 @@ public sealed record BudgetMetrics(BudgetSpan UntilOutage, BudgetSpan UntilLoss)
     }
 
     /// <summary>
-    /// What a sample shows holds until the next one. A shortfall counts to its end, also where a rebuild outlasts the
-    /// measured time.
+    /// Summarizes one column, treating each sample as valid until the next. A period below the maximum counts in full,
+    /// even if a rebuild continues past the measured time.
     /// </summary>
     private static BudgetSpan SpanOf(List<BudgetRow> rows, Func<BudgetRow, int> nodes, long untilNanos)
     {
@@ -37,14 +37,14 @@ public sealed record BudgetMetrics(BudgetSpan UntilOutage, BudgetSpan UntilLoss)
     }
 }
 
-/// <summary>A number of nodes over time.</summary>
-/// <param name="Max">The highest; it is the usual one.</param>
-/// <param name="Min">The lowest; -1: too many had failed.</param>
-/// <param name="BelowMostNs">How long it was lower than the highest.</param>
+/// <summary>Summarizes a failure budget, in nodes, over time.</summary>
+/// <param name="Max">The highest budget, which is taken as the normal value.</param>
+/// <param name="Min">The lowest budget, or -1 if too many nodes had failed.</param>
+/// <param name="BelowMostNs">The total time for which the budget was below its maximum.</param>
 public sealed record BudgetSpan(
     [property: JsonPropertyName("most")] int Max, [property: JsonPropertyName("least")] int Min, long BelowMostNs)
 {
-    /// <summary>It was still lower when the run ended.</summary>
+    /// <summary>True if the budget was still below its maximum when the run ended.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EndedBelow { get; init; }
 }

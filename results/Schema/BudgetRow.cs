@@ -3,8 +3,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of <c>budget.csv</c>: how many nodes may still fail at a time, whichever they are. -1: too many have
-/// failed already.
+/// A row of <c>budget.csv</c>: how many more arbitrary nodes may fail at a point in time. A value of -1 means that too
+/// many have already failed.
 /// </summary>
 [CsvRecord]
 public sealed partial record BudgetRow(

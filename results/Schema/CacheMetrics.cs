@@ -2,13 +2,13 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>How many answered reads found a value, and how many did not.</summary>
+/// <summary>The number of completed reads that found a value (hits) and that did not (misses).</summary>
 public sealed record CacheMetrics(long Hits, long Misses)
 {
-    /// <summary>Null: no read was answered.</summary>
+    /// <summary>The fraction of reads that were hits, or null if no read completed.</summary>
     public double? HitRatio => Hits + Misses == 0 ? null : (double)Hits / (Hits + Misses);
 
-    /// <summary>One for each fault of the measured time.</summary>
+    /// <summary>One entry for each fault that began during the measured time.</summary>
     public IReadOnlyList<CacheRecovery> Recoveries { get => field ?? []; init; }
 
     public static CacheMetrics Of(IEnumerable<OperationSummary> operations, string phase = PhaseNames.Measured)
@@ -17,11 +17,12 @@ public sealed record CacheMetrics(long Hits, long Misses)
         return new CacheMetrics(reads?.Ok ?? 0, reads?.NotFound ?? 0);
     }
 
-    /// <summary>Whether the operations of this name hit or miss.</summary>
+    /// <summary>Returns true if operations with this name count as cache hits or misses.</summary>
     public static bool IsLookup(string operation) => OperationNames.Find(operation) == OperationType.Read;
 }
 
-/// <summary>What a fault did to the hit ratio. All values are null where too few reads were answered to tell.</summary>
-/// <param name="HitRatioBefore">Before the run's first fault.</param>
-/// <param name="WarmAfterNs">From the start of the fault; 0: the cache stayed warm; null: it stayed cold.</param>
+/// <summary>The effect of a fault on the hit ratio. The measurements are null if too few reads completed.</summary>
+/// <param name="HitRatioBefore">The hit ratio before the run's first fault.</param>
+/// <param name="WarmAfterNs">The time from the start of the fault until the cache was warm again. Zero if it stayed
+/// warm, and null if it stayed cold.</param>
 public sealed record CacheRecovery(int FaultId, double? HitRatioBefore, double? LowestHitRatio, long? WarmAfterNs);

@@ -4,7 +4,9 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>What keeps a run from a plain VALID. Files hold these names, so none is ever renamed.</summary>
+/// <summary>
+/// The reasons why a run may not get an unqualified VALID. These names are stored in files, so never rename one.
+/// </summary>
 [JsonConverter(typeof(CauseConverter))]
 public enum CauseKind
 {
@@ -22,30 +24,34 @@ public enum CauseKind
     /// <summary>Another program took the port of a node.</summary>
     PortTaken,
 
-    /// <summary>The nodes did not come up, or answered no first read.</summary>
+    /// <summary>The nodes did not start, or did not respond to the first read.</summary>
     ClusterDidNotStart,
     RecordsNotLoaded,
 
-    /// <summary>None of the first records read back as it was written, which points to the description.</summary>
+    /// <summary>
+    /// None of the first records was read back as written, which suggests an error in the store's description.
+    /// </summary>
     RecordsNotReadBack,
 
-    /// <summary>A node ended by itself before any fault.</summary>
+    /// <summary>A node exited unexpectedly before any fault was injected.</summary>
     NodeEnded,
 
-    /// <summary>The kernel killed a node for the memory that it used, though no fault asked for that.</summary>
+    /// <summary>The kernel's OOM killer killed a node, and no fault was meant to cause that.</summary>
     OutOfMemory,
 
     /// <summary>Something outside the run killed a node.</summary>
     NodeKilled,
 
-    /// <summary>A node ended after an error that the harness may have caused.</summary>
+    /// <summary>A node exited after an error that the harness may have caused.</summary>
     HarnessInterfered,
 
-    /// <summary>The client cannot go on: its program ended or broke the protocol, or its login was refused.</summary>
+    /// <summary>
+    /// The client cannot continue: its process exited or violated the protocol, or its login was refused.
+    /// </summary>
     ClientFailed,
     GeneratorFailed,
 
-    /// <summary>A planned fault was not applied, or its turn never came.</summary>
+    /// <summary>A planned fault could not be applied, or was never reached.</summary>
     FaultHadNoEffect,
 
     /// <summary>A fault was applied, but was bypassed, did not last, or was not undone.</summary>
@@ -59,13 +65,13 @@ public enum CauseKind
     /// <summary>The schedule lag was above <c>--max-lag</c>.</summary>
     LoadLate,
 
-    /// <summary>So many operations waited for answers that part of the load was not sent.</summary>
+    /// <summary>So many operations were outstanding that part of the load was not sent.</summary>
     LoadShed,
 
-    /// <summary>A VOID run of a release that did not record causes.</summary>
+    /// <summary>The run is VOID, and was made by a release that did not record causes.</summary>
     NotRecorded,
 
-    /// <summary>Keys gave no answer to the final read, after all faults were healed.</summary>
+    /// <summary>The final read of some keys got no response, although all faults were healed.</summary>
     KeysUnanswered,
 
     /// <summary>A kind of operation never succeeded in the measured time.</summary>
@@ -74,14 +80,14 @@ public enum CauseKind
     /// <summary>The checker could not decide the history.</summary>
     CheckUndecided,
 
-    /// <summary>A promise was made, and could not be judged.</summary>
+    /// <summary>The store makes a promise that could not be checked.</summary>
     PromiseNotJudged,
 
-    /// <summary>There are wrong answers that break no promise.</summary>
+    /// <summary>The history has anomalies, but none of them breaks a promise.</summary>
     AllowedAnomaly,
     ThresholdMissed,
 
-    /// <summary>A node crashed or refused to start after its files were damaged, as it may.</summary>
+    /// <summary>A node crashed or refused to start after its files were damaged, which is allowed.</summary>
     AllowedStop,
 
     /// <summary>The cluster declared its data lost, and <c>--allow-outage</c> was given.</summary>
@@ -90,15 +96,17 @@ public enum CauseKind
     /// <summary>A kind of operation never succeeded, and <c>--allow-outage</c> was given.</summary>
     AllowedOutage,
 
-    /// <summary>The history is valid, but the run could not judge another promise, or the end of a fault.</summary>
+    /// <summary>
+    /// The history is valid, but another promise, or the recovery from a fault, could not be checked.
+    /// </summary>
     PartlyJudged,
 
-    /// <summary>The load ended before its time, because the machine ran short of memory or disk space.</summary>
+    /// <summary>The load stopped early because the machine ran low on memory or disk space.</summary>
     EndedEarly,
 }
 
-/// <summary>One cause of a run's verdict. Programs decide by all fields but <paramref name="Detail"/>.</summary>
-/// <param name="Detail">A clause for people.</param>
+/// <summary>One cause of a run's verdict. Programs may rely on every field except <paramref name="Detail"/>.</summary>
+/// <param name="Detail">A human-readable explanation, phrased as a clause.</param>
 public sealed record Cause(CauseKind Kind, string Detail)
 {
     /// <summary>The promise that was broken or not judged.</summary>
@@ -106,11 +114,11 @@ public sealed record Cause(CauseKind Kind, string Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Promise? Promise { get; init; }
 
-    /// <summary>The node that ended or did not start, such as <c>n0</c>.</summary>
+    /// <summary>The node that exited or did not start, such as <c>n0</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Node { get; init; }
 
-    /// <summary>The operation that never succeeded; null where none was offered.</summary>
+    /// <summary>The operation that never succeeded, or null if no operation was offered.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Operation { get; init; }
 

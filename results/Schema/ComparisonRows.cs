@@ -3,7 +3,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of <c>compare.csv</c>; empty: the run has no such metric, or no answer at that percentile.
+/// A row of <c>compare.csv</c>. A value is empty if the run lacks the metric, or if the operation at that percentile
+/// got no response.
 /// </summary>
 [CsvRecord]
 public sealed partial record ComparisonRow(
@@ -14,7 +15,9 @@ public sealed partial record ComparisonRow(
     [CsvColumn("baseline")] double? Baseline,
     [CsvColumn("candidate")] double? Candidate);
 
-/// <summary>A row of <c>sweep.csv</c>: one metric of one run, and what all runs of its cell and side say.</summary>
+/// <summary>
+/// A row of <c>sweep.csv</c>: one metric of one run, with the statistics over all runs of the same cell and side.
+/// </summary>
 [CsvRecord]
 public sealed partial record SweepCsvRow(
     [CsvColumn("metric")] string Metric,

@@ -11,18 +11,20 @@ public readonly record struct CompletedOperation
     public required Outcome Outcome { get; init; }
 
     /// <summary>
-    /// When the schedule wanted it to start; latency counts from here. Closed loop: the actual start.
+    /// The scheduled start, from which latency is measured. In a closed loop it equals the actual start.
     /// </summary>
     public required long IntendedNanos { get; init; }
 
-    /// <summary>When it was sent; service time counts from here.</summary>
+    /// <summary>The time the operation was sent, from which service time is measured.</summary>
     public required long StartNanos { get; init; }
 
     public required long EndNanos { get; init; }
 
-    /// <summary>It needed a parity element or was stored narrower than k.</summary>
+    /// <summary>
+    /// True if the operation needed a parity element, or its value was stored with fewer than k data elements.
+    /// </summary>
     public bool Degraded { get; init; }
 
-    /// <summary>A constant phrase that says why it failed or is unknown; null when neither.</summary>
+    /// <summary>A constant phrase that explains a failed or unknown outcome. Null for other outcomes.</summary>
     public string? Reason { get; init; }
 }

@@ -2,11 +2,11 @@ using CsvHelper;
 
 namespace Testbed.Results;
 
-/// <summary>A row of <c>cpu.csv</c>: who had the machine's CPUs in the window that ends at a time, in CPUs.</summary>
-/// <param name="Cpus">Those that the run may use.</param>
-/// <param name="RunCpus">The harness and all that it started; empty with the next.</param>
-/// <param name="OtherCpus">Other programs; empty where they cannot be told from the nodes.</param>
-/// <param name="StolenCpus">Withheld by the host of a virtual machine.</param>
+/// <summary>A row of <c>cpu.csv</c>: the machine's CPU usage, in CPUs, in the window that ends at <c>TNs</c>.</summary>
+/// <param name="Cpus">The number of CPUs available to the run.</param>
+/// <param name="RunCpus">Usage by the harness and every process it started. Empty if <c>OtherCpus</c> is empty.</param>
+/// <param name="OtherCpus">Usage by other programs. Empty if they cannot be distinguished from the nodes.</param>
+/// <param name="StolenCpus">Steal time, which the host withheld from this virtual machine.</param>
 [CsvRecord]
 public sealed partial record CpuRow(
     [CsvColumn("t_ns")] long TNs,

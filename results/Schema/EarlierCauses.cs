@@ -3,7 +3,7 @@ using Testbed.Checker;
 namespace Testbed.Results;
 
 /// <summary>
-/// Summaries before 0.3.0 have no causes. These are derived from their other fields, and give the recorded verdict.
+/// Derives causes for summaries written before 0.3.0, which have none. The derived causes yield the recorded verdict.
 /// </summary>
 internal static class EarlierCauses
 {
@@ -52,7 +52,7 @@ internal static class EarlierCauses
         causes.AddRange((run.Reactions ?? []).Where(reaction => reaction.IsUnfair).Select(stop => stop.ToCause()));
         if (causes.Count == 0)
         {
-            // 0.1.0 knew only this promise.
+            // Linearizability was the only promise in 0.1.0.
             causes.Add(new Cause(CauseKind.PromiseBroken, run.VerdictReason) { Promise = Promise.Linearizable });
         }
 

@@ -1,7 +1,9 @@
 namespace Testbed.Results;
 
-/// <summary>What a store took to start and to hold its data. Bytes are sums over all nodes; null is unknown.</summary>
-/// <param name="StartNs">From the launch of the cluster until every node was ready.</param>
+/// <summary>
+/// A store's startup time, memory and disk usage. Byte counts are summed over all nodes. Null means unknown.
+/// </summary>
+/// <param name="StartNs">The time from the launch of the cluster until every node was ready.</param>
 public sealed record Footprint(long StartNs)
 {
     /// <summary>Resident memory once the records were loaded.</summary>
@@ -10,9 +12,11 @@ public sealed record Footprint(long StartNs)
     /// <summary>The goodput of the operations of <c>--precondition</c>.</summary>
     public double? PreconditionPerSecond { get; init; }
 
-    /// <summary>The size of the data directories: after the measured time; in a soak round also during it.</summary>
+    /// <summary>
+    /// The size of the data directories, sampled after the measured time and, in a soak round, also during it.
+    /// </summary>
     public IReadOnlyList<DataSize> DataSizes { get => field ?? []; init; }
 }
 
-/// <param name="AtNs">Since the start of the run.</param>
+/// <param name="AtNs">The time of the sample, relative to the start of the run.</param>
 public sealed record DataSize(long AtNs, long Bytes);

@@ -2,23 +2,27 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>What measuring took in the measured time.</summary>
-/// <param name="CpuMicrosPerOperation">Of the harness, its generators and client programs.</param>
-/// <param name="ProxyCpuMicrosPerOperation">Of the link proxy; null: there was none, or it was not measured.</param>
-/// <param name="Warning">Says that the generator, not the store, was the limit; null: nothing points to that.</param>
+/// <summary>The harness's own overhead during the measured time.</summary>
+/// <param name="CpuMicrosPerOperation">The CPU time of the harness, its generators and client programs.</param>
+/// <param name="ProxyCpuMicrosPerOperation">The CPU time of the link proxy, or null if there was no proxy or it was not
+/// measured.</param>
+/// <param name="Warning">A warning that the generator, not the store, was the bottleneck. Null if there is no sign of
+/// that.</param>
 public sealed record InstrumentMetrics(
     double CpuMicrosPerOperation, double? ProxyCpuMicrosPerOperation, string? Warning);
 
-/// <summary>What others took of the machine's CPUs, on average over the measured time.</summary>
-/// <param name="OtherCpus">Null: not measured.</param>
-/// <param name="Spans">When that disturbed the run.</param>
+/// <summary>The CPU usage of other programs and the host, averaged over the measured time.</summary>
+/// <param name="OtherCpus">The CPUs used by other programs, or null if not measured.</param>
+/// <param name="Spans">The periods in which this usage disturbed the run.</param>
 public sealed record DisturbanceMetrics(
     double Cpus, double? OtherCpus, double StolenCpus, IReadOnlyList<DisturbedSpan> Spans)
 {
-    /// <summary>How often the CPU quota of the harness's control group stopped all in it; null: never.</summary>
+    /// <summary>
+    /// The number of periods in which the harness's cgroup was throttled by its CPU quota, or null if it never was.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ThrottledPeriods { get; init; }
 }
 
-/// <summary>Disturbed windows in a row, with their averages.</summary>
+/// <summary>A sequence of consecutive disturbed windows, with their average CPU usage.</summary>
 public sealed record DisturbedSpan(long FromNs, long UntilNs, double? OtherCpus, double StolenCpus);

@@ -4,33 +4,35 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>What the check of a history of transactions found.</summary>
-/// <param name="Strongest">The strongest level that is known to have held; null: none.</param>
-/// <param name="Anomalies">One of each kind, the gravest first.</param>
+/// <summary>The result of checking a transaction history.</summary>
+/// <param name="Strongest">The strongest isolation level known to have held, or null if there is none.</param>
+/// <param name="Anomalies">One example of each kind of anomaly, most severe first.</param>
 public sealed record IsolationFinding(
     [property: JsonConverter(typeof(IsolationJson))] Isolation? Strongest, long Committed, long Aborted, long Unknown,
     IReadOnlyList<AnomalyEntry> Anomalies);
 
 /// <summary>The smallest example of a kind of anomaly. Its transactions are called T1, T2 and so on.</summary>
-/// <param name="Breaks">The weakest level that forbids it.</param>
-/// <param name="Count">Reads; or for cycles, groups of transactions that all lie on cycles with each other.</param>
-/// <param name="Cycle">The edge from each transaction to the next; empty where the anomaly is no cycle.</param>
-/// <param name="Explanation">One sentence for each edge; or else the one that says what is wrong.</param>
-/// <param name="Faults">Those that were active while the transactions ran.</param>
+/// <param name="Breaks">The weakest isolation level that forbids the anomaly.</param>
+/// <param name="Count">The number of affected reads or, for cycles, of strongly connected components.</param>
+/// <param name="Cycle">The edge from each transaction to the next. Empty if the anomaly is not a cycle.</param>
+/// <param name="Explanation">One sentence per edge, or a single sentence if the anomaly is not a cycle.</param>
+/// <param name="Faults">The faults that were active while the transactions ran.</param>
 public sealed record AnomalyEntry(
     string Kind, [property: JsonConverter(typeof(IsolationJson))] Isolation Breaks, long Count, string Meaning,
     IReadOnlyList<TransactionEntry> Transactions, IReadOnlyList<DependencyEntry> Cycle,
     IReadOnlyList<string> Explanation, IReadOnlyList<string> Faults);
 
 /// <param name="Type">ok, fail or info, as in the history.</param>
-/// <param name="When">In words, on the clock of reports.</param>
-/// <param name="Steps">Of one that is not known to have committed, only the appends.</param>
+/// <param name="When">The time of the transaction as text, on the time axis that reports use.</param>
+/// <param name="Steps">The reads and appends. Only appends are listed unless the transaction is known to have
+/// committed.</param>
 public sealed record TransactionEntry(
     string Process, string? Node, string Type, long? InvokeNs, long CompleteNs, string When,
     IReadOnlyList<string> Steps);
 
-/// <param name="Key">Null for real time.</param>
-/// <param name="FromStep">Which step of the first transaction makes it, from 0; -1 for real time.</param>
+/// <param name="Key">The key that causes the dependency, or null for a real-time edge.</param>
+/// <param name="FromStep">The zero-based index of the step in the source transaction, or -1 for a real-time
+/// edge.</param>
 public sealed record DependencyEntry(
     [property: JsonConverter(typeof(DependencyJson))] DependencyKind Kind, string? Key, int FromStep, int ToStep);
 

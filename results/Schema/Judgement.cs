@@ -19,9 +19,9 @@ public enum JudgedResult
     Broken,
 }
 
-/// <summary>How one promise, planned fault or replica of a run ended.</summary>
+/// <summary>The result for one promise, planned fault or replica of a run.</summary>
 /// <param name="Name">The promise, the id of the fault, or the node.</param>
-/// <param name="Because">Why it was broken or not judged; empty where it held.</param>
+/// <param name="Because">The reason why the subject was broken or not judged. Empty if it held.</param>
 public sealed record Judgement(JudgedSubject Subject, string Name, JudgedResult Result, string Because);
 
 internal sealed class SubjectConverter()

@@ -1,9 +1,9 @@
 namespace Testbed.Results;
 
-/// <summary>A point of the latencies that summaries keep.</summary>
-/// <param name="PerMille">How many of a thousand operations took no longer.</param>
-/// <param name="Good">Its latency among operations that succeeded, in us, where it is kept.</param>
-/// <param name="Offered">Its latency among all that were offered, in us, where it is kept.</param>
+/// <summary>A latency percentile that summaries record.</summary>
+/// <param name="PerMille">The percentile in thousandths, such as 990 for p99.</param>
+/// <param name="Good">Gets the percentile over successful operations, in us, or null if it is not recorded.</param>
+/// <param name="Offered">Gets the percentile over all offered operations, in us, or null if it is not recorded.</param>
 public sealed record LatencyPoint(
     string Name, int PerMille, Func<OperationSummary, double?> Good, Func<OperationSummary, double?> Offered)
 {
@@ -15,20 +15,20 @@ public sealed record LatencyPoint(
 
     public static LatencyPoint P999 { get; } = new("p99.9", 999, o => o.LatencyP999Us, o => o.OfferedP999Us);
 
-    /// <summary>All of them, ascending.</summary>
+    /// <summary>All recorded percentiles, in ascending order.</summary>
     public static IReadOnlyList<LatencyPoint> All { get; } =
     [
         P50, P90, new("p95", 950, _ => null, o => o.OfferedP95Us), P99, P999,
         new("max", 1000, o => o.LatencyMaxUs, _ => null),
     ];
 
-    /// <summary>Which of so many operations, sorted by latency, the point is; from 1.</summary>
+    /// <summary>Returns the one-based nearest rank of a percentile among <c>count</c> operations.</summary>
     public static long Rank(long count, int perMille) => ((count * perMille) + 999) / 1000;
 
     /// <summary>
-    /// Its latency among all operations that were offered, in us, where one that brought no success takes
-    /// for ever, which is infinity. Summaries of earlier releases keep few of these; there the nearest one
-    /// of good operations that is no lower stands for it.
+    /// Returns this percentile over all offered operations, in us. An unsuccessful operation counts as infinitely slow.
+    /// Summaries from earlier releases lack most of these values, so the closest percentile of successful operations
+    /// that is an upper bound is used instead.
     /// </summary>
     public double Of(OperationSummary metrics)
     {

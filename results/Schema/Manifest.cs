@@ -3,7 +3,8 @@ using System.Text.Json.Serialization;
 namespace Testbed.Results;
 
 /// <summary>
-/// <c>manifest.json</c>: everything needed to run it again and to judge whether two runs may be compared.
+/// The contents of <c>manifest.json</c>: everything needed to repeat a run and to decide whether two runs are
+/// comparable.
 /// </summary>
 public sealed record Manifest
 {
@@ -11,26 +12,26 @@ public sealed record Manifest
 
     public required string RunId { get; init; }
 
-    /// <summary>Start, ISO 8601 UTC.</summary>
+    /// <summary>The start time in UTC, in ISO 8601 format.</summary>
     public required string StartedUtc { get; init; }
 
     public required IReadOnlyList<string> Argv { get; init; }
 
     /// <summary>
-    /// The arguments that make it again where <see cref="Argv"/> alone does not, since options came from a
-    /// file, from variables or from an earlier run, too; null otherwise.
+    /// The arguments that reproduce the run if some options came from a file, environment variables or an earlier run.
+    /// Null if <see cref="Argv"/> is sufficient.
     /// </summary>
     public IReadOnlyList<string>? Arguments { get; init; }
 
     /// <summary>
-    /// What was asked for: the values of each option, by its name without dashes. Runs of 2abd54a and b8afb92
-    /// have none, and are made again from their arguments.
+    /// The requested values of each option, keyed by its name without dashes. Runs made by commits 2abd54a and b8afb92
+    /// lack this field and are reproduced from their arguments.
     /// </summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Spec { get; init; }
 
     /// <summary>
-    /// Where options were said that did not stand on the command line, by name, such as <c>--rate</c>: a
-    /// variable, a file with its line, or an earlier run.
+    /// The source of each option that was not given on the command line: an environment variable, a file and line, or
+    /// an earlier run. Keys are option names such as <c>--rate</c>.
     /// </summary>
     public IReadOnlyDictionary<string, string> OptionSources
     {
@@ -39,8 +40,8 @@ public sealed record Manifest
     }
 
     /// <summary>
-    /// Variables of the environment that harness, nodes, their runtime or the engine of containers heed, as
-    /// they were set.
+    /// The environment variables that were set and that affect the harness, the nodes, their runtime or the container
+    /// engine.
     /// </summary>
     public IReadOnlyDictionary<string, string> Environment
     {
@@ -51,8 +52,8 @@ public sealed record Manifest
     public required IReadOnlyDictionary<string, string> Options { get; init; }
 
     /// <summary>
-    /// Texts to find it by. Runs of 2abd54a have one at most, as the option <c>label</c>, which still holds
-    /// the first one.
+    /// Labels for finding the run. Runs made by commit 2abd54a have at most one, stored as the option <c>label</c>.
+    /// Newer runs still store their first label there too.
     /// </summary>
     public IReadOnlyList<string> Labels
     {
@@ -63,7 +64,7 @@ public sealed record Manifest
     /// <summary>Name of the system that was under test, such as <c>raft</c>.</summary>
     public required string Strategy { get; init; }
 
-    /// <summary>What there is to know of that system; runs of 2abd54a say its name only.</summary>
+    /// <summary>The properties of the system under test. Runs made by commit 2abd54a record only its name.</summary>
     public SystemFacts SystemFacts { get => field ?? SystemFacts.OfName(Strategy); init; }
 
     public required int Nodes { get; init; }
@@ -71,7 +72,7 @@ public sealed record Manifest
     /// <summary>Data elements k (ECC); 1 for Raft.</summary>
     public required int DataElements { get; init; }
 
-    /// <summary>Node failures reads and writes survive.</summary>
+    /// <summary>The number of node failures that reads and writes tolerate.</summary>
     public required int Tolerance { get; init; }
 
     /// <summary>Durability level: memory, os, fsync.</summary>
@@ -81,8 +82,7 @@ public sealed record Manifest
     public required string Cluster { get; init; }
 
     /// <summary>
-    /// What is known of the cluster once it runs: engine, image, image_bytes, access, ...; empty for
-    /// processes.
+    /// Details of the running cluster, such as engine, image, image_bytes and access. Empty for a process cluster.
     /// </summary>
     public IReadOnlyDictionary<string, string> ClusterFacts
     {
@@ -94,7 +94,7 @@ public sealed record Manifest
     public required IReadOnlyDictionary<string, string> WorkloadProperties { get; init; }
     public required ulong Seed { get; init; }
 
-    /// <summary>What a comparison or gate made the run for.</summary>
+    /// <summary>The purpose of the run within a comparison or gate.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RoundKind Round { get; init; }
 
@@ -105,23 +105,23 @@ public sealed record Manifest
     public required string NodeBuild { get; init; }
 
     /// <summary>
-    /// Kernel of the erasure code in clients, and behind it that of nodes where it is another; null for Raft.
+    /// The erasure coding kernel of the clients, followed by that of the nodes if it differs. Null for Raft.
     /// </summary>
     public string? CodecKernel { get; init; }
 
     /// <summary>
-    /// Source the nodes were built from, as they say: a commit, with <c>.changed</c> behind it where the
-    /// source differed from the commit's; "unknown" where they do not tell.
+    /// The commit that the nodes report they were built from, with the suffix <c>.changed</c> if there were uncommitted
+    /// changes. It is "unknown" if they report none.
     /// </summary>
     public string NodeSource { get => field ?? "unknown"; init; }
 
-    /// <summary>Null where the nodes do not tell.</summary>
+    /// <summary>The commit that the nodes were built from, or null if they do not report it.</summary>
     [JsonIgnore]
     public string? KnownNodeSource => NodeSource is "" or "unknown" ? null : NodeSource;
 
     /// <summary>
-    /// For an external store, the commit of the repository that holds its description, or else the working
-    /// directory; with <c>.changed</c> as above. Null: not known.
+    /// The commit of the repository that contains an external store's description or, failing that, the working
+    /// directory. The suffix <c>.changed</c> marks uncommitted changes. Null if unknown.
     /// </summary>
     public string? StoreCommit { get; init; }
 

@@ -3,8 +3,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of <c>nodes.csv</c>: one node at one time. Counters are since the process began; empty when it is
-/// down.
+/// A row of <c>nodes.csv</c>: one sample of one node. Counters are cumulative since the process started, and are empty
+/// while the node is down.
 /// </summary>
 [CsvRecord]
 public sealed partial record NodeRow(
@@ -38,18 +38,18 @@ public sealed partial record NodeRow(
     [CsvIgnore]
     public bool IsDown => State == Down;
 
-    /// <summary>It is up, or nobody knows.</summary>
+    /// <summary>True if the node is up or its state is unknown.</summary>
     [CsvIgnore]
     public bool MayServe => State is "up" or "unknown";
 
-    /// <summary>It says that it has lost data and has not rebuilt them.</summary>
+    /// <summary>True if the node reports that it has lost data and has not yet rebuilt it.</summary>
     [CsvIgnore]
     public bool IsEmpty => Standing is not ("ready" or "");
 }
 
 public enum MetricSource : byte
 {
-    /// <summary>The load generator and the checker: every run has it.</summary>
+    /// <summary>The load generator and the checker, whose metrics are available in every run.</summary>
     Load = 0,
 
     /// <summary>The operating system that the nodes run on.</summary>
@@ -69,43 +69,44 @@ public enum MetricUnit : byte
 }
 
 /// <summary>
-/// A column of <c>nodes.csv</c> that is more than that: what it says here is all that sampler, summary,
-/// comparison and pages know of it.
+/// Describes a column of <c>nodes.csv</c> that is reported as a metric. The sampler, summaries, comparisons and report
+/// pages all work from this description alone.
 /// </summary>
-/// <param name="Of">Its value in a sample; null where the node did not tell.</param>
+/// <param name="Of">Gets the metric's value from a sample, or null if the node did not report it.</param>
 public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUnit Unit)
 {
     /// <summary>
-    /// It only grows while a process lives, so that its growth over the measured time counts; of others the
-    /// highest value does.
+    /// True if the value only increases during a process's lifetime. A counter is summarized by its increase over the
+    /// measured time, and any other metric by its maximum.
     /// </summary>
     public bool IsCounter { get; init; }
 
     public MetricSource Source { get; init; } = MetricSource.Host;
 
-    /// <summary>What is counted, for the axis of its panel.</summary>
+    /// <summary>The name of the counted items, which labels the chart's axis.</summary>
     public string Things { get; init; } = "";
 
-    /// <summary>Title of its panel over time; null: it has none.</summary>
+    /// <summary>The title of the metric's time-series chart, or null if it has no chart.</summary>
     public string? Panel { get; init; }
 
-    /// <summary>Its panel is drawn only where nodes came back empty.</summary>
+    /// <summary>True if the chart is drawn only for runs in which a node restarted without its data.</summary>
     public bool IsOfRebuilds { get; init; }
 
-    /// <summary>Header of its column in tables of nodes; null: it has none.</summary>
+    /// <summary>The metric's column header in node tables, or null if it has no column.</summary>
     public string? Header { get; init; }
 
-    /// <summary>What a comparison calls it; null: it is not compared.</summary>
+    /// <summary>The metric's name in comparisons, or null if it is not compared.</summary>
     public string? Compared { get; init; }
 
-    /// <summary>True when it is kept for the measured time as a whole.</summary>
+    /// <summary>True if the summary records an aggregate of the metric over the measured time.</summary>
     public bool IsSummarised => Header is not null || Compared is not null;
 
-    /// <summary>Its name in the summary, where it covers the measured time.</summary>
+    /// <summary>The name of the aggregated metric in the summary.</summary>
     public string SummaryName => IsCounter ? Name : "max_" + Name;
 
     /// <summary>
-    /// What all nodes together have of a counter, the highest node's value of another; null: none told.
+    /// Returns the sum over all nodes for a counter, and the maximum for any other metric. Returns null if no node
+    /// reported a value.
     /// </summary>
     public double? Over(IEnumerable<NodeTotals> nodes) =>
         nodes.Select(node => node.Of(this)).OfType<double>().ToList() switch
@@ -135,7 +136,7 @@ public sealed record NodeMetric(string Name, Func<NodeRow, double?> Of, MetricUn
         new("disk_write_bytes", r => r.DiskWriteBytes, MetricUnit.Bytes)
             { IsCounter = true, Panel = "Disk written", Header = "disk written" };
 
-    /// <summary>All of them, in the order of tables and panels.</summary>
+    /// <summary>All node metrics, in the order in which tables and charts show them.</summary>
     public static IReadOnlyList<NodeMetric> All { get; } =
     [
         Cpu,

@@ -3,11 +3,11 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of <c>pauses.csv</c>: a 100 ms window in which the harness was held up, so that it sent operations late. That
-/// time is part of their latency, and is not the store's.
+/// A row of <c>pauses.csv</c>: a 100 ms window in which the harness stalled and sent operations late. The delay is
+/// included in their latency, although the store did not cause it.
 /// </summary>
-/// <param name="LongestNs">The longest time by which an operation of the window was sent late.</param>
-/// <param name="Operations">How many were sent at least <see cref="MinNanos"/> late.</param>
+/// <param name="LongestNs">The longest send delay of any operation in the window.</param>
+/// <param name="Operations">The number of operations sent at least <see cref="MinNanos"/> late.</param>
 [CsvRecord]
 public sealed partial record PauseRow(
     [CsvColumn("t_ns")] long TNs,

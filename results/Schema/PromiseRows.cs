@@ -5,20 +5,21 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>What became of a promise, whether it was made or not.</summary>
-/// <param name="Held">Null: it could not be judged.</param>
-/// <param name="Found">In words: what broke it, or why it was not judged; empty where nothing is to say.</param>
+/// <summary>The result of checking one guarantee, whether or not the store promises it.</summary>
+/// <param name="Held">Whether the guarantee held, or null if it could not be checked.</param>
+/// <param name="Found">A description of the violation, or the reason why the check was not possible. May be
+/// empty.</param>
 public sealed record PromiseFinding(
     [property: JsonConverter(typeof(PromiseJson))] Promise Promise, bool IsPromised, bool? Held, string Found)
 {
-    /// <summary>The store makes the promise, but it says nothing about a run with this workload or size.</summary>
+    /// <summary>True if the store makes the promise, but it does not apply to a run of this workload or size.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOutOfScope { get; init; }
 
-    /// <summary>The bound of staleness, where one was promised.</summary>
+    /// <summary>The staleness bound, if one was promised.</summary>
     public long? BoundNs { get; init; }
 
-    /// <summary>The smallest example, in words.</summary>
+    /// <summary>A description of the smallest counterexample.</summary>
     public string? Example { get; init; }
 }
 
@@ -26,8 +27,8 @@ internal sealed class PromiseJson()
     : JsonStringEnumConverter<Promise>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false);
 
 /// <summary>
-/// A row of <c>staleness.csv</c>: the reads that began in a phase and were answered by a node. Ages are of the stale
-/// ones, and 0 without any.
+/// A row of <c>staleness.csv</c>: the reads that started in one phase and were served by one node. The ages cover only
+/// stale reads, and are 0 if there were none.
 /// </summary>
 [CsvRecord]
 public sealed partial record StalenessRow(
@@ -40,13 +41,13 @@ public sealed partial record StalenessRow(
     [CsvColumn("age_p99_ns")] long AgeP99Ns,
     [CsvColumn("age_max_ns")] long AgeMaxNs)
 {
-    /// <summary>In place of a node: all reads, also those of which it is not known who answered.</summary>
+    /// <summary>The node name of the row that covers all reads, including those served by an unknown node.</summary>
     public const string AllNodes = "all";
 }
 
 /// <summary>
-/// A row of <c>anomalies.csv</c>: a 100 ms window in which stale reads began, or writes were acknowledged that were
-/// lost. The node is empty where it is not known.
+/// A row of <c>anomalies.csv</c>: a 100 ms window in which stale reads started or lost writes were acknowledged. The
+/// node is empty if unknown.
 /// </summary>
 [CsvRecord]
 public sealed partial record AnomalyRow(

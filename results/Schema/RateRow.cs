@@ -3,8 +3,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of <c>find-rate.csv</c>: one kind of operation in one phase of a run at one rate. Latencies are of
-/// all operations that were offered; empty: so many got no answer that it is for ever.
+/// A row of <c>find-rate.csv</c>: one operation type in one phase of a run at one rate. Latencies cover all offered
+/// operations. A latency is empty if so many got no response that the percentile is infinite.
 /// </summary>
 [CsvRecord]
 public sealed partial record RateRow(

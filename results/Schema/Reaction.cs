@@ -3,11 +3,11 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>From the mildest up.</summary>
+/// <summary>The ways in which a store can react to a fault, from least to most severe.</summary>
 [JsonConverter(typeof(ReactionConverter))]
 public enum ReactionKind
 {
-    /// <summary>The nodes came back and caught up, and no answer showed the damage.</summary>
+    /// <summary>The nodes restarted and caught up, and no response revealed the damage.</summary>
     Healed,
     RefusedToStart,
     Crashed,
@@ -18,20 +18,25 @@ public enum ReactionKind
     SpreadWrongData,
 }
 
-/// <summary>What a store did after a fault of its disks, or that it crashed under any fault.</summary>
-/// <param name="Nodes">Where it was seen; empty where that is the cluster as a whole.</param>
-/// <param name="Fault">The kind of fault that came before.</param>
-/// <param name="Detail">What was seen, as a clause; may be empty.</param>
+/// <summary>A store's reaction to a disk fault, or a crash under any fault.</summary>
+/// <param name="Nodes">The nodes that showed the reaction. Empty if it applies to the whole cluster.</param>
+/// <param name="Fault">The kind of fault that preceded the reaction.</param>
+/// <param name="Detail">A clause that describes the observation. May be empty.</param>
 public sealed record Reaction(ReactionKind Kind, IReadOnlyList<string> Nodes, string Fault, string Detail = "")
 {
-    /// <summary>A node had no reason to stop, which makes the run invalid. Answers are judged by promises.</summary>
+    /// <summary>
+    /// True if the fault does not justify the node's stopping, which makes the run invalid. Wrong responses are checked
+    /// against the promises instead.
+    /// </summary>
     public bool IsUnfair { get; init; }
 
-    /// <summary>The node gave up its start while another fault was in force, and started at a later try.</summary>
+    /// <summary>
+    /// True if the node failed to start while another fault was active, but started on a later attempt.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NeededOthers { get; init; }
 
-    /// <summary>Of the log of a node that ended.</summary>
+    /// <summary>The last log lines of the node that exited.</summary>
     public IReadOnlyList<string> LastLines { get; init; } = [];
 
     [JsonIgnore]
@@ -48,7 +53,7 @@ public sealed record Reaction(ReactionKind Kind, IReadOnlyList<string> Nodes, st
         _ => "spread wrong data",
     };
 
-    /// <summary>What a stop means for the verdict.</summary>
+    /// <summary>Converts a crash or a refusal to start into a cause for the verdict.</summary>
     public Cause ToCause()
     {
         var violation = Kind == ReactionKind.Crashed ? CauseKind.Crashed : CauseKind.RefusedToStart;
@@ -58,7 +63,7 @@ public sealed record Reaction(ReactionKind Kind, IReadOnlyList<string> Nodes, st
         };
     }
 
-    /// <summary>Such as <c>n0 refused to start after corrupt: exit code 1</c>.</summary>
+    /// <summary>Returns text such as <c>n0 refused to start after corrupt: exit code 1</c>.</summary>
     public override string ToString() => (Kind == ReactionKind.SpreadWrongData ? $"the store {Verb} to {Who}" : $"{Who} {Verb}")
         + $" after {Fault}{(Detail.Length == 0 ? "" : ": " + Detail)}";
 

@@ -12,19 +12,19 @@ public enum ReplicaState
     [JsonStringEnumMemberName("equal")]
     Equal,
 
-    /// <summary>They differ, and had stopped coming closer.</summary>
+    /// <summary>The replicas differ and have stopped converging.</summary>
     [JsonStringEnumMemberName("differ")]
     Differ,
 
-    /// <summary>They were still coming closer when the time was up: undecided.</summary>
+    /// <summary>The replicas were still converging at the timeout, so the result is undecided.</summary>
     [JsonStringEnumMemberName("unsettled")]
     Unsettled,
 }
 
-/// <summary>The keys on which one node disagrees with most others, and one of them.</summary>
+/// <summary>The number of keys on which a node disagrees with the majority, with one example.</summary>
 public sealed record ReplicaDifference(string Node, long Keys, string Key, string Holds, string OthersHold)
 {
-    /// <summary>Of those keys, the ones whose value fails its checksum.</summary>
+    /// <summary>The number of differing keys whose value fails its checksum.</summary>
     public long CorruptKeys { get; init; }
 }
 
@@ -34,20 +34,20 @@ public enum ReplicaGapKind
     [JsonStringEnumMemberName("down")]
     Down,
 
-    /// <summary>The node was removed from the cluster, and is no replica any more.</summary>
+    /// <summary>The node was removed from the cluster and is no longer a replica.</summary>
     [JsonStringEnumMemberName("no-member")]
     NoMember,
 
     [JsonStringEnumMemberName("catching-up")]
     CatchingUp,
 
-    /// <summary>The node runs, but gave no answer for some keys or for all.</summary>
+    /// <summary>The node is running, but did not respond for some or all keys.</summary>
     [JsonStringEnumMemberName("silent")]
     Silent,
 }
 
 /// <summary>A node that was not compared, or not on all keys.</summary>
-/// <param name="Keys">How many keys a silent node did not answer.</param>
+/// <param name="Keys">The number of keys for which a silent node did not respond.</param>
 public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
 {
     public override string ToString() => Kind switch
@@ -59,50 +59,50 @@ public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
     };
 }
 
-/// <summary>What the nodes held when each was asked alone, at the end of a run.</summary>
+/// <summary>The result of reading from each node individually at the end of a run and comparing the data.</summary>
 public sealed record ReplicaComparison(ReplicaState State)
 {
     public string? WhyNot { get; init; }
 
-    /// <summary>All answers were equal, but one leader may have given them all.</summary>
+    /// <summary>True if all responses matched, but they may all have come from the leader.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AgreeWithoutLocalReads { get; init; }
 
     /// <summary>The nodes that were compared.</summary>
     public IReadOnlyList<string> Nodes { get => field ?? []; init; }
 
-    /// <summary>The others: they were down, were no members, or gave no answer.</summary>
+    /// <summary>The nodes that were not compared because they were down, not members or unresponsive.</summary>
     public IReadOnlyList<string> Unasked { get => field ?? []; init; }
 
-    /// <summary>Why nodes were not compared, or only in part; empty in runs of earlier releases.</summary>
+    /// <summary>The reasons why nodes were not fully compared. Empty in runs from earlier releases.</summary>
     public IReadOnlyList<ReplicaGap> Gaps { get => field ?? []; init; }
 
     /// <summary>Every member of the cluster answered for every key.</summary>
     [JsonIgnore]
     public bool IsComplete => Gaps.All(gap => gap.Kind == ReplicaGapKind.NoMember) && Unasked.Count == Gaps.Count;
 
-    /// <summary>Those that showed a value that fails its checksum, even if all others showed it too.</summary>
+    /// <summary>The nodes that returned a value with a bad checksum, even if all nodes returned that value.</summary>
     public IReadOnlyList<string> Corrupt { get => field ?? []; init; }
 
-    /// <summary>Keys that lie on at least two of the compared nodes.</summary>
+    /// <summary>The number of keys stored on at least two of the compared nodes.</summary>
     public long Keys { get; init; }
 
-    /// <summary>How long keys that differed were asked for again.</summary>
+    /// <summary>The time spent rereading keys that differed.</summary>
     public long WaitedNs { get; init; }
 
     public IReadOnlyList<ReplicaDifference> Differences { get => field ?? []; init; }
 
-    /// <summary>The replicas differ, and no answer changed during the whole time that they had to settle.</summary>
+    /// <summary>True if the replicas differ and no value changed during the entire wait for convergence.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StoodStill { get; init; }
 
-    /// <summary>Where replicas differ: by node, the newest write whose value it holds, such as <c>1.35</c>.</summary>
+    /// <summary>The newest write that each node holds, such as <c>1.35</c>. Set only if the replicas differ.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? LastWrites { get; init; }
 
     public static ReplicaComparison NotCompared(string why) => new(ReplicaState.NotCompared) { WhyNot = why };
 
-    /// <summary>One sentence, to follow the word "replicas".</summary>
+    /// <summary>Describes the result in one sentence, which is printed after the word "replicas".</summary>
     public string Describe()
     {
         List<string> clauses = [DescribeState()];
@@ -133,6 +133,6 @@ public sealed record ReplicaComparison(ReplicaState State)
                 $"; {node.Key} is {Named(node.Holds)} on {node.Node} and {Named(node.OthersHold)} elsewhere")),
     };
 
-    /// <summary>The bare name of a write would read like a decimal number.</summary>
+    /// <summary>Adds a prefix to a write's ID, which would otherwise look like a decimal number.</summary>
     private static string Named(string holding) => holding is [>= '0' and <= '9', ..] ? "from write " + holding : holding;
 }

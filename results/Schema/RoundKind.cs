@@ -3,23 +3,27 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>What a round of a comparison or gate is made for. A round is one run of every side.</summary>
+/// <summary>The purpose of a round in a comparison or gate. A round consists of one run of every side.</summary>
 [JsonConverter(typeof(RoundKindConverter))]
 public enum RoundKind
 {
-    /// <summary>It gives the main metrics. A run outside any round is of this kind, too.</summary>
+    /// <summary>Provides the main metrics. Standalone runs also have this kind.</summary>
     Main,
 
-    /// <summary>It warms the harness up and shows whether the sides can share the machine. It is no sample.</summary>
+    /// <summary>
+    /// Warms up the harness and shows whether the sides can share the machine. It is not used as a sample.
+    /// </summary>
     Trial,
 
-    /// <summary>Nodes are killed and restarted, while the main rounds are healthy.</summary>
+    /// <summary>Kills and restarts nodes. Used when the main rounds run without faults.</summary>
     Kill,
 
     /// <summary>A closed loop saturates the store.</summary>
     Saturation,
 
-    /// <summary>The store runs for a while in real time, which shows what short, sliced rounds hide.</summary>
+    /// <summary>
+    /// Runs the store without interruption for longer, to reveal effects that short, time-sliced rounds hide.
+    /// </summary>
     Soak,
 }
 

@@ -3,7 +3,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of <c>windows.csv</c>: one 100 ms window, operation and outcome. Windows are by intended start.
+/// A row of <c>windows.csv</c>: one 100 ms window, operation type and outcome. Operations are assigned to windows by
+/// their intended start.
 /// </summary>
 [CsvRecord]
 public sealed partial record WindowRow(
@@ -41,7 +42,7 @@ public sealed partial record LatencyRow(
 }
 
 /// <summary>
-/// A row of <c>faults.csv</c>. Times are ns since the run's start; empty when it did not happen (yet).
+/// A row of <c>faults.csv</c>. Times are in ns since the start of the run, and are empty if the event has not happened.
 /// </summary>
 [CsvRecord]
 public sealed partial record FaultRow(

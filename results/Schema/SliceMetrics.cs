@@ -1,10 +1,10 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// How a run took turns with the other sides of a comparison. Its clock stood still while it waited, so no time in
-/// its files includes the waiting. What its nodes used meanwhile is included.
+/// Describes how a run was time-sliced with the other sides of a comparison. The run's clock is paused between slices,
+/// so its recorded times exclude the waiting. Resources that its nodes use while waiting are included.
 /// </summary>
-/// <param name="Count">Its turns in warm-up and measured time.</param>
-/// <param name="MeanNs">Their mean length.</param>
-/// <param name="IdleCpus">CPUs that its nodes kept busy without load; only a trial round measures it.</param>
+/// <param name="Count">The number of slices during warm-up and the measured time.</param>
+/// <param name="MeanNs">The mean length of a slice.</param>
+/// <param name="IdleCpus">The nodes' CPU usage without load. Measured only in a trial round.</param>
 public sealed record SliceMetrics(int Count, long MeanNs, double? IdleCpus);

@@ -4,14 +4,15 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// What operations without success mean, for every command: a kind of operation that never succeeds proves
-/// nothing, and others that fail are named. <see cref="LatencyPoint.Of"/> counts them against latency.
+/// Defines how all commands treat unsuccessful operations. If an operation type never succeeds, the run proves nothing.
+/// Other failures are reported, and <see cref="LatencyPoint.Of"/> counts them as infinitely slow.
 /// </summary>
 public static class SuccessRule
 {
-    /// <summary>Why these operations prove nothing; null: each kind that was tried succeeded.</summary>
-    /// <param name="kinds">Each kind by its name in the singular, how often it was tried and
-    /// succeeded.</param>
+    /// <summary>
+    /// Explains why these operations prove nothing. Returns null if every attempted type succeeded at least once.
+    /// </summary>
+    /// <param name="kinds">The singular name of each operation type, with its attempts and successes.</param>
     public static string? WhyNoProof(IEnumerable<(string Name, long Tried, long Succeeded)> kinds)
     {
         var tried = kinds.Where(kind => kind.Tried > 0).ToList();
@@ -25,7 +26,9 @@ public static class SuccessRule
             string.Create(CultureInfo.InvariantCulture, $"no {name} succeeded ({count:N0} tried)");
     }
 
-    /// <summary>Why the measured time of a run proves nothing; null: each kind that was tried succeeded.</summary>
+    /// <summary>
+    /// Explains why a run's measured time proves nothing. Returns null if every attempted type succeeded at least once.
+    /// </summary>
     public static string? WhyNoProof(IEnumerable<OperationSummary> operations) =>
         WhyNoProof(Measured(operations).Select(o => (o.Operation, o.Offered, Successes(o))));
 
@@ -33,19 +36,24 @@ public static class SuccessRule
     public static IEnumerable<string> NeverSucceeded(IEnumerable<OperationSummary> operations) =>
         Measured(operations).Where(o => o.Offered > 0 && Successes(o) == 0).Select(o => o.Operation);
 
-    /// <summary>How many of each kind had no success in the measured time; null: all succeeded.</summary>
+    /// <summary>
+    /// Describes the failures of each operation type in the measured time. Returns null if there were none.
+    /// </summary>
     public static string? Failures(IEnumerable<OperationSummary> operations) =>
         string.Join(", ", Measured(operations).Where(o => o.Answered < o.Offered).Select(o => string.Create(
             CultureInfo.InvariantCulture,
             $"{Failures(o)} ({100 - (100.0 * o.Answered / o.Offered):0.###} %)")))
             is { Length: > 0 } text ? text : null;
 
-    /// <summary>Such as <c>3 of 13 updates failed or are unknown</c>.</summary>
+    /// <summary>Returns text such as <c>3 of 13 updates failed or are unknown</c>.</summary>
     public static string Failures(OperationSummary kind) => string.Create(CultureInfo.InvariantCulture,
         $"{kind.Offered - kind.Answered:N0} of {kind.Offered:N0} {kind.Operation}s failed")
         + (kind.Unknown > 0 ? " or are unknown" : "");
 
-    /// <summary>Refusals are answers, but a store that refuses every one has not shown that it compares.</summary>
+    /// <summary>
+    /// Counts the successes. Rejected compare-and-set operations are excluded, because a store that rejects all of them
+    /// has not shown that it compares values.
+    /// </summary>
     private static long Successes(OperationSummary kind) =>
         OperationNames.Find(kind.Operation) == OperationType.CompareAndSet ? kind.Ok : kind.Succeeded;
 

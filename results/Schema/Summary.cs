@@ -4,7 +4,7 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// <c>summary.json</c>: what a run found. Numbers are in base units; absent metrics are null.
+/// The contents of <c>summary.json</c>: the results of a run. Numbers are in base units. Missing metrics are null.
 /// </summary>
 public sealed record Summary
 {
@@ -17,18 +17,18 @@ public sealed record Summary
 
     public required VerdictKind Verdict { get; init; }
 
-    /// <summary>One sentence that says why.</summary>
+    /// <summary>One sentence that explains the verdict.</summary>
     public required string VerdictReason { get; init; }
 
     public required int ExitCode { get; init; }
 
-    /// <summary>What decided the verdict, the gravest cause first; empty for a plain VALID.</summary>
+    /// <summary>The causes of the verdict, most severe first. Empty for an unqualified VALID.</summary>
     public IReadOnlyList<Cause> Causes { get => field ?? EarlierCauses.Of(this); init; }
 
-    /// <summary>How each promise, planned fault and replica ended; empty in runs of earlier releases.</summary>
+    /// <summary>The result for each promise, planned fault and replica. Empty in runs from earlier releases.</summary>
     public IReadOnlyList<Judgement> Judgements { get => field ?? []; init; }
 
-    /// <summary>What the run was to keep, and what became of it.</summary>
+    /// <summary>The thresholds that the run had to meet, with their results.</summary>
     public IReadOnlyList<ThresholdFinding> Limits { get => field ?? []; init; }
 
     public required long MeasuredNs { get; init; }
@@ -36,147 +36,155 @@ public sealed record Summary
     /// <summary>Boundaries of the phases, in order.</summary>
     public required IReadOnlyList<PhaseSpan> Phases { get; init; }
 
-    /// <summary>Metrics per phase and operation; phase "measured" covers all after warm-up.</summary>
+    /// <summary>Metrics per phase and operation. The phase "measured" combines all measured phases.</summary>
     public required IReadOnlyList<OperationSummary> Operations { get; init; }
 
     /// <summary>
-    /// Time without answers per phase and over phase "measured"; null in runs of earlier releases.
+    /// The downtime in each phase and in the combined phase "measured". Null in runs from earlier releases.
     /// </summary>
     public IReadOnlyList<DowntimeMetrics>? Downtime { get; init; }
 
     /// <summary>Schedule lag p99 in ns; null for closed loop.</summary>
     public long? ScheduleLagP99Ns { get; init; }
 
-    /// <summary>Operations attempted over operations offered; null for closed loop.</summary>
+    /// <summary>The fraction of offered operations that were sent. Null for a closed loop.</summary>
     public double? AttemptedShare { get; init; }
 
-    /// <summary>Transactions aborted over those offered in the measured time; null in runs without any.</summary>
+    /// <summary>
+    /// The fraction of transactions offered in the measured time that aborted. Null if the run has no transactions.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public double? AbortRate => Operations.Where(o => o.Phase == PhaseNames.Measured).ToList() is var measured
         && measured.Exists(o => OperationNames.Find(o.Operation) == OperationType.Append)
             ? (double)measured.Sum(o => o.Aborted) / Math.Max(1, measured.Sum(o => o.Offered)) : null;
 
-    /// <summary>Only of a run with the workload or the promise of a cache.</summary>
+    /// <summary>Cache hits and misses. Null unless the run uses a cache workload or the cache promise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CacheMetrics? Cache { get; init; }
 
     public required CheckMetrics Check { get; init; }
 
-    /// <summary>What became of each promise, made or not; empty in runs of earlier releases, as is staleness.</summary>
+    /// <summary>
+    /// The result for each guarantee, promised or not. Like <c>Staleness</c>, it is empty in runs from earlier
+    /// releases.
+    /// </summary>
     public IReadOnlyList<PromiseFinding> Promises { get => field ?? []; init; }
 
     public IReadOnlyList<StalenessRow> Staleness { get => field ?? []; init; }
 
-    /// <summary>Only of a run with transactions.</summary>
+    /// <summary>The result of the isolation check. Null if the run has no transactions.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IsolationFinding? Isolation { get; init; }
 
-    /// <summary>
-    /// How much of what was written could be read in the end; null when the run did not get so far.
-    /// </summary>
+    /// <summary>The result of the final read of all written keys. Null if the run ended before that read.</summary>
     public ReadBackMetrics? ReadBack { get; init; }
 
-    /// <summary>Null when the run did not get so far, and in runs of earlier releases.</summary>
+    /// <summary>
+    /// The result of the replica comparison. Null if the run ended before it, and in runs from earlier releases.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ReplicaComparison? Replicas { get; init; }
 
     public required ByteMetrics Bytes { get; init; }
 
-    /// <summary>Null where nothing was measured, and in runs of earlier releases.</summary>
+    /// <summary>The harness's overhead. Null if nothing was measured, and in runs from earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstrumentMetrics? Instrument { get; init; }
 
-    /// <summary>Why CPU time and memory may leave out a part of the store or its client; null: they do not.</summary>
+    /// <summary>
+    /// The reason why the CPU and memory figures may omit part of the store or its client. Null if they are complete.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? IncompleteResources { get; init; }
 
-    /// <summary>Null: not measured.</summary>
+    /// <summary>CPU interference from outside the run, or null if it was not measured.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DisturbanceMetrics? Disturbance { get; init; }
 
     [JsonIgnore]
     public bool IsDisturbed => Disturbance is { Spans.Count: > 0 };
 
-    /// <summary>Null: the run did not take turns with others.</summary>
+    /// <summary>Time-slicing statistics, or null if the run was not interleaved with other runs.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SliceMetrics? Slices { get; init; }
 
-    /// <summary>Null where the run started no nodes, and before 0.4.0.</summary>
+    /// <summary>Startup time and data size. Null if the run started no nodes, and in runs before 0.4.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Footprint? Footprint { get; init; }
 
-    /// <summary>Memory of all nodes at the end; null when they were not asked.</summary>
+    /// <summary>The memory usage of all nodes at the end of the run, or null if they were not queried.</summary>
     public MemoryMetrics? Memory { get; init; }
 
-    /// <summary>
-    /// Bytes sent while nothing but one kind of operation went on; null when no such phase ended.
-    /// </summary>
+    /// <summary>The bytes sent in phases that ran a single operation type. Null if no such phase completed.</summary>
     public IReadOnlyList<TrafficMetrics>? Traffic { get; init; }
 
     public required IReadOnlyList<FaultMetrics> Faults { get; init; }
 
-    /// <summary>The gravest first; null: no fault harmed data, and no node stopped by itself under one.</summary>
+    /// <summary>
+    /// The store's reactions to faults, most severe first. Null if no fault damaged data and no node crashed under a
+    /// fault.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Reaction>? Reactions { get; init; }
 
-    /// <summary>What clients got while most nodes were away; null: none was, or the run is older.</summary>
+    /// <summary>
+    /// Client results while the largest number of nodes was down. Null if no node was down, and in older runs.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WhileDownMetrics? WhileDown { get; init; }
 
-    /// <summary>From the first fault on; null: no fault, or no operation failed.</summary>
+    /// <summary>
+    /// The longest outage of a single key after the first fault. Null if there was no fault or no operation failed.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeyOutageMetrics? KeyOutage { get; init; }
 
-    /// <summary>Only of a sharded store.</summary>
+    /// <summary>Availability by key. Null unless the store is sharded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeyAvailability? KeyAvailability { get; init; }
 
     /// <summary>
-    /// Acknowledged writes that are certainly gone: those that answers contradict, and those declared LOST. A
-    /// lower bound, for the loss of a write that was overwritten before it was read cannot be seen.
+    /// The number of acknowledged writes known to be lost, because reads contradict them or the cluster declared them
+    /// LOST. This is a lower bound: a loss is undetectable if the write is overwritten before it is read.
     /// </summary>
     [JsonPropertyName("lost_writes_at_least")]
     public long LostWrites => Check.LostWrites + (DeclaredLost?.LostWrites ?? 0);
 
-    /// <summary>
-    /// How many more nodes could have failed; null where nobody knows it, as in runs of earlier releases.
-    /// </summary>
+    /// <summary>How many more nodes could have failed. Null if unknown, as in runs from earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BudgetMetrics? Budget { get; init; }
 
-    /// <summary>Null where syncs were not watched: only faults of disk and power do that.</summary>
+    /// <summary>Sync statistics. Null unless syncs were monitored, which requires a disk or power fault.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SyncMetrics? Syncs { get; init; }
 
-    /// <summary>What became of an upgrade under load; null: there was none.</summary>
+    /// <summary>The result of the rolling upgrade, or null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpgradeMetrics? Upgrade { get; init; }
 
-    /// <summary>What became of each node that came back empty (ECC).</summary>
+    /// <summary>The rebuild progress of each ECC node that restarted without its data.</summary>
     public IReadOnlyList<RebuildMetrics> Rebuilds { get => field ?? []; init; }
 
-    /// <summary>What the cluster had declared LOST when the run ended; null: nothing.</summary>
+    /// <summary>The data loss that the cluster had declared by the end of the run, or null if none.</summary>
     public LossMetrics? DeclaredLost { get; init; }
 
-    /// <summary>Per node: what it used and whether it came back and caught up.</summary>
+    /// <summary>Each node's resource usage, and whether it restarted and caught up.</summary>
     public required IReadOnlyList<NodeTotals> Nodes { get; init; }
 
     /// <summary>The client's own counters (rounds, hedges, retries).</summary>
     public required IReadOnlyDictionary<string, long> ClientCounters { get; init; }
 
-    /// <summary>Things a reader must know (warnings).</summary>
+    /// <summary>Warnings for the reader of the results.</summary>
     public required IReadOnlyList<string> Notes { get; init; }
 }
 
-/// <summary>
-/// A phase, see <see cref="PhaseNames"/>. Times since the run's start.
-/// </summary>
+/// <summary>The interval of one phase, relative to the start of the run. See <see cref="PhaseNames"/>.</summary>
 public sealed record PhaseSpan(string Name, long StartNs, long EndNs);
 
 /// <summary>
-/// Counts and latency of one operation in one phase. Latencies are of ok (and not found) operations only,
-/// but for the offered ones at the end: those are of every operation offered, in which one that brought no
-/// success takes for ever; null when that is the percentile. <see cref="LatencyPoint"/> reads them.
+/// Counts and latencies of one operation type in one phase. The <c>Latency</c> fields cover only ok, not-found and
+/// aborted operations. The <c>Offered</c> fields cover every offered operation and treat an unsuccessful one as
+/// infinitely slow; they are null if the percentile is infinite. Read them through <see cref="LatencyPoint"/>.
 /// </summary>
 public sealed record OperationSummary(
     string Phase, string Operation,
@@ -189,111 +197,118 @@ public sealed record OperationSummary(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Aborted { get; init; }
 
-    /// <summary>Every operation the schedule wanted, whatever became of it.</summary>
+    /// <summary>The number of scheduled operations, regardless of outcome.</summary>
     [JsonIgnore]
     public long Offered => Answered + Failed + Unknown + Corrupt + Shed;
 
-    /// <summary>With a value or without; these make the goodput.</summary>
+    /// <summary>The number of operations that count toward goodput, whether or not they found a value.</summary>
     [JsonIgnore]
     public long Succeeded => Ok + NotFound;
 
-    /// <summary>These have a latency.</summary>
+    /// <summary>The number of operations that the latency percentiles cover.</summary>
     [JsonIgnore]
     public long Answered => Succeeded + Aborted;
 }
 
-/// <summary>
-/// How long reads, writes, and either of them got no answer in a phase, see <see cref="DowntimeMeter"/>.
-/// </summary>
+/// <summary>The downtime in one phase for reads, for writes, and for either. See <see cref="DowntimeMeter"/>.</summary>
 public sealed record DowntimeMetrics(string Phase, long ReadNs, long WriteNs, long EitherNs);
 
 /// <summary>
-/// Keys that were ever written, by whether the read of all keys after the last fault was healed got an
-/// answer.
+/// The result of the final read, which reads every written key after the last fault is healed: how many keys got a
+/// response and how many did not.
 /// </summary>
 public sealed record ReadBackMetrics(long AnsweredKeys, long UnansweredKeys)
 {
-    /// <summary>When that read began; null in runs of earlier releases.</summary>
+    /// <summary>The start time of the final read. Null in runs from earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? FromNs { get; init; }
 }
 
 /// <summary>
-/// The checker's counts. Indefinite* are unknown writes that a later read saw, or never saw.
+/// The checker's counts. <c>IndefiniteWrites</c> counts writes with an unknown outcome, and <c>IndefiniteSeen</c> those
+/// of them that a read returned.
 /// </summary>
 public sealed record CheckMetrics(
     string Result, long Operations, long Keys, long AcknowledgedWrites, long LostWrites, long StaleReads,
     long CorruptReads, long IndefiniteWrites, long IndefiniteSeen, double CheckSeconds,
     string? Counterexample)
 {
-    /// <summary>Not among the lost: nobody ever saw them, while an older value was read after them.</summary>
+    /// <summary>
+    /// Acknowledged writes that no read returned and after which an older value was read. They are not counted as lost.
+    /// </summary>
     public long? SuspectWrites { get; init; }
 
-    /// <summary>Others that no read returned: their loss would not show. Runs of 0.1.0 have neither count.</summary>
+    /// <summary>
+    /// Other acknowledged writes that no read returned, so their loss would go undetected. Runs from 0.1.0 have neither
+    /// this count nor <c>SuspectWrites</c>.
+    /// </summary>
     public long? UnreadWrites { get; init; }
 
     /// <summary>Keys that were written more than once; null in runs of earlier releases.</summary>
     public long? RewrittenKeys { get; init; }
 
-    /// <summary>The reads that were judged under the promise of a cache; null: misses were judged too.</summary>
+    /// <summary>The number of hits checked under the cache promise. Null if misses were checked too.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Hits { get; init; }
 
     [JsonIgnore]
     public bool AllowsMisses => Hits is not null;
 
-    /// <summary>Every key was written once and read, so the lost writes are no mere lower bound.</summary>
+    /// <summary>True if every key was written once and then read, so the count of lost writes is exact.</summary>
     [JsonIgnore]
     public bool IsLossExact => this is { RewrittenKeys: 0, UnreadWrites: 0, SuspectWrites: 0 };
 }
 
 /// <summary>
-/// Bytes at the end of the run, summed over nodes, and moved during the measured time. Sent per operation
-/// counts clients and nodes: an ECC client spreads what a Raft leader spreads, so nodes alone would flatter
-/// ECC. Null is what nodes do not tell.
+/// Bytes stored on all nodes at the end of the run, and bytes transferred during the measured time.
+/// <c>SentPerOperation</c> includes both clients and nodes: in ECC the client distributes the data, whereas in Raft the
+/// leader does, so counting only nodes would favor ECC. A value is null if the nodes do not report it.
 /// </summary>
 public sealed record ByteMetrics(
     long LogicalBytes, long? StoredPayloadBytes, long? StoredTotalBytes, double? StoredPerLogical,
     double? TheoryStoredPerLogical, long? ClientSentBytes, long? NodeSentBytes, long? NodeReceivedBytes,
     double? SentPerOperation, double? CpuMicrosPerOperation)
 {
-    /// <summary>Values, or their elements, per logical byte.</summary>
+    /// <summary>Stored bytes of values or coded elements per logical byte.</summary>
     [JsonIgnore]
     public double? PayloadPerLogical => LogicalBytes > 0 ? (double?)StoredPayloadBytes / LogicalBytes : null;
 
-    /// <summary>The same with keys and metadata.</summary>
+    /// <summary>Stored bytes per logical byte, including keys and metadata.</summary>
     [JsonIgnore]
     public double? TotalPerLogical => LogicalBytes > 0 ? (double?)StoredTotalBytes / LogicalBytes : null;
 }
 
 /// <summary>
-/// Memory of all nodes after the final read, summed, garbage collected. Empty* is the same of the same nodes
-/// before the first record. Log is what a node's core holds of its log in memory, free room included; null
-/// where it holds none. Null where a node did not tell.
+/// Memory usage summed over all nodes, after the final read and a garbage collection. The <c>Empty</c> fields are
+/// measured before the first record is loaded. <c>LogAllocatedBytes</c> is the size of the in-memory log, including
+/// unused capacity, or null if there is no such log. A value is also null if a node did not report it.
 /// </summary>
 public sealed record MemoryMetrics(
     long? StoreTotalBytes, long? LogAllocatedBytes, long? GcHeapBytes, long? EmptyGcHeapBytes, long? RssBytes,
     long? EmptyRssBytes);
 
 /// <summary>
-/// Bytes on sockets while one phase did nothing but one operation: "load" puts every record, "final-read"
-/// gets every key, both with many in flight.
+/// Socket traffic during a phase with a single operation type: "load" writes every record and "final-read" reads every
+/// key. Both keep many requests in flight.
 /// </summary>
 public sealed record TrafficMetrics(
     string Phase, string Operation, long Operations, long ClientSentBytes, long NodeSentBytes);
 
 /// <summary>
-/// Availability numbers of one fault. Applied, healed and caught up are times in ns since the run's start,
-/// the others lengths of time in ns: first success and full recovery from the moment it was applied,
-/// unavailable as the sum of windows without success. Null when it never happened. By snapshot: a Raft node
-/// whose process began anew caught up by another's snapshot, not by entries alone.
+/// Availability metrics for one fault, in ns. <c>AppliedNs</c>, <c>HealedNs</c> and <c>CaughtUpNs</c> are relative to
+/// the start of the run. <c>FirstSuccessNs</c> and <c>FullRecoveryNs</c> are relative to <c>AppliedNs</c>. The
+/// <c>Unavailable</c> fields sum the windows without a success. A time is null if the event never happened.
+/// <c>BySnapshot</c> is true if a restarted Raft node caught up from a peer's snapshot rather than from log entries
+/// alone.
 /// </summary>
 public sealed record FaultMetrics(
     int Id, string Kind, string Node, long? AppliedNs, long? HealedNs, long? DetectNs,
     long? UnavailableReadNs, long? UnavailableWriteNs, long? FirstSuccessNs, long? FullRecoveryNs,
     long? CaughtUpNs, long OkWhileDown, bool BySnapshot = false)
 {
-    /// <summary>The longest wait of the reads that met the fault's start; null before 0.4.0, or if none did.</summary>
+    /// <summary>
+    /// The longest wait of any read that overlapped the start of the fault. Null if none did, and in runs before 0.4.0.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ReadStallNs { get; init; }
 
@@ -302,24 +317,24 @@ public sealed record FaultMetrics(
 }
 
 /// <summary>
-/// A node that came back empty after a fault, when it was last asked. Standing is starting, recovering, ready
-/// or lost; full redundancy is the time from the process's begin until the node voted in all slots, null: not
-/// within the run. Rebuilt are bytes of the node's own elements, read those it received for that.
+/// The last reported progress of a node that restarted without its data. <c>Standing</c> is its state: starting,
+/// recovering, ready or lost. <c>FullRedundancyNs</c> is the time from process start until the node voted in all slots,
+/// or null if the run ended first. <c>RebuiltBytes</c> is the size of the rebuilt elements, and <c>ReadBytes</c> is the
+/// amount received to rebuild them.
 /// </summary>
 public sealed record RebuildMetrics(
     int FaultId, string Node, string Standing, long SlotsReady, long Slots, long? FullRedundancyNs,
     long RebuiltBytes, long ReadBytes, double? ReadPerRebuilt);
 
 /// <summary>
-/// A cluster that says it is LOST: more nodes are empty than it survives. Keys are those of the final read,
-/// which tries each once then: refused ones are given up for certain, answered ones were checked like all
-/// others. Lost writes are the acknowledged ones that went with the data: all of them where no key was
-/// answered, else that is not known and 0.
+/// Describes a cluster that declares itself LOST because more nodes are empty than it tolerates. The final read then
+/// tries each key once. Refused keys are definitely lost, and answered keys are checked as usual. <c>LostWrites</c>
+/// counts all acknowledged writes if no key was answered; otherwise the number is unknown and is recorded as 0.
 /// </summary>
 public sealed record LossMetrics(
     int EmptyNodes, int Tolerance, long RefusedKeys, long AnsweredKeys, long LostWrites = 0);
 
-/// <summary>One node over the measured time.</summary>
+/// <summary>One node's totals over the measured time.</summary>
 public sealed record NodeTotals(
     string Node, double? CpuSeconds, long? MaxRssBytes, long? NetworkRxBytes, long? NetworkTxBytes,
     long? DiskWriteBytes, int Restarts, bool CaughtUp, string State)
@@ -340,7 +355,7 @@ public sealed record NodeTotals(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, double>? More { get; init; }
 
-    /// <summary>Any metric of nodes; null where it is not known.</summary>
+    /// <summary>Returns this node's value for a metric, or null if it is unknown.</summary>
     public double? Of(NodeMetric metric) => Fields.TryGetValue(metric, out var field) ? field(this)
         : More is not null && More.TryGetValue(metric.SummaryName, out var value) ? value
         : null;

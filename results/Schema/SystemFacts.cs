@@ -10,17 +10,19 @@ public enum Redundancy
     /// <summary>Each node holds a copy.</summary>
     Replication,
 
-    /// <summary>Each node holds an element of a code (n,k).</summary>
+    /// <summary>Each node holds one element of an (n,k) erasure code.</summary>
     ErasureCoding,
 }
 
-/// <summary>What reports need to know of the system that was under test.</summary>
+/// <summary>The properties of the system under test that reports need.</summary>
 public sealed record SystemFacts
 {
     public required string Title { get; init; }
     public bool IsLinearizable { get; init; }
 
-    /// <summary>All that it promises. Manifests do not keep it: summaries say what a run was held to.</summary>
+    /// <summary>
+    /// The system's promises. They are not stored in the manifest, because the summary records which were checked.
+    /// </summary>
     [JsonIgnore]
     public Promises Promises { get => field ?? (IsLinearizable ? Promises.Linearizable : Promises.Nothing); init; }
 
@@ -29,27 +31,29 @@ public sealed record SystemFacts
     [JsonConverter(typeof(RedundancyJson))]
     public Redundancy Redundancy { get; init; }
 
-    /// <summary>One of the nodes leads, and without it nothing is answered.</summary>
+    /// <summary>True if the system has a leader and cannot serve requests without one.</summary>
     public bool HasLeader { get; init; }
 
-    /// <summary>What it stores and sends follows from its design by the formulas of the reports.</summary>
+    /// <summary>True if the reports have formulas that predict the system's storage and network usage.</summary>
     public bool IsPredicted { get; init; }
 
-    /// <summary>Its nodes do not say what they store and send: such metrics are empty.</summary>
+    /// <summary>True if the nodes do not report bytes stored and sent, so those metrics are empty.</summary>
     public bool HidesStored { get; init; }
 
     /// <summary>Each node holds only some of the keys.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSharded { get; init; }
 
-    /// <summary>It has no readiness probe: of a node that is back one knows only that it takes connections.</summary>
+    /// <summary>
+    /// True if the system has no readiness probe, so the harness knows only that a restarted node accepts connections.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HidesCatchUp { get; init; }
 
-    /// <summary>What whoever compares it with others should know; null: nothing.</summary>
+    /// <summary>Caveats for comparing this system with others, or null if there are none.</summary>
     public string? Notes { get; init; }
 
-    /// <summary>What a manifest means that has no such part: all it says is a name.</summary>
+    /// <summary>Infers the facts for an older manifest that records only the system's name.</summary>
     public static SystemFacts OfName(string strategy) => strategy switch
     {
         "raft" => new() { Title = "Raft", IsLinearizable = true, HasLeader = true, IsPredicted = true },
@@ -61,7 +65,7 @@ public sealed record SystemFacts
     };
 }
 
-/// <summary>Manifests say true for erasure coding and false for replication.</summary>
+/// <summary>Serializes erasure coding as true and replication as false.</summary>
 internal sealed class RedundancyJson : JsonConverter<Redundancy>
 {
     public override Redundancy Read(

@@ -3,8 +3,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// A row of a trend: the deciding metrics of one run. Apache Otava reads such a file as it is: time column
-/// <c>time</c>, attributes <c>commit</c>, <c>run</c> and <c>setup</c>, the others metrics.
+/// A row of a trend file: the key metrics of one run. Apache Otava can read the file directly, with <c>time</c> as the
+/// time column, <c>commit</c>, <c>run</c> and <c>setup</c> as attributes, and the remaining columns as metrics.
 /// </summary>
 [CsvRecord]
 public sealed partial record TrendRow(

@@ -1,12 +1,14 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// Nodes that were restarted with another build under load, one by one.
+/// The result of a rolling upgrade, which restarts the nodes one by one with another build, under load.
 /// </summary>
-/// <param name="From">Source of the build before, as its nodes said.</param>
-/// <param name="To">Source of the other one; empty when not all nodes came to run it.</param>
-/// <param name="Upgraded">How many of them held their share of the data with the other build.</param>
-/// <param name="TookNs">From the first end until the last node did; null: not all did.</param>
-/// <param name="SlowestNs">The longest that a node needed for that once it served; null: none did.</param>
+/// <param name="From">The source version of the old build, as reported by the nodes.</param>
+/// <param name="To">The source version of the new build. Empty if not all nodes were upgraded.</param>
+/// <param name="Upgraded">The number of nodes that caught up while running the new build.</param>
+/// <param name="TookNs">The time from stopping the first node until the last one caught up. Null if some node never
+/// did.</param>
+/// <param name="SlowestNs">The longest time that a node took to catch up after it began serving. Null if no node caught
+/// up.</param>
 public sealed record UpgradeMetrics(
     string From, string To, int Nodes, int Upgraded, long? TookNs, long? SlowestNs);

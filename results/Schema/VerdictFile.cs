@@ -3,7 +3,7 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary><c>checks/verdict.json</c>: what the checker found, with counterexamples.</summary>
+/// <summary>The contents of <c>checks/verdict.json</c>: the checker's result, with counterexamples.</summary>
 public sealed record VerdictFile
 {
     public string Schema { get; init; } = "testbed.verdict/1";
@@ -11,11 +11,13 @@ public sealed record VerdictFile
     /// <summary>valid, invalid or unknown.</summary>
     public required string Result { get; init; }
 
-    /// <summary>Of <c>harness check</c>: the verdict by the promises; the result is of linearizability alone.</summary>
+    /// <summary>
+    /// The verdict according to the promises, set by <c>harness check</c>. <c>Result</c> covers only linearizability.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VerdictKind? Verdict { get; init; }
 
-    /// <summary>Of <c>harness check</c>: the causes of that verdict.</summary>
+    /// <summary>The causes of the verdict, set by <c>harness check</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Cause>? Causes { get; init; }
 
@@ -24,13 +26,13 @@ public sealed record VerdictFile
     /// <summary>Keys that are not linearizable.</summary>
     public required long InvalidKeys { get; init; }
 
-    /// <summary>Keys on which the search ran out.</summary>
+    /// <summary>The number of keys for which the search exhausted its budget.</summary>
     public required long UnknownKeys { get; init; }
 
-    /// <summary>Violations found; described are at most a few per key.</summary>
+    /// <summary>The total number of violations. At most a few per key are described in detail.</summary>
     public required long ViolationCount { get; init; }
 
-    /// <summary>What of the history was not judged; null when all of it was.</summary>
+    /// <summary>Describes the part of the history that was not checked. Null if all of it was checked.</summary>
     public string? Missing { get; init; }
 
     public required IReadOnlyList<ViolationEntry> Violations { get; init; }
@@ -39,7 +41,10 @@ public sealed record VerdictFile
 
     public IReadOnlyList<StalenessRow> Staleness { get => field ?? []; init; }
 
-    /// <summary>Only of transactions; the result is then of strict serializability.</summary>
+    /// <summary>
+    /// The result of the isolation check. Set only for transactions, in which case <c>Result</c> refers to strict
+    /// serializability.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IsolationFinding? Isolation { get; init; }
 }
@@ -48,7 +53,7 @@ public sealed record ViolationEntry(
     long Key, string Kind, long? StalenessNs, long? StalenessVersions, string Explanation,
     IReadOnlyList<OperationEntry> Operations)
 {
-    /// <summary>The key as the history calls it, where that is no whole number; else null.</summary>
+    /// <summary>The key's name in the history, or null if the key is an integer.</summary>
     public string? KeyName { get; init; }
 
     public static ViolationEntry From(Violation violation, HistoryTexts? texts = null) => new(
@@ -60,8 +65,8 @@ public sealed record ViolationEntry(
 }
 
 /// <summary>
-/// One operation of a counterexample. Values as <c>writer.sequence</c> or as the history had them; null when
-/// absent; Expected is what a compare-and-set replaces.
+/// One operation of a counterexample. Values are written as <c>writer.sequence</c> or as they appear in the history,
+/// and are null if absent. <c>Expected</c> is the value that a compare-and-set expects.
 /// </summary>
 public sealed record OperationEntry(
     int Process, string F, long Key, string? Value, long InvokeNs, long CompleteNs, string Type,

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Results;
 
-/// <summary>The verdict on a run. That on a history alone is valid, invalid or unknown.</summary>
+/// <summary>The verdict on a run. A history by itself can only be valid, invalid or unknown.</summary>
 [JsonConverter(typeof(VerdictConverter))]
 public enum VerdictKind
 {
@@ -12,10 +12,10 @@ public enum VerdictKind
 
     Valid = 1,
 
-    /// <summary>It is not, and the store never promised that.</summary>
+    /// <summary>Anomalies were found, but they break none of the store's promises.</summary>
     Found = 2,
 
-    /// <summary>The store gave answers that it promised not to give.</summary>
+    /// <summary>The store broke one of its promises.</summary>
     Invalid = 3,
 
     /// <summary>The check could not decide.</summary>
@@ -27,13 +27,13 @@ public enum VerdictKind
 
 public static class Verdicts
 {
-    /// <summary>As files have it: <c>valid</c>.</summary>
+    /// <summary>Returns the verdict as written in files, such as <c>valid</c>.</summary>
     public static string Word(this VerdictKind verdict) => verdict.ToString().ToLowerInvariant();
 
-    /// <summary>As headlines have it: <c>VALID</c>.</summary>
+    /// <summary>Returns the verdict as written in headlines, such as <c>VALID</c>.</summary>
     public static string Headline(this VerdictKind verdict) => verdict.ToString().ToUpperInvariant();
 
-    /// <summary>True where metrics count: every answer was one that the store may give.</summary>
+    /// <summary>Returns true if the run's metrics are usable, because no response broke a promise.</summary>
     public static bool Counts(this VerdictKind verdict) => verdict is VerdictKind.Valid or VerdictKind.Found;
 }
 

@@ -14,7 +14,7 @@ public static class VerdictTable
     [
         new(VerdictKind.Invalid, InvalidExitCode, CauseKind.CorruptRead, CauseKind.PromiseBroken),
 
-        // Ctrl-C may reach the nodes too, so their ends prove nothing after it.
+        // Ctrl-C may also reach the nodes, so a node exit after an interrupt proves nothing.
         new(VerdictKind.Unchecked, InterruptedExitCode, CauseKind.Interrupted),
         new(VerdictKind.Invalid, InvalidExitCode, CauseKind.Crashed, CauseKind.RefusedToStart),
         new(VerdictKind.Void, VoidExitCode,
@@ -24,7 +24,7 @@ public static class VerdictTable
             CauseKind.FaultNotAsPlanned, CauseKind.UpgradeUnfinished, CauseKind.CheckersDisagree,
             CauseKind.FilesIncomplete, CauseKind.LoadLate, CauseKind.LoadShed, CauseKind.NotRecorded),
 
-        // A store that stays silent explains why its operations never succeeded.
+        // This row comes first because an unresponsive store explains why operations never succeeded.
         new(VerdictKind.Unknown, UndecidedExitCode, CauseKind.KeysUnanswered),
         new(VerdictKind.Void, VoidExitCode, CauseKind.NeverSucceeded),
         new(VerdictKind.Unknown, UndecidedExitCode, CauseKind.CheckUndecided, CauseKind.PromiseNotJudged),
@@ -35,17 +35,19 @@ public static class VerdictTable
             CauseKind.EndedEarly),
     ];
 
-    /// <summary>The gravest first; causes of one row keep their order.</summary>
+    /// <summary>Sorts causes, most severe first. Causes in the same row keep their order.</summary>
     public static IReadOnlyList<Cause> Sorted(IEnumerable<Cause> causes) => [.. causes.OrderBy(RankOf)];
 
-    /// <summary>The causes of the row that decides.</summary>
+    /// <summary>Returns the causes in the first matching row, which determine the verdict.</summary>
     public static IReadOnlyList<Cause> Deciding(IEnumerable<Cause> causes) =>
         [.. causes.GroupBy(RankOf).OrderBy(row => row.Key).Take(1).SelectMany(row => row)];
 
     public static VerdictKind VerdictOf(params IReadOnlyList<Cause> causes) =>
         causes.Count == 0 ? VerdictKind.Valid : Rows[causes.Min(RankOf)].Verdict;
 
-    /// <summary>The first code that is not 0. Ctrl-C always shows, so that scripts stop.</summary>
+    /// <summary>
+    /// Returns the first nonzero exit code of the matching rows. Ctrl-C always takes precedence, so that scripts stop.
+    /// </summary>
     public static int ExitCodeOf(params IReadOnlyList<Cause> causes)
     {
         if (causes.Any(cause => cause.Kind == CauseKind.Interrupted))
@@ -53,7 +55,7 @@ public static class VerdictTable
             return InterruptedExitCode;
         }
 
-        // A missed threshold is an answer, which a promise that stays open does not take back.
+        // A missed threshold is a definite result, so it takes precedence over a promise that could not be checked.
         if (AllowsThresholds(causes) && causes.Any(cause => cause.Kind == CauseKind.ThresholdMissed))
         {
             return MissedExitCode;
@@ -63,11 +65,11 @@ public static class VerdictTable
         return codes.FirstOrDefault(code => code != OkExitCode, OkExitCode);
     }
 
-    /// <summary>The history was checked and broke no promise, so thresholds can be judged.</summary>
+    /// <summary>Returns true if thresholds can be evaluated: the history was checked and broke no promise.</summary>
     public static bool AllowsThresholds(IEnumerable<Cause> causes) =>
         causes.All(cause => cause.Kind == CauseKind.PromiseNotJudged || VerdictOf(cause).Counts());
 
-    /// <summary>The summary with further causes, and the verdict and exit code that follow from all.</summary>
+    /// <summary>Returns a copy of the summary with the causes added and the verdict and exit code recomputed.</summary>
     public static Summary WithCauses(this Summary summary, params IEnumerable<Cause> further)
     {
         var causes = Sorted(summary.Causes.Concat(further));
