@@ -3,8 +3,10 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// Availability around each fault, from windows and the times of faults. Resolution is one window (100 ms);
-/// an operation belongs to the window of its intended start, but succeeds when it ends.
+/// Computes availability metrics for each fault, at a resolution of one window (100 ms). The measured windows before
+/// the first fault give a baseline for goodput and p99 latency. The store has fully recovered at the start of the first
+/// 5 s period that stays close to this baseline and follows the last relapse. An operation belongs to the window of its
+/// intended start, but its success is dated at its completion.
 /// </summary>
 public static class Availability
 {
@@ -18,16 +20,19 @@ public static class Availability
     public const double RecoveredLatency = 1.5;
 
     /// <summary>
-    /// So many windows of a recovery time may have a slow operation: the machine has its own.
+    /// The number of slow windows tolerated in a recovery period, since the machine causes occasional stalls too.
     /// </summary>
     private const int MaxSlowWindows = 2;
 
-    /// <summary>The windows of a relapse: one second. Goodput varies more in so short a time.</summary>
+    /// <summary>
+    /// The number of windows (one second) over which a relapse is detected. Goodput varies more over such a short
+    /// period, so <c>RelapseGoodput</c> is lower.
+    /// </summary>
     private const int RelapseWindows = 10;
 
     private const double RelapseGoodput = 0.75;
 
-    /// <summary>Operations that are due within this time after a fault give its stall.</summary>
+    /// <summary>The stall is measured on operations scheduled within this time after a fault.</summary>
     private const long StallNanos = 50_000_000;
 
     private sealed class Slot
@@ -44,15 +49,12 @@ public static class Availability
         public long Good => GoodReads + GoodWrites;
     }
 
-    /// <summary>
-    /// The metrics of every fault that was applied or not, in order of their ids.
-    /// </summary>
+    /// <summary>Computes the metrics of every fault, applied or not, ordered by ID.</summary>
     /// <param name="windows">Rows of windows.csv, in any order.</param>
-    /// <param name="awayFrom">
-    /// Since when a fault's node was certainly away; null: since it was applied.
-    /// </param>
-    /// <param name="times">The operations one by one; null: what the windows tell of them.</param>
-    /// <param name="caughtUp">When a fault's nodes had caught up, where that was seen.</param>
+    /// <param name="awayFrom">Returns the time from which a fault's node was definitely down. Defaults to the time the
+    /// fault was applied.</param>
+    /// <param name="times">The timings of individual operations. If null, they are estimated from the windows.</param>
+    /// <param name="caughtUp">Returns the time at which a fault's nodes caught up, if that was observed.</param>
     public static IReadOnlyList<FaultMetrics> Compute(
         IReadOnlyList<WindowRow> windows, IReadOnlyList<FaultRow> faults,
         Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null, Func<FaultRow, long?>? caughtUp = null)
@@ -64,7 +66,7 @@ public static class Availability
             (begin, end) = (Math.Min(begin, index), index + 1);
         }
 
-        // What was over before anything was measured disturbs no baseline.
+        // A fault that was healed before the measurement began does not affect the baseline.
         var firstFault = faults.Where(fault => !(fault.HealedNs / WindowRow.LengthNanos < begin))
             .Min(fault => fault.AppliedNs) ?? long.MaxValue;
         var baseline = new Baseline(slots, firstFault);
@@ -88,11 +90,11 @@ public static class Availability
             var away = awayFrom is null ? applied : awayFrom(fault);
             var back = Math.Min(end * Window, fault.HealRequestedNs ?? fault.HealedNs ?? long.MaxValue);
 
-            // From the next window on: what is due in the moment of a fault may still get through.
+            // Start at the next window, because an operation scheduled just as the fault hits may still succeed.
             var success = times.FirstSuccess(((away ?? applied) + Window - 1) / Window * Window, end * Window)
                 / Window;
 
-            // A node that never caught up was at it until it was taken away again.
+            // Treat a node that never caught up as recovering until its next fault.
             var over = metrics.CaughtUpNs
                 ?? faults.Where(next => next.Node == fault.Node && next.AppliedNs > fault.HealedNs)
                     .Min(next => next.AppliedNs - (RelapseWindows * Window));
@@ -113,8 +115,8 @@ public static class Availability
     }
 
     /// <summary>
-    /// When, after this fault, the first one began to be undone: what clients notice from then on may be the
-    /// return of a node. A restart is undone at once, which is part of it.
+    /// Returns the first time after this fault at which any fault began to be healed. Later symptoms may be caused by a
+    /// node rejoining. Restarts are ignored, because their immediate healing is part of the fault.
     /// </summary>
     private static long FirstUndo(IReadOnlyList<FaultRow> faults, FaultRow fault) => faults
         .Where(other => other.HealRequestedNs > other.ObservedNs && other.HealRequestedNs > fault.AppliedNs)
@@ -132,7 +134,7 @@ public static class Availability
         }
 
         var first = applied / WindowRow.LengthNanos;
-        // Healing takes effect over some time too: look a recovery time further.
+        // Healing takes time to have an effect, so extend the range by one recovery period.
         var until = fault.HealedNs is { } healed
             ? Math.Min(end, ((healed + RecoveryNanos) / WindowRow.LengthNanos) + 1)
             : end;
@@ -162,7 +164,7 @@ public static class Availability
     }
 
     /// <summary>
-    /// Windows with which a recovery time begins in which all is as before the first fault; ascending.
+    /// Returns, in ascending order, the windows that start a full recovery period of baseline performance.
     /// </summary>
     private static List<long> Calm(
         SortedDictionary<long, Slot> slots, long first, long end, Baseline baseline)
@@ -182,8 +184,8 @@ public static class Availability
     }
 
     /// <summary>
-    /// The window from which on service stayed normal until a fault was <paramref name="over"/>. Clients may notice
-    /// nothing while a node is down, and suffer when it is back and rebuilds.
+    /// Returns the first window from which service stayed normal until the window <paramref name="over"/>. Clients may
+    /// be unaffected while a node is down, and slow down only when it rejoins and rebuilds.
     /// </summary>
     private static long AfterLastRelapse(
         SortedDictionary<long, Slot> slots, Baseline baseline, long first, long over, long end)
@@ -191,7 +193,7 @@ public static class Availability
         var after = first;
         for (var from = first; from + RelapseWindows <= end && (from <= over || from == after); from++)
         {
-            // A second looks normal as soon as most of it is, so the last windows of a relapse count one by one.
+            // A second passes as normal once most of its windows are, so check the tail of a relapse window by window.
             var goesOn = from > first && from == after
                 && slots.GetValueOrDefault(from)?.P99Us > RecoveredLatency * baseline.P99Us;
             if (goesOn || !IsNormal(slots, baseline, from, RelapseWindows, RelapseGoodput))
@@ -258,7 +260,7 @@ public static class Availability
         return values[values.Count / 2];
     }
 
-    /// <summary>What was normal before the first fault: measured phases.</summary>
+    /// <summary>The normal goodput and latency, taken from the measured windows before the first fault.</summary>
     private sealed class Baseline
     {
         public Baseline(SortedDictionary<long, Slot> slots, long firstFaultNanos)
@@ -279,13 +281,13 @@ public static class Availability
                 }
             }
 
-            // Less than one second says too little.
+            // Less than one second of data is not a reliable baseline.
             Known = count >= 10 && good > 0;
             GoodPerWindow = Known ? good / (double)count : 0;
             P99Us = Known ? Median(latencies) : 0;
         }
 
-        /// <summary>Whether there was enough before the fault to compare with.</summary>
+        /// <summary>True if there was enough data before the first fault to form a baseline.</summary>
         public bool Known { get; }
 
         public double GoodPerWindow { get; }
@@ -293,7 +295,10 @@ public static class Availability
         /// <summary>The median of the windows' p99.</summary>
         public double P99Us { get; }
 
-        /// <summary>A client notices ten times the p99, at least 50 ms.</summary>
+        /// <summary>
+        /// Returns true if an operation took longer than both 50 ms and ten times the baseline p99, which a client
+        /// would notice.
+        /// </summary>
         public bool IsSlow(Slot slot) => slot.MaxUs > Math.Max(10 * P99Us, 50_000);
     }
 }

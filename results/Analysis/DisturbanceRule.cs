@@ -1,20 +1,27 @@
 namespace Testbed.Results;
 
-/// <summary>Decides when other programs, or the host, took CPU time that the run could have used. Pure.</summary>
+/// <summary>
+/// Detects when other programs or the host took CPU time that the run could have used. Has no side effects.
+/// </summary>
 public static class DisturbanceRule
 {
-    /// <summary>With so much of all CPUs taken, whoever comes next has to wait.</summary>
+    /// <summary>The CPU utilization above which runnable threads are assumed to wait for a CPU.</summary>
     public const double BusyShare = 0.75;
 
-    /// <summary>Less may be the kernel's work for the run, or the rounding of its counters.</summary>
+    /// <summary>
+    /// The smallest disturbance, in CPUs. Smaller values may be kernel work on behalf of the run, or rounding errors in
+    /// the counters.
+    /// </summary>
     private const double MinCpus = 0.4;
 
-    /// <summary>Of all that was not idle: a busy run on a large machine does not notice less.</summary>
+    /// <summary>
+    /// The smallest disturbance as a fraction of non-idle CPU time. Less does not affect a busy run on a large machine.
+    /// </summary>
     private const double MinShare = 0.1;
 
     /// <summary>
-    /// Other programs count only where CPUs were short. Stolen time always does: it is time in which something
-    /// was ready to run.
+    /// Returns true if the window was disturbed. Other programs count only if few CPUs were idle. Steal time always
+    /// counts, because it means that a thread was ready to run.
     /// </summary>
     public static bool IsDisturbed(CpuRow row)
     {
@@ -23,7 +30,7 @@ public static class DisturbanceRule
         return taken >= Math.Max(MinCpus, MinShare * (row.Cpus - row.IdleCpus));
     }
 
-    /// <summary>Of the windows that lie mostly between two times; null: none does.</summary>
+    /// <summary>Summarizes the windows whose midpoint is in the interval. Returns null if there are none.</summary>
     public static DisturbanceMetrics? Of(IEnumerable<CpuRow> rows, long fromNs, long untilNs)
     {
         List<CpuRow> measured =

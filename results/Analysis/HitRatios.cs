@@ -2,7 +2,7 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>The answered reads that were due in a span of time.</summary>
+/// <summary>The counts of hits and completed reads among the reads scheduled in an interval.</summary>
 public readonly record struct HitSample(long FromNs, long UntilNs, long Hits, long Reads)
 {
     public double Ratio => (double)Hits / Reads;
@@ -11,10 +11,15 @@ public readonly record struct HitSample(long FromNs, long UntilNs, long Hits, lo
         Reads == 0 ? next : new HitSample(FromNs, next.UntilNs, Hits + next.Hits, Reads + next.Reads);
 }
 
-/// <summary>The hit ratio of a run over time, and how long a cache takes to be warm again after a fault.</summary>
+/// <summary>
+/// Computes a run's hit ratio over time, and how long a cache takes to warm up after a fault. Consecutive windows are
+/// grouped into samples of at least 500 reads. A sample is cold if its hit ratio is below 95 % of the ratio before the
+/// first fault and a two-proportion z-test finds the drop significant. The first warm sample after the last cold one
+/// marks the recovery.
+/// </summary>
 public sealed class HitRatios
 {
-    /// <summary>So many reads give a hit ratio a standard error of about two points at most.</summary>
+    /// <summary>The sample size. It limits the standard error of a hit ratio to about two percentage points.</summary>
     public const int SampleReads = 500;
 
     /// <summary>A cache is warm at this share of its earlier hit ratio.</summary>
@@ -46,7 +51,7 @@ public sealed class HitRatios
     /// <summary>The 100 ms windows in which reads were answered, in order.</summary>
     public IReadOnlyList<HitSample> Windows => _windows;
 
-    /// <summary>What each fault did that began in the measured time.</summary>
+    /// <summary>Computes the cache's recovery for each fault that began during the measured time.</summary>
     public List<CacheRecovery> Recoveries(IEnumerable<FaultRow> faults, long measuredFromNs, long measuredUntilNs)
     {
         var measured = faults.Where(fault => fault.AppliedNs >= measuredFromNs && fault.AppliedNs < measuredUntilNs)
@@ -59,7 +64,7 @@ public sealed class HitRatios
         var before = Between(first - BaselineNanos, first).Aggregate(default(HitSample), (sum, next) => sum.Join(next));
         return measured.ConvertAll(fault =>
         {
-            // The effects of faults that overlap cannot be told apart, so only a later fault ends the search.
+            // The effects of overlapping faults are inseparable, so stop only at a fault applied after this one healed.
             var next = measured.Find(other => other.AppliedNs > fault.HealedNs);
             return Recovery(fault.Id, fault.AppliedNs!.Value, next?.AppliedNs ?? measuredUntilNs, before);
         });

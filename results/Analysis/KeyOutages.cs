@@ -4,17 +4,17 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// How long a single key could not be read, or written. A dead shard shows here, and in no metric of all keys
-/// together, for the others go on.
+/// Measures how long a single key could not be read or written. This reveals a dead shard, which metrics over all keys
+/// hide because the other shards keep serving.
 /// </summary>
 public static class KeyOutages
 {
-    /// <summary>After so long without a failure on any key, the next one belongs to another outage.</summary>
+    /// <summary>A gap of this length without a failure on any key separates two outages.</summary>
     private const long CalmNanos = 1_000_000_000;
 
     /// <summary>
-    /// The longest time from an operation that failed to the end of a later one of the same key, with no
-    /// success between them; of operations that were sent in a stretch of time.
+    /// Returns the longest time from the start of a failed operation to the end of a later failure on the same key,
+    /// with no success in between. Only operations sent in the interval are considered.
     /// </summary>
     /// <param name="history">The operations of each key in the order of their completion.</param>
     public static KeyOutageMetrics Longest(
@@ -55,8 +55,8 @@ public static class KeyOutages
     }
 
     /// <summary>
-    /// The outage of each slot of <see cref="CalmNanos"/> in which a failure ended. No calm fits between two failures
-    /// of one slot, so only its first and last are kept.
+    /// Assigns an outage number to each time slot of length <see cref="CalmNanos"/> in which an operation failed.
+    /// Failures within a slot always belong to the same outage, so only the first and last are kept.
     /// </summary>
     private static Dictionary<long, int> NumberOutages(IEnumerable<HistoryOperation> failures)
     {

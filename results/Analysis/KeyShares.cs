@@ -5,16 +5,18 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// Availability by share of keys: a dead shard is no downtime, for the others go on. Each key that was asked for in
-/// a second counts once, so that a hot key does not stand for its whole shard.
+/// Measures availability as a fraction of keys. A dead shard does not register as downtime, because the other shards
+/// keep serving. Each key requested in a second counts once, so that hot keys do not skew the result.
 /// </summary>
 public static class KeyShares
 {
-    /// <summary>Of the operations that were sent in a stretch of time; null: there are none.</summary>
-    /// <param name="parts">A history, in parts that share no key.</param>
+    /// <summary>
+    /// Computes availability by key for the operations sent in the interval. Returns null if there were none.
+    /// </summary>
+    /// <param name="parts">The history, partitioned by key.</param>
     public static KeyAvailability? Of(IEnumerable<IEnumerable<HistoryOperation>> parts, long fromNanos, long untilNanos)
     {
-        // A short last second has too few keys to tell a share, so it joins the one before.
+        // A partial last second has too few keys for a reliable fraction, so merge it into the previous second.
         var last = Math.Max(0, ((untilNanos - fromNanos) / KeySecond.LengthNanos) - 1);
         var seconds = new Dictionary<long, (int Keys, int Available)>();
         var hasFailed = new Dictionary<(long Second, long Key), bool>();

@@ -4,15 +4,17 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// When each operation was due and how long it took, in 8 bytes: faults begin and end at times that no
-/// histogram knows in advance.
+/// Stores the scheduled time and duration of every operation, in 8 bytes each. Histograms are not enough, because the
+/// start and end times of faults are not known in advance.
 /// </summary>
 public sealed class OperationTimes : IDisposable
 {
-    /// <summary>A million operations a second: a file that claims more was edited.</summary>
+    /// <summary>
+    /// The limit per window, equal to a million operations per second. A larger count means that the file was edited.
+    /// </summary>
     private const int MaxPerRow = 100_000;
 
-    /// <summary>An operation that is due later than this after a fault says nothing about its stall.</summary>
+    /// <summary>Operations scheduled more than this long after a fault are not used to measure its stall.</summary>
     private const long NextNanos = 300_000_000;
 
     private readonly Dictionary<(OperationType Type, long Window), List<Sample>> _inMemory = [];
@@ -23,8 +25,8 @@ public sealed class OperationTimes : IDisposable
     public long CountInMemory { get; private set; }
 
     /// <summary>
-    /// What windows alone tell, for runs that kept no more: each operation is due when its window begins, and
-    /// takes as long as the next percentile above it.
+    /// Estimates the timings for runs that recorded only windows. Each operation is assumed to start at the beginning
+    /// of its window, with its latency rounded up to the next recorded percentile.
     /// </summary>
     public static OperationTimes Of(IEnumerable<WindowRow> windows)
     {
@@ -44,7 +46,7 @@ public sealed class OperationTimes : IDisposable
         return times;
     }
 
-    /// <summary>Takes an operation, in any order.</summary>
+    /// <summary>Adds an operation. Operations may be added in any order.</summary>
     public void Add(OperationType type, long dueNanos, long tookNanos, bool isAnswered = true)
     {
         var (window, offset) = Math.DivRem(Math.Max(0, dueNanos), WindowRow.LengthNanos);
@@ -58,7 +60,7 @@ public sealed class OperationTimes : IDisposable
         CountInMemory++;
     }
 
-    /// <summary>Moves the operations to a scratch file. What a full disk refuses stays in memory.</summary>
+    /// <summary>Moves the operations to a scratch file. If the disk is full, the rest stay in memory.</summary>
     public void MoveToDisk(string directory)
     {
         _file ??= new ScratchFile(directory);
@@ -71,7 +73,7 @@ public sealed class OperationTimes : IDisposable
         }
     }
 
-    /// <summary>What became of each kind of operation that was due in a stretch of time.</summary>
+    /// <summary>Computes metrics by operation type for the operations scheduled in the interval.</summary>
     public IReadOnlyList<SpanMetrics> Within(long fromNanos, long untilNanos)
     {
         var kinds = new List<SpanMetrics>();
@@ -98,8 +100,8 @@ public sealed class OperationTimes : IDisposable
     }
 
     /// <summary>
-    /// When both a read and a write that were due in a stretch of time had succeeded, as far as any was due;
-    /// null: never.
+    /// Returns the time by which both a read and a write scheduled in the interval had succeeded, or null if that never
+    /// happened. If only reads or only writes were scheduled, one success is enough.
     /// </summary>
     public long? FirstSuccess(long fromNanos, long untilNanos)
     {
@@ -109,9 +111,9 @@ public sealed class OperationTimes : IDisposable
     }
 
     /// <summary>
-    /// The longest wait of the reads, or the writes, that were in flight or due in a short stretch of time. After a
-    /// failure the wait goes on until a later operation succeeds, or until <paramref name="endNanos"/>. If none was due
-    /// in the stretch, the next one counts; null: there is none.
+    /// Returns the longest wait of the reads or writes that were in flight or scheduled in a short interval. After a
+    /// failure, the wait continues until a later operation succeeds or until <paramref name="endNanos"/>. If no
+    /// operation was scheduled in the interval, the next one is used. Returns null if there is none.
     /// </summary>
     public long? Stall(bool isRead, long fromNanos, long untilNanos, long endNanos)
     {
@@ -138,8 +140,8 @@ public sealed class OperationTimes : IDisposable
     public void Dispose() => _file?.Dispose();
 
     /// <summary>
-    /// Radix selection, which holds no latencies: positive floats sort as their bits do. One pass finds the upper half
-    /// of those bits, and one the lower.
+    /// Finds the latency at a rank by radix selection, without holding the latencies in memory. Positive floats sort in
+    /// the same order as their bit patterns, so one pass finds the upper 16 bits and a second the lower 16.
     /// </summary>
     private static float AtRank(IEnumerable<float> latencies, long rank)
     {
@@ -167,7 +169,9 @@ public sealed class OperationTimes : IDisposable
         }
     }
 
-    /// <summary>When the first success came; infinite if none did, and null if no such operation was due.</summary>
+    /// <summary>
+    /// Returns the time of the first success, infinity if there was none, or null if no such operation was scheduled.
+    /// </summary>
     private double? FirstEnd(bool isRead, long fromNanos, long untilNanos)
     {
         double? first = null;
@@ -220,13 +224,13 @@ public sealed class OperationTimes : IDisposable
         return samples;
     }
 
-    /// <param name="TookNanos">Its sign bit marks an operation that did not succeed.</param>
+    /// <param name="TookNanos">The duration. The sign bit is set if the operation did not succeed.</param>
     private readonly record struct Sample(int OffsetNanos, float TookNanos);
 
     /// <param name="Latency">Infinite for an operation that did not succeed, however long it took.</param>
     private readonly record struct Timing(long Due, float Latency, float Took);
 
-    /// <summary>Operations of one type and window; without an offset they are in memory.</summary>
+    /// <summary>The operations of one type in one window. The file offset is null if they are in memory.</summary>
     private readonly record struct Block(OperationType Type, long Window, int Count, long? FileOffset)
     {
         public long StartNanos => Window * WindowRow.LengthNanos;

@@ -2,25 +2,25 @@ namespace Testbed.Results;
 
 public enum Look
 {
-    /// <summary>Neither: the run decides nothing, or something beside its answers went wrong.</summary>
+    /// <summary>Neither good nor bad: the run is inconclusive, or has a problem other than a broken promise.</summary>
     Open = 0,
 
-    /// <summary>All that was asked of the run holds.</summary>
+    /// <summary>The run met all requirements.</summary>
     Good = 1,
 
     Bad = 2,
 }
 
 /// <summary>
-/// How a run stands: good, or the first reason why it is not. First line, banner, tiles and lists all show
-/// this one, so that they agree with each other and with the exit code.
+/// The overall status of a run: good, or the main reason why it is not. The first output line, banners, tiles and lists
+/// all show this status, so that they agree with each other and with the exit code.
 /// </summary>
-/// <param name="Word">In capitals, for a headline: VALID, or VALID with what spoils it, INVALID, VOID, ...
-/// </param>
-/// <param name="Look">Good only where the run is.</param>
+/// <param name="Word">The upper-case headline: the verdict and an optional qualifier, such as "VALID, DATA
+/// LOST".</param>
+/// <param name="Look">The display style, which is <c>Good</c> only for an unqualified VALID.</param>
 public sealed record Standing(string Word, Look Look)
 {
-    /// <summary>The standing of a run, also of one whose summary was written by an earlier release.</summary>
+    /// <summary>Returns the status of a run. Also supports summaries written by earlier releases.</summary>
     public static Standing Of(Summary summary)
     {
         var word = summary.Verdict.Headline();

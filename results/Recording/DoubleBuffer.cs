@@ -3,23 +3,23 @@ using System.Runtime.InteropServices;
 namespace Testbed.Results;
 
 /// <summary>
-/// Passes items from the load to one background thread. That thread takes all of them with a single compare-and-swap,
-/// so the load never waits for it, however long it goes without a CPU.
+/// Passes items from the load threads to one background consumer. The consumer takes all items with a single
+/// compare-and-swap, so producers never wait for it, even if it is descheduled for a long time.
 /// </summary>
 internal sealed class DoubleBuffer<T>(int capacity)
 {
-    /// <summary>Only producers take it.</summary>
+    /// <summary>Serializes the producers. The consumer never takes this lock.</summary>
     private readonly Lock _adding = new();
 
-    /// <summary>Null while a producer adds to it.</summary>
+    /// <summary>The list that receives new items. Null while a producer is adding to it.</summary>
     private List<T>? _filling = [];
     private List<T> _taken = [];
     private int _count;
 
-    /// <summary>The items that wait.</summary>
+    /// <summary>The number of items waiting for the consumer.</summary>
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>False, and nothing is added, if more than the capacity would wait.</summary>
+    /// <summary>Adds the items. Returns false and adds nothing if they would exceed the capacity.</summary>
     public bool TryAdd(ReadOnlySpan<T> items)
     {
         lock (_adding)
@@ -43,7 +43,10 @@ internal sealed class DoubleBuffer<T>(int capacity)
         }
     }
 
-    /// <summary>The consumer only: everything added since the last call, good until the next.</summary>
+    /// <summary>
+    /// Returns the items added since the last call. The span is valid until the next call. Only the consumer may call
+    /// this.
+    /// </summary>
     public ReadOnlySpan<T> Take()
     {
         _taken.Clear();

@@ -4,9 +4,9 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// Measures downtime, of reads and of writes: the time from the first operation that is left without an
-/// answer to the next one of its kind that gets one. Less than 100 ms is latency and does not count. An
-/// outage that operations wait out counts like one in which they fail. To 10 ms. Collector only.
+/// Measures read and write downtime at a resolution of 10 ms. Downtime runs from the first operation that gets no
+/// response until the next response of the same kind. Gaps shorter than 100 ms are treated as latency. An outage counts
+/// the same whether operations block or fail. Used only by the collector thread.
 /// </summary>
 internal sealed class DowntimeMeter
 {
@@ -16,7 +16,7 @@ internal sealed class DowntimeMeter
     private readonly Answers _reads = new();
     private readonly Answers _writes = new();
 
-    /// <summary>Takes an operation that ended, in any order.</summary>
+    /// <summary>Adds a completed operation. Operations may be added in any order.</summary>
     public void Add(OperationType type, Outcome outcome, long intendedNanos, long latencyNanos)
     {
         var from = Math.Max(0, intendedNanos);
@@ -66,13 +66,16 @@ internal sealed class DowntimeMeter
 
     private readonly record struct Silence(long FromNanos, long ToNanos);
 
-    /// <summary>Two bits per slot of time: 50 bytes a second, for as long as a run may last.</summary>
+    /// <summary>
+    /// Records responses and waits in two bits per time slot. That is at most 50 bytes per second, which suits runs of
+    /// any length.
+    /// </summary>
     private sealed class Answers
     {
         private readonly BitArray _answered = new(1024);
         private readonly BitArray _waited = new(1024);
 
-        /// <summary>An operation was wanted in one slot and ended in another, or in the same.</summary>
+        /// <summary>Records an operation that was scheduled in slot <c>from</c> and ended in slot <c>to</c>.</summary>
         public void Add(int from, int to, bool isAnswered)
         {
             if (to >= _answered.Length)
@@ -86,7 +89,7 @@ internal sealed class DowntimeMeter
                 _answered[to] = true;
             }
 
-            // One that failed at once was left without an answer, too.
+            // An operation that failed immediately also counts as waiting for a response.
             for (var slot = from; slot < to || (slot == from && !isAnswered); slot++)
             {
                 _waited[slot] = true;

@@ -3,12 +3,12 @@ using System.Globalization;
 namespace Testbed.Results;
 
 /// <summary>
-/// Interval lines of a histogram log, <c>[Tag=tag,]start,length,max,histogram</c>, and how those of late
-/// operations find their place.
+/// Formats the interval lines of a histogram log, <c>[Tag=tag,]start,length,max,histogram</c>, and merges in the lines
+/// of operations that completed late.
 /// </summary>
 internal static class HistogramLines
 {
-    /// <summary>The line of one second; the tag with its prefix, or empty.</summary>
+    /// <summary>Formats the line for one second. The tag is either empty or includes the <c>Tag=</c> prefix.</summary>
     public static string Of(string tag, double second, IntervalHistogram histogram, HistogramText encoding)
     {
         var max = histogram.MaxValue / 1e6;
@@ -17,8 +17,8 @@ internal static class HistogramLines
     }
 
     /// <summary>
-    /// Joins each late line with the one of its second and tag, or puts it in its place. Only the late lines and
-    /// one second are in memory.
+    /// Merges each late line into the line with the same second and tag, or inserts it in order. Only the late lines
+    /// and one second of the log are held in memory.
     /// </summary>
     public static IEnumerable<string> Merge(
         IEnumerable<string> inTime, IEnumerable<string> late, HistogramText encoding)
@@ -35,7 +35,7 @@ internal static class HistogramLines
                     open.Add(waiting.Dequeue());
                 }
 
-                // The line without a tag, which counts all, stays the last of its second.
+                // Keep the untagged line, which holds the total, last within its second.
                 foreach (var same in open.GroupBy(one => (Start: Start(one), Tag: Tag(one)))
                     .OrderBy(same => (same.Key.Start, same.Key.Tag.Length == 0)))
                 {
@@ -54,7 +54,7 @@ internal static class HistogramLines
 
     private static string Encoded(string line) => line[(line.LastIndexOf(',') + 1)..];
 
-    /// <summary>In seconds; below 0 for the lines of the file's head.</summary>
+    /// <summary>Returns the line's start time in seconds, or -1 for a header line.</summary>
     private static double Start(string line) => line[0] is '#' or '"' ? -1
         : double.Parse(line.Split(',')[^4], CultureInfo.InvariantCulture);
 }

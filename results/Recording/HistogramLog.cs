@@ -5,15 +5,13 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// Writes <c>histograms.hlog</c>: HdrHistogram's log format (1.3) with its V2 encoding, one line per second,
-/// operation and outcome under <c>Tag=read.ok</c>, and an untagged line per second with all that count as
-/// goodput, which tools read without options. UTF-8 without mark: the library's own log writer emits UTF-16,
-/// which other tools reject. Lines are in order of time, as readers that stop at the end of a range need it.
+/// Writes <c>histograms.hlog</c> in HdrHistogram's log format 1.3 with V2 encoding. Each second has one line per
+/// operation and outcome, tagged like <c>Tag=read.ok</c>, and an untagged line for all answered operations, which tools
+/// read by default. The file is UTF-8 without a BOM; the library's own writer emits UTF-16, which other tools reject.
+/// Lines are in chronological order, because some readers stop at the end of a time range.
 /// </summary>
-/// <remarks>
-/// Seconds are written while the run goes on. Those of operations that ended too late for that come at the
-/// end and are brought into their place once the file is complete.
-/// </remarks>
+/// <remarks>Lines are written during the run. Operations that complete after their second has been written are appended
+/// at the end, and merged into place when the file is complete.</remarks>
 internal sealed class HistogramLog : IDisposable
 {
     private const long SecondNanos = 1_000_000_000;
@@ -42,11 +40,11 @@ internal sealed class HistogramLog : IDisposable
         Write(
             "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"");
 
-        // The first line takes tens of milliseconds to compile, which would fall into the measured time.
+        // Trigger JIT compilation now. It takes tens of milliseconds and would otherwise disturb the measurement.
         _ = HistogramLines.Of("", 0, _total, _encoding);
     }
 
-    /// <summary>Adds a window; windows come in order of time, late ones last.</summary>
+    /// <summary>Adds a window. Windows must arrive in chronological order, followed by the late windows.</summary>
     public void Add(Window window)
     {
         var second = window.Index * WindowRow.LengthNanos / SecondNanos;
@@ -105,7 +103,9 @@ internal sealed class HistogramLog : IDisposable
         }
     }
 
-    /// <summary>Ends the file with the seconds gathered so far; unless completed it stays partial.</summary>
+    /// <summary>
+    /// Writes the pending data and closes the file. It remains partial unless <c>Complete</c> was called.
+    /// </summary>
     public void Dispose()
     {
         if (!_closed)

@@ -7,9 +7,9 @@ using HdrHistogram.Utilities;
 namespace Testbed.Results;
 
 /// <summary>
-/// Histograms as the base64 text of HdrHistogram's V2 encoding. The counts are the library's; the compression
-/// around them is done here: the library leaves out the checksum and compresses its whole buffer, with which
-/// the readers of C, Go and Python refuse the text.
+/// Converts histograms to and from the base64 form of HdrHistogram's V2 encoding. The library encodes the counts, but
+/// this class compresses them. The library's compression omits the checksum and covers its whole buffer, so the C, Go
+/// and Python readers reject its output.
 /// </summary>
 internal sealed class HistogramText
 {
@@ -42,7 +42,7 @@ internal sealed class HistogramText
         return Convert.ToBase64String(whole);
     }
 
-    /// <summary>What some texts hold, together.</summary>
+    /// <summary>Decodes the histograms and returns their sum.</summary>
     public static IntervalHistogram Sum(IEnumerable<string> texts)
     {
         var sum = new IntervalHistogram();

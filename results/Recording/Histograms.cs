@@ -3,7 +3,7 @@ using HdrHistogram;
 namespace Testbed.Results;
 
 /// <summary>
-/// The one histogram layout of this project: nanoseconds from 1 to one hour, 3 significant digits.
+/// Defines the layout of all histograms in this project: 1 ns to one hour, with 3 significant digits.
 /// </summary>
 internal static class Histograms
 {
@@ -15,13 +15,13 @@ internal static class Histograms
     public static LongHistogram Create() => new(1, HighestNanos, Digits);
 
     /// <summary>
-    /// Microseconds at a percentile by nearest rank, as in windows: the library would round the rank down,
-    /// too.
+    /// Returns a percentile in microseconds. Uses the nearest-rank method, as windows do, because the library may round
+    /// the rank down.
     /// </summary>
     public static double? MicrosAt(LongHistogram? histogram, double percentile) => MicrosOfRank(
         histogram, LatencyPoint.Rank(histogram?.TotalCount ?? 0, (int)Math.Round(percentile * 10)));
 
-    /// <summary>Null when fewer were recorded, or none.</summary>
+    /// <summary>Returns the value at a rank in microseconds, or null if too few values were recorded.</summary>
     public static double? MicrosOfRank(LongHistogram? histogram, long rank) =>
         histogram is null || rank < 1 || rank > histogram.TotalCount
             ? null : Micros(histogram.GetValueAtPercentile(100.0 * rank / histogram.TotalCount));
@@ -32,7 +32,7 @@ internal static class Histograms
 
     public static double Micros(long nanos) => nanos / 1000.0;
 
-    /// <summary>Adds one to another, creating the sum when there is none yet.</summary>
+    /// <summary>Adds <c>part</c> to <c>sum</c>, creating <c>sum</c> if it is null.</summary>
     public static void Merge(ref LongHistogram? sum, LongHistogram? part)
     {
         if (part is not null && part.TotalCount > 0)

@@ -4,8 +4,8 @@ using HdrHistogram.Encoding;
 namespace Testbed.Results;
 
 /// <summary>
-/// A histogram that hands its counts to the library's encoder by itself. The library first looks for the maximum with
-/// an enumerator, which keeps a CPU from the load for a millisecond per histogram.
+/// A histogram that passes its counts directly to the library's encoder. The library would first find the maximum with
+/// an enumerator, which takes a millisecond of CPU time per histogram away from the load.
 /// </summary>
 internal sealed class IntervalHistogram() : LongHistogram(1, Histograms.HighestNanos, Histograms.Digits)
 {

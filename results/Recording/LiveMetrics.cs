@@ -4,21 +4,21 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// What a status line shows. Rates and latency are of the last whole second, by completion.
+/// The metrics for the status line. Rates and latencies cover the operations that completed in the last full second.
 /// </summary>
-/// <param name="GoodputPerSecond">Operations that ended ok or not found.</param>
-/// <param name="ReadP99Us">Latency of good reads and scans; null when there was none.</param>
-/// <param name="WriteP99Us">Latency of all other good operations; null when there was none.</param>
-/// <param name="FailuresPerSecond">Operations that failed, are unknown or corrupt.</param>
-/// <param name="Ok">Good operations since the start.</param>
-/// <param name="Failures">Bad ones since the start.</param>
-/// <param name="Shed">Operations never sent since the start.</param>
+/// <param name="GoodputPerSecond">The rate of operations with an ok or not-found outcome.</param>
+/// <param name="ReadP99Us">The p99 latency of successful reads and scans, or null if there were none.</param>
+/// <param name="WriteP99Us">The p99 latency of all other successful operations, or null if there were none.</param>
+/// <param name="FailuresPerSecond">The rate of operations with a failed, unknown or corrupt outcome.</param>
+/// <param name="Ok">The number of successful operations so far.</param>
+/// <param name="Failures">The number of failed, unknown or corrupt operations so far.</param>
+/// <param name="Shed">The number of operations dropped without being sent so far.</param>
 public sealed record LiveMetrics(
     string Phase, double GoodputPerSecond, double? ReadP99Us, double? WriteP99Us, double FailuresPerSecond,
     long Ok, long Failures,
     long Shed);
 
-/// <summary>Gathers <see cref="LiveMetrics"/>; collector only.</summary>
+/// <summary>Computes <see cref="LiveMetrics"/>. Used only by the collector thread.</summary>
 internal sealed class LiveMeter
 {
     private const long SecondNanos = 1_000_000_000;

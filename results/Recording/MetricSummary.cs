@@ -3,10 +3,10 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>Sums up a phase book into the rows of the summary and of latency.csv.</summary>
+/// <summary>Aggregates the per-phase histograms into rows for the summary and for latency.csv.</summary>
 internal sealed class MetricSummary(PhaseBook phases, long endNanos)
 {
-    /// <summary>Points per halving of the rest to 100 %: HdrHistogram's own default.</summary>
+    /// <summary>The number of percentile ticks per half distance to 100 %. This is HdrHistogram's default.</summary>
     private const int SpectrumTicks = 5;
 
     private readonly IReadOnlyList<PhaseSpan> _spans = phases.Spans(endNanos);
