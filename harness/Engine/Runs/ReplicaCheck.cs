@@ -31,7 +31,7 @@ internal static class ReplicaCheck
         if (cluster.Count < 2 || !system.ReadsSingleNodes)
         {
             return ReplicaComparison.NotCompared(
-                cluster.Count == 1 ? "there is only one node" : "its client cannot ask single nodes");
+                cluster.Count == 1 ? "there is only one node" : "the client cannot query individual nodes");
         }
 
         var all = Enumerable.Range(0, cluster.Count).ToList();

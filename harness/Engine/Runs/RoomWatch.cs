@@ -34,8 +34,8 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
 
         return new DirectoryInfo(directory).GetFiles()
             .Where(log => log.Length > Math.Max(free, MinLargeLogBytes))
-            .Select(log => $"WARNING: logs/{log.Name} fills the disk: it has {Units.Bytes(log.Length)}, and "
-                + $"{Units.Bytes(free)} are free; let the store log less, or choose another disk with --results");
+            .Select(log => $"WARNING: logs/{log.Name} is filling the disk: it takes {Units.Bytes(log.Length)}, and "
+                + $"{Units.Bytes(free)} are free; reduce the store's logging, or choose another disk with --results");
     }
 
     /// <summary>Returns what ran short, after cancelling <paramref name="end"/>; null if the load ended.</summary>
@@ -85,7 +85,7 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
         _lastFilledBytes = filled;
         var needed = (size.ScratchBytes * ScratchFactor) + (keys * FinalReadBytesPerKey) + RunNeeds.ReserveBytes;
         return free - filling < needed
-            ? $"the last {Units.Bytes(free)} on the disk of the results were needed to finish the run" : null;
+            ? $"the last {Units.Bytes(free)} on the results disk were needed to finish the run" : null;
     }
 
     private sealed record Usage(MachineRoom Room, long Operations);

@@ -105,7 +105,7 @@ internal static class RunExecutor
             Manifest = manifest, Summary = summary,
         };
         IReadOnlyList<string> notes = kept.Problem is { } why && problem is null
-            ? ["the report is not whole: " + why, .. summary.Notes] : summary.Notes;
+            ? ["the report is incomplete: " + why, .. summary.Notes] : summary.Notes;
         run = run with { Summary = summary with { Notes = notes } };
         kept.Try(() => directory.WriteSummaryText(SummaryForms.Render(run)));
         return new FinishedRun(

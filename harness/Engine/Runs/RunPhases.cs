@@ -143,7 +143,7 @@ internal sealed class RunPhases(
     private async Task<bool> LoadRecordsAsync(CancellationToken cancel)
     {
         var records = load.Own.Spec.InsertCount;
-        view.Detail(Invariant($"the cluster answers; {records:N0} records are loaded"));
+        view.Detail(Invariant($"the cluster is responding; loading {records:N0} records"));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, crashes.TooMany, _violation);
         await _traffic.BeginAsync(cancel).ConfigureAwait(false);
         var report = await watch.Faults.LoadAsync(() => load.Own.LoadRecordsAsync(end.Token), cancel)
@@ -168,7 +168,7 @@ internal sealed class RunPhases(
     {
         if (loaded > 0 && options.Clients > 1)
         {
-            Note("records are loaded concurrently; if the store takes one writer at a time, give --clients 1");
+            Note("records are loaded concurrently; if the store allows only one writer at a time, use --clients 1");
         }
 
         var records = load.Own.Spec.InsertCount;
@@ -262,7 +262,7 @@ internal sealed class RunPhases(
             Found = Found.With(CauseKind.EndedEarly, $"the load ended before --duration {duration}: {shortage}");
             if (watch.Faults.IsOneMissing(executor.Records))
             {
-                Void(CauseKind.FaultHadNoEffect, "the load ended before every fault had come: " + shortage);
+                Void(CauseKind.FaultHadNoEffect, "the load ended before all faults were injected: " + shortage);
             }
         }
 
@@ -274,8 +274,8 @@ internal sealed class RunPhases(
         if (report.CountReached && watch.Faults.IsOneMissing(executor.Records))
         {
             Void(CauseKind.FaultHadNoEffect,
-                Invariant($"the run ended after {options.OperationCount} operations, before every fault had come; ")
-                + "give more of them, or -p operationcount=0 to let the time end it");
+                Invariant($"the run ended after {options.OperationCount} operations, before all faults were injected; ")
+                + "raise the count, or remove the limit with -p operationcount=0");
         }
 
         Void(CauseKind.UpgradeUnfinished, watch.Upgrade?.Unfinished);
@@ -364,7 +364,7 @@ internal sealed class RunPhases(
     private async Task<LoadReport> ReadBackAsync(CancellationToken cancel)
     {
         view.Detail(Invariant(
-            $"waits until nodes that were away have caught up, at most {CatchUpTimeout.TotalSeconds} s"));
+            $"waiting up to {CatchUpTimeout.TotalSeconds} s for recovering nodes to catch up"));
         await _clock.DelayUntilAsync(_clock.NowNanos + options.QuietNanos, cancel).ConfigureAwait(false);
         await watch.WaitForCatchUpAsync(CatchUpTimeout, cancel).ConfigureAwait(false);
         if (!ComparesLast)
@@ -373,7 +373,7 @@ internal sealed class RunPhases(
             await CompareReplicasAsync(cancel).ConfigureAwait(false);
         }
 
-        view.Detail("every key is read, so that no lost write can hide");
+        view.Detail("reading every key to detect lost writes");
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancel, _violation);
         await _traffic.BeginAsync(cancel).ConfigureAwait(false);
         var final = await load.Own.ReadAllAsync(IsBroken ? 1 : null, end.Token).ConfigureAwait(false);
@@ -388,8 +388,8 @@ internal sealed class RunPhases(
 
     private async Task CompareReplicasAsync(CancellationToken cancel)
     {
-        view.Detail("each node is asked what it holds, until they agree");
-        var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves")
+        view.Detail("comparing the replicas until they agree");
+        var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves requests")
             : load.Own.Spec.HasTransactions ? ReplicaComparison.NotCompared("the workload has transactions")
             : await ReplicaCheck.RunAsync(options, cluster, load, _clock, cancel).ConfigureAwait(false);
         Found = Found with { Replicas = replicas };

@@ -215,7 +215,7 @@ internal static class RunSummary
         if (options.Level == Durability.Fsync && found.Syncs is { } syncs && syncs.AreMissing(metrics.MeasuredNs))
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"WARNING: {options.System.Name} does not keep level fsync: it acknowledged "
+                $"WARNING: {options.System.Name} does not honor level fsync: it acknowledged "
                 + $"{syncs.AcknowledgedWrites:N0} writes with {syncs.Count:N0} syncs"));
         }
 
@@ -237,27 +237,27 @@ internal static class RunSummary
         if (metrics.Clamped > 0)
         {
             notes.Add(string.Create(CultureInfo.InvariantCulture,
-                $"{metrics.Clamped} times were outside 1 ns .. 1 h and were clamped"));
+                $"{metrics.Clamped} timings were outside 1 ns .. 1 h and were clamped"));
         }
 
         if (options.RatePerSecond is null)
         {
             notes.Add(
-                "closed loop: latencies are service times of clients that wait; do not "
+                "closed loop: latencies are service times, without queueing; do not "
                     + "compare them with an open loop");
         }
 
         notes.AddRange(found.GeneratorNote is { } generators ? [generators] : []);
         if (found.Slices is { } slices)
         {
-            notes.Add($"the load took {Units.Count(slices.Count, "turn")} with other runs: times leave out the "
-                + "waiting, and what the nodes used includes it");
+            notes.Add($"the load alternated with other runs in {Units.Count(slices.Count, "turn")}: timings exclude the "
+                + "pauses, but the nodes' resource usage includes them");
         }
 
         if (found.LinkProxy)
         {
             notes.Add(
-                "all links ran through the link proxy from the beginning: every latency contains its cost");
+                "all links ran through the link proxy from the start: all latencies include its overhead");
         }
 
         notes.AddRange(found.Losses);

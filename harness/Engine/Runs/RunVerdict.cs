@@ -61,7 +61,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         return judged with
         {
-            VerdictReason = $"{cause.Detail}; else it would be {summary.Verdict.Word()}: {summary.VerdictReason}",
+            VerdictReason = $"{cause.Detail}; otherwise it would be {summary.Verdict.Word()}: {summary.VerdictReason}",
         };
     }
 
@@ -102,7 +102,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         if (found.Interrupted)
         {
             yield return new Cause(
-                CauseKind.Interrupted, "interrupted; what was recorded until then is " + check.Verdict.Word());
+                CauseKind.Interrupted, "interrupted; the history recorded so far is " + check.Verdict.Word());
         }
 
         if (found.StoppedBy is { } violation && !promises.HasAnomalies)
@@ -117,7 +117,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         (found.DiskProblem ?? metrics.Problem) is { } problem ? [FilesIncomplete(problem)] : [];
 
     private static Cause FilesIncomplete(string problem) =>
-        new(CauseKind.FilesIncomplete, "the run's files are not whole: " + problem);
+        new(CauseKind.FilesIncomplete, "the run's files are incomplete: " + problem);
 
     /// <summary>Whether the load came as it was offered in the measured time; if not, who was the limit.</summary>
     private static IEnumerable<Cause> OfLoad(RunOptions options, CpuUsage? cpus, RunMetrics metrics)
@@ -143,7 +143,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         {
             var blame = isLate ? "" : $"{store} did not keep up: ";
             yield return new Cause(CauseKind.LoadShed,
-                Invariant($"{blame}so many operations waited for an answer that only {share:P1} of ")
+                Invariant($"{blame}so many operations were waiting for a response that only {share:P1} of ")
                 + "those offered were sent; lower --rate");
         }
     }
@@ -173,8 +173,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         var unanswered = found.FinalRead?.Unfinished ?? 0;
         if (loss is not null)
         {
-            var declared = Invariant($"the cluster declared its data LOST, for {loss.EmptyNodes} of {options.Nodes} ")
-                + Invariant($"nodes came back empty and it survives {loss.Tolerance}: it refused ")
+            var declared = Invariant($"the cluster declared its data LOST, because {loss.EmptyNodes} of {options.Nodes} ")
+                + Invariant($"nodes came back empty and it tolerates {loss.Tolerance}: it refused ")
                 + Invariant($"{loss.RefusedKeys:N0} of {loss.RefusedKeys + loss.AnsweredKeys:N0} keys");
             if (unanswered > 0 && !options.AllowOutage)
             {
@@ -194,7 +194,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         string[] clauses =
         [
-            $"{Units.Count(unanswered, "key")} gave no answer after all faults were healed", .. found.Losses,
+            $"{Units.Count(unanswered, "key")} could not be read after all faults were healed", .. found.Losses,
             .. MostFrequentError(metrics),
         ];
         return [new Cause(CauseKind.KeysUnanswered, string.Join("; ", clauses))];

@@ -66,7 +66,7 @@ internal static class RunNeeds
         var onDisk = storedOnDisk + size.DiskBytes + ReserveBytes;
         if (onDisk > room.FreeDiskBytes)
         {
-            var advice = size.Operations > 4 * size.Workload.InsertCount ? Shorten : "make room";
+            var advice = size.Operations > 4 * size.Workload.InsertCount ? Shorten : "free some space";
             return Invariant($"a run of {size.Operations:N0} operations takes at least {Units.Bytes(onDisk)} ")
                 + $"{disk} {advice}";
         }

@@ -21,7 +21,7 @@ internal static class RunRules
         var (spec, system, name) = (run.Spec, run.System, run.Strategy);
         var isAttached = run.Kind == ClusterKind.Attach;
         ThrowIf(!isAttached && run.AttachTo.Count > 0,
-            "--nodes takes addresses only with --cluster attach; without, it takes the number of nodes to start",
+            "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start",
             Flags.Nodes, Flags.Cluster);
         ThrowIf(isAttached && run.AttachTo.Count == 0,
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,...",
@@ -32,7 +32,7 @@ internal static class RunRules
                 $"--nodes {run.Nodes} and --code {n},{k} contradict each other", Flags.Nodes, Flags.Code);
             ThrowIf(system.Facts.Redundancy != Redundancy.ErasureCoding && spec.IsSaid(Flags.Strategy),
                 "--code is for --strategy ecc; " + (system.UsesBundledNode
-                    ? $"{name} keeps a full copy on each of --nodes" : $"{name} has no such option"), Flags.Code);
+                    ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
         }
 
         foreach (var (option, flag) in Flags.OfStores.Where(own => spec.Has(own.Flag)))
@@ -40,14 +40,14 @@ internal static class RunRules
             ThrowIf(!system.UsesBundledNode && !system.Options.Contains(option),
                 $"{flag.Name} is for {OwnersOf(option)}; {name} has no such option", flag);
             ThrowIf(isAttached && option.OnAttach == AttachRule.Refused,
-                $"{flag.Name} is for nodes to be started; leave it out with --cluster attach", flag);
+                $"{flag.Name} is for nodes that the run starts; leave it out with --cluster attach", flag);
             ThrowIf(!isAttached && !system.Options.Contains(option) && spec.Get(flag) != option.Default,
                 option.Refusal, flag);
         }
 
         if (isAttached)
         {
-            Refuse(spec, "is for nodes to be started; leave it out with --cluster attach",
+            Refuse(spec, "is for nodes that the run starts; leave it out with --cluster attach",
                 Flags.BasePort, Flags.NodeProgram, Flags.Setting, Flags.LyingNode, Flags.Plant);
             return;
         }
@@ -56,20 +56,20 @@ internal static class RunRules
         {
             var known = system.NamedSettings.Count == 0 ? "none; add it to the settings of the description"
                 : string.Join(", ", system.NamedSettings.Keys);
-            throw new UsageException($"--setting {TableLayout.Printable(setting)}: {name} names {known}", Flags.Setting);
+            throw new UsageException($"--setting {TableLayout.Printable(setting)}: unknown setting; {name} defines {known}", Flags.Setting);
         }
 
         if (system.MaxNodes == 0)
         {
-            Refuse(spec, $"is for nodes to be started, and the description of {name} has no start; leave it out",
+            Refuse(spec, $"is for nodes that the run starts, but the description of {name} has no \"start\"; leave it out",
                 Flags.Nodes, Flags.BasePort, Flags.NodeProgram);
         }
 
         ThrowIf(run.Nodes > system.MaxNodes,
-            $"--nodes {run.Nodes}: {name} has at most {system.MaxNodes} to start", Flags.Nodes);
+            $"--nodes {run.Nodes}: {name} supports at most {system.MaxNodes}", Flags.Nodes);
         ThrowIf(run.Nodes < system.MinNodes, $"--nodes {run.Nodes}: {name} needs at least {system.MinNodes}", Flags.Nodes);
         ThrowIf(spec.Find(Flags.Level) is { } level && !system.DurabilityLevels.Contains(level),
-            $"--durability {run.Level.Word()}: {name} knows {LevelsOf(system)}", Flags.Level);
+            $"--durability {run.Level.Word()}: {name} supports only {LevelsOf(system)}", Flags.Level);
     }
 
     /// <summary>Where the nodes run, and how they are reached.</summary>
@@ -77,7 +77,7 @@ internal static class RunRules
     {
         var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
         ThrowIf(system.IsEmbedded && kind != ClusterKind.Process,
-            $"{name} is an embedded store, which runs as a process of the run; leave --cluster out", Flags.Cluster);
+            $"{name} is an embedded store, which runs as a local process; leave --cluster out", Flags.Cluster);
         if (system.IsEmbedded)
         {
             run.Context.Os.Require(OsFeature.EmbeddedStores);
@@ -89,23 +89,23 @@ internal static class RunRules
             $"--certificates is for the built-in stores; set up TLS for {name} in its description",
             Flags.Certificates);
         ThrowIf(run.Certificates is not null && kind != ClusterKind.Attach,
-            "--certificates is for a cluster that runs already (--cluster attach); --tls makes new ones",
+            "--certificates is for a running cluster (--cluster attach); use --tls to generate new certificates",
             Flags.Certificates);
         ThrowIf(run.Tls && kind == ClusterKind.Attach,
-            "--tls is for clusters to be started; where the one at --nodes speaks TLS, add --certificates DIR",
+            "--tls is for clusters that the run starts; if the cluster at --nodes uses TLS, use --certificates DIR",
             Flags.Tls);
         if (kind != ClusterKind.Kubernetes)
         {
-            Refuse(spec, "is about Kubernetes; add --cluster kubernetes", Flags.In(Flags.OfKubernetes));
+            Refuse(spec, "applies only to Kubernetes; add --cluster kubernetes", Flags.In(Flags.OfKubernetes));
         }
 
         if (kind is not (ClusterKind.Docker or ClusterKind.Kubernetes))
         {
             Refuse(run.NodeAccess == Flags.NodeAccess.Default ? spec.Without(Flags.NodeAccess) : spec,
-                "is about containers; add --cluster docker",
+                "applies only to containers; add --cluster docker",
                 Flags.NodeCpus, Flags.NodeMemory, Flags.NodeDisk, Flags.NodeImage, Flags.NodeAccess);
             ThrowIf(kind == ClusterKind.Process && system is { MaxNodes: 0, NeedsNodes: true },
-                $"the description of {name} does not say how a node starts: add start, or name nodes that run "
+                $"the description of {name} does not say how a node starts: add \"start\", or connect to running nodes "
                 + "with --cluster attach --nodes host:port,...");
             return;
         }
@@ -113,30 +113,30 @@ internal static class RunRules
         var image = run.NodeImage ?? system.Image;
         ThrowIf(run.NodeCpus is < 0.01 or > 1024, "--node-cpus must be between 0.01 and 1024", Flags.NodeCpus);
         ThrowIf(system.MaxNodes == 0,
-            $"the description of {name} has no start, so no container can run it; leave --cluster out", Flags.Cluster);
+            $"the description of {name} has no \"start\", so it cannot run in a container; leave --cluster out", Flags.Cluster);
 
         // Its superuser has no password, so it must not be opened to a network. A user's own description may differ.
         ThrowIf(system is { Name: "postgres", SourceFile: null },
-            "the description of postgres admits only clients on loopback, so no container can run it; leave --cluster out",
+            "the description of postgres accepts only loopback clients, so it cannot run in a container; leave --cluster out",
             Flags.Cluster);
         ThrowIf(kind == ClusterKind.Kubernetes && !system.IsOneProgram,
-            $"a Pod holds one program, and nodes of {name} need more; use --cluster docker", Flags.Cluster);
+            $"a Pod runs one program, but a node of {name} needs several; use --cluster docker", Flags.Cluster);
         if (!system.UsesBundledNode)
         {
             ThrowIf(spec.IsMeant(Flags.BasePort),
                 "--base-port is for nodes that are processes; leave it out with containers", Flags.BasePort);
             ThrowIf(image is not null && spec.Has(Flags.NodeProgram),
-                $"--node-program: containers of {name} run what is in {image}; name another with --node-image",
+                $"--node-program: containers of {name} run the program in {image}; choose another image with --node-image",
                 Flags.NodeProgram);
         }
 
         if (kind == ClusterKind.Kubernetes)
         {
             ThrowIf(!system.UsesBundledNode && image is null,
-                $"--cluster kubernetes needs an image of {name} that its machines can fetch: add --node-image",
+                $"--cluster kubernetes needs an image of {name} that the cluster can pull: add --node-image",
                 Flags.Cluster);
             ThrowIf(spec.Has(Flags.NodeProgram),
-                "--node-program: Pods run what is in their image; put it there with: harness image "
+                "--node-program: Pods run the program in their image; build one with: harness image "
                 + "--node-program PATH", Flags.NodeProgram);
             ThrowIf(run.Generators > 0 && system.SourceFile is not null,
                 $"--generators run in Pods, where {system.SourceFile} and its files are missing; leave "
@@ -148,13 +148,13 @@ internal static class RunRules
     {
         var (spec, from) = (run.Spec, run.Spec.Get(Flags.UpgradeFrom));
         ThrowIf(run.UpgradeTo is not null && run.System.MaxNodes == 0,
-            $"--upgrade-to restarts nodes, and the description of {run.Strategy} has no start", Flags.UpgradeTo);
+            $"--upgrade-to restarts nodes, but the description of {run.Strategy} has no \"start\"", Flags.UpgradeTo);
         ThrowIf(from is not null && !File.Exists(from),
             $"--upgrade-from: there is no file {from}", Flags.UpgradeFrom);
         var whyNoRestart = run.UpgradeTo is null ? null : OsSupport.WhyNot(FaultKinds.Restart, run);
         ThrowIf(whyNoRestart is not null, $"--upgrade-to: {whyNoRestart}", Flags.UpgradeTo);
         ThrowIf(from is not null && run.UpgradeTo is null,
-            "--upgrade-from needs --upgrade-to; else name the nodes' program with --node-program",
+            "--upgrade-from needs --upgrade-to; to choose the program without an upgrade, use --node-program",
             Flags.UpgradeFrom);
         if (run.UpgradeTo is null)
         {
@@ -162,15 +162,15 @@ internal static class RunRules
         }
 
         ThrowIf(run.Kind != ClusterKind.Process,
-            "--upgrade-to restarts nodes that are processes of the run; leave --cluster out",
+            "--upgrade-to works only on nodes that run as local processes; leave --cluster out",
             Flags.UpgradeTo, Flags.Cluster);
-        ThrowIf(!run.Faults.IsEmpty, "--upgrade-to ends every node once; leave other faults out",
+        ThrowIf(!run.Faults.IsEmpty, "--upgrade-to already restarts every node; leave other faults out",
             [Flags.UpgradeTo, .. Flags.Schedule]);
         ThrowIf(run.Tolerance == 0 && !run.AllowOutage,
-            $"--upgrade-to takes one node away at a time, and {run.ClusterName} works with none away; "
-            + "--allow-outage runs it all the same", Flags.UpgradeTo);
+            $"--upgrade-to stops one node at a time, but {run.ClusterName} needs all its nodes; "
+            + "add --allow-outage to run it anyway", Flags.UpgradeTo);
         ThrowIf(from is not null && spec.Said.Get(Flags.NodeProgram) is { } program && program != from,
-            "--upgrade-from and --node-program name two programs; one of them is enough",
+            "--upgrade-from and --node-program name different programs; use only one of them",
             Flags.UpgradeFrom, Flags.NodeProgram);
     }
 
@@ -180,10 +180,10 @@ internal static class RunRules
         ThrowIf(run.RatePerSecond is null && run.Spec.Has(Flags.Arrival),
             "--arrival needs a rate; with --rate max there is no schedule", Flags.Arrival, Flags.Rate);
         ThrowIf(run.Generators > 0 && run.FailFast,
-            "--fail-fast judges operations in the order in which they come, and those of several generators "
-            + "come in none; leave one of the two out", Flags.FailFast, Flags.Generators);
+            "--fail-fast needs operations in order, but with --generators they "
+            + "arrive out of order; leave one of the two out", Flags.FailFast, Flags.Generators);
         ThrowIf(run is { Generators: > 0, Precondition: > 0 },
-            "--generators would repeat the operations of --precondition; give a longer --warmup instead",
+            "--generators would repeat the operations of --precondition; use a longer --warmup instead",
             Flags.Precondition, Flags.Generators);
         ThrowIf(run.Generators > workload.RecordCount,
             $"--generators {run.Generators}: there are only {workload.RecordCount} records to share",
@@ -191,13 +191,13 @@ internal static class RunRules
         ThrowIf(run.RatePerSecond is null && run.Generators > run.Clients,
             $"--generators {run.Generators}: there are only {run.Clients} clients to share", Flags.Generators);
         ThrowIf(workload.ScanProportion > 0 && !run.System.CanScan,
-            $"{workload.Name} has scans, and the client of {run.Strategy} knows none; use another --workload",
+            $"{workload.Name} has scans, which the client of {run.Strategy} does not support; use another --workload",
             Flags.Workload);
         ThrowIf(workload.Weights[(int)OperationType.CompareAndSet] > 0 && !run.System.CanCompareAndSet,
-            $"{run.Strategy} has no compare-and-set; run {workload.Name} without: -p compareandsetproportion=0",
+            $"{run.Strategy} has no compare-and-set; to run {workload.Name} without it, add -p compareandsetproportion=0",
             Flags.Workload);
         ThrowIf(run.PinsClients && run.Nodes == 0,
-            $"--pin-clients needs nodes, and {run.Strategy} is reached by its client alone", Flags.PinClients);
+            $"--pin-clients needs nodes, but {run.Strategy} has only a client; leave it out", Flags.PinClients);
         ThrowIf(run.PinsClients && run.Connections > 1,
             "--pin-clients gives each node a client of its own; leave --connections out",
             Flags.PinClients, Flags.Connections);
@@ -244,7 +244,7 @@ internal static class RunRules
         var said = run.Spec.Get(Flags.Promises);
         var unfit = said is null ? null : PromiseText.WhyUnfit(said, workload.HasTransactions, "--workload append");
         ThrowIf(workload.HasTransactions && !run.System.CanTransact,
-            $"{workload.Name} has transactions, and the client of {run.Strategy} knows none; use another --workload",
+            $"{workload.Name} has transactions, which the client of {run.Strategy} does not support; use another --workload",
             Flags.Workload);
         ThrowIf(unfit is not null, "--promises: " + unfit, Flags.Promises, Flags.Workload);
         if (!workload.HasTransactions)
@@ -253,10 +253,10 @@ internal static class RunRules
         }
 
         ThrowIf(run.Promises.Isolation is null,
-            $"{workload.Name} has transactions, and {run.Strategy} promises no isolation level; name one, such as "
+            $"{workload.Name} has transactions, but {run.Strategy} promises no isolation level; specify one, such as "
             + "--promises serializable", Flags.Workload, Flags.Promises);
         ThrowIf(run.Generators > 0,
-            "--generators share the keys out, and a transaction has several; leave --generators out",
+            "--generators partitions the keys, but a transaction spans several keys; leave --generators out",
             Flags.Generators, Flags.Workload);
         ThrowIf(run.FailFast, "--fail-fast: transactions are checked at the end of a run; leave it out",
             Flags.FailFast, Flags.Workload);

@@ -57,7 +57,7 @@ internal sealed class EarlierRun
 
     /// <summary>What is not as it was then, in one line; null: nothing.</summary>
     public string? Differences => _differences.Count == 0 ? null
-        : $"not as in {_manifest.RunId}: {string.Join("; ", _differences)}";
+        : $"differences from {_manifest.RunId}: {string.Join("; ", _differences)}";
 
     /// <summary>The options of one run of a comparison of 2abd54a, from those of the comparison.</summary>
     public static IEnumerable<(string Name, string Text)> OfComparison(
@@ -175,7 +175,7 @@ internal sealed class EarlierRun
             return then;
         }
 
-        _differences.Add($"{file} has changed, and what it said then counts: "
+        _differences.Add($"{file} has changed, so the recorded values are used: "
             + string.Join(", ", Forms.Pairs.Write(changed)));
         return then.With(
             Flags.Properties, then.Get(Flags.Properties).Concat(changed).ToDictionary(), _origin);
@@ -228,22 +228,22 @@ internal sealed class EarlierRun
         var now = File.Exists(before) ? before : null;
         if (before != now)
         {
-            _differences.Add($"the node program {before} is gone, and the one next to the harness runs");
+            _differences.Add($"the node program {before} is gone, so the one next to the harness is used");
         }
         else if (IsNewer(now))
         {
-            _differences.Add($"the node program {now ?? "next to the harness"} was built since");
+            _differences.Add($"the node program {now ?? "next to the harness"} has been rebuilt");
         }
 
         if (NodeBuild.Kind(now) is var kind && kind != _manifest.NodeBuild)
         {
             _differences.Add(
-                $"its nodes are {BuildWords.Of(kind)}, then {BuildWords.Of(_manifest.NodeBuild)}");
+                $"the nodes are {BuildWords.Of(kind)}, but were {BuildWords.Of(_manifest.NodeBuild)}");
         }
 
         if (RunManifest.BuiltFrom is { } commit && commit != _manifest.Commit)
         {
-            _differences.Add($"the harness is of commit {Short(commit)}, then {Short(_manifest.Commit)}");
+            _differences.Add($"the harness is at commit {Short(commit)}, but was at {Short(_manifest.Commit)}");
         }
 
         return then.With(Flags.NodeProgram, now, _origin);
@@ -265,7 +265,7 @@ internal sealed class EarlierRun
             what = "cannot be read any more";
         }
 
-        _differences.Add($"{file} {what}, and what it said then counts");
+        _differences.Add($"{file} {what}, so the recorded values are used");
         return false;
     }
 

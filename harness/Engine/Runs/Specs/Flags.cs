@@ -32,16 +32,16 @@ internal static class Flags
     { Alias = "--system", Default = KnownSystems.Default });
 
     public static readonly Flag<NodeChoice?> Nodes = Maybe(OfCluster, "--nodes", Forms.Nodes(MaxNodes),
-        "Number of nodes; for run --cluster attach the addresses of all.", text: "5, or n of --code");
+        "Number of nodes; with run --cluster attach, their addresses.", text: "5, or n of --code");
 
     public static readonly Flag<(int Nodes, int DataElements)> Code = Add(OfCluster, "--code", Forms.Code,
-        "Code of the ecc strategy: n nodes, k data elements.",
-        text: "5,3, or with --nodes N as many data elements as a majority");
+        "Erasure code of the ecc strategy: n nodes, k data elements.",
+        text: "5,3; with --nodes N, k is a majority of N");
 
     public static readonly Flag<Durability> Level = Add(OfCluster, "--durability",
         Forms.Choice(Enum.GetValues<Durability>(), level => level.Word()),
         "When a write is acknowledged: in the node's memory, in the page cache (os), or on disk (fsync).",
-        text: "memory, where the store has that level");
+        text: "memory, if the store supports it");
 
     public static readonly Flag<Promises> Promises = Add(OfCluster, new Flag<Promises>(
         "--promises", Forms.Promises,
@@ -65,20 +65,20 @@ internal static class Flags
         "First of the consecutive ports for node processes.", text: "free ports");
 
     public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.WholePath("PATH"),
-        "Program of the nodes, such as another build.",
-        text: "that of the store's description; for the built-in stores TESTBED_NODE_PROGRAM, or the one "
+        "Program that the nodes run, such as another build.",
+        text: "from the store's description; for the built-in stores TESTBED_NODE_PROGRAM, or the one "
             + "next to the harness");
 
     public static readonly Flag<bool> Tls = Add(OfCluster, "--tls", Forms.Switch,
-        "Built-in stores: mTLS between nodes, clients and harness, with a certificate made for the cluster. "
-        + "On Kubernetes it is on, and --tls=false turns it off.");
+        "Built-in stores: mTLS between nodes, clients and harness, with a generated certificate. "
+        + "On by default on Kubernetes; --tls=false turns it off.");
 
     // TESTBED_CLUSTER tells a node which cluster is its own.
     public static readonly Flag<ClusterKind> Cluster = Add(OfContainers, new Flag<ClusterKind>(
         "--cluster", Forms.Choice(
             [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes, ClusterKind.Attach],
             kind => kind.Name()),
-        "What the nodes run in: child processes, containers, or Kubernetes Pods; attach uses a running cluster.")
+        "Where the nodes run: child processes, containers, or Kubernetes Pods; attach uses a running cluster.")
     { Default = ClusterKind.Process, DefaultText = "process", Variable = "TESTBED_CLUSTER_KIND" });
 
     public static readonly Flag<double> NodeCpus = Add(OfContainers, "--node-cpus", Forms.Real,
@@ -89,28 +89,28 @@ internal static class Flags
 
     public static readonly Flag<long> NodeDisk = Add(OfContainers, "--node-disk",
         Forms.Size(16 << 20, 1L << 40), "Size of each container's data volume, which Docker keeps in memory.",
-        text: "no limit, on Kubernetes 1GiB; 128MiB when a disk is to be filled");
+        text: "no limit; 1GiB on Kubernetes; 128MiB with a disk-full fault");
 
     public static readonly Flag<string> NodeAccess = Add(OfContainers, "--node-access",
         Forms.Word("auto", "direct", "published"),
         "How containers are reached: by their address, or by ports published on this machine.", "auto");
 
     public static readonly Flag<string?> NodeImage = Maybe(OfContainers, "--node-image", Forms.Text("IMAGE"),
-        "Image of the nodes.", text: "built from the node program");
+        "Container image for the nodes.", text: "built from the node program");
 
     public static readonly Flag<string?> Certificates = Maybe(OfContainers, "--certificates",
         Forms.WholePath("DIR"),
-        "Built-in stores: directory with the certificate of the cluster at --nodes, if it speaks TLS; "
-        + "'cluster up --tls' names it.");
+        "Built-in stores: directory with the certificate of the cluster at --nodes, if it uses TLS; "
+        + "'cluster up --tls' prints it.");
 
     public static readonly Flag<string?> Context = Maybe(OfKubernetes, "--context", Forms.Text("NAME"),
-        "Context of the kubeconfig.", text: "the current one");
+        "The kubeconfig context to use.", text: "the current one");
 
     public static readonly Flag<string?> Namespace = Maybe(OfKubernetes, "--namespace", Forms.Text("NAME"),
-        "Namespace for all resources.", text: "that of the context");
+        "Namespace for all resources.", text: "from the context");
 
     public static readonly Flag<string> HarnessImage = Add(OfKubernetes, "--harness-image", Forms.Text("IMAGE"),
-        "Image built by 'harness image', as Kubernetes knows it. Built-in nodes, sidecars "
+        "Name in Kubernetes of the image built by 'harness image'. Built-in nodes, sidecars "
         + "and generators run from it.", new KubePlace().Image);
 
     public static readonly Flag<long> MachineWait = Add(OfKubernetes, "--machine-wait", Forms.Duration(),
@@ -130,7 +130,7 @@ internal static class Flags
         { Alias = "-p", AddsUp = true, Default = new Dictionary<string, string>() });
 
     public static readonly Flag<long> Records = Add(OfWorkload, "--records", Forms.Count(1, 1_000_000_000),
-        "Records loaded.", 10_000, "10000; 10 for cas and append, 100 for set");
+        "Records to load.", 10_000, "10000; 10 for cas and append, 100 for set");
 
     public static readonly Flag<long> ValueSize = Add(OfWorkload, "--value-size", Forms.Size(1, MaxValueBytes),
         "Size of a record's value.", 1024, "1KiB; 128B for cas and set");
