@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Hands what the load generator reports to the recorder and the history.</summary>
+/// <summary>Forwards the load generator's results to the metrics recorder and the history.</summary>
 internal sealed class RecorderSink(WorkerRecorder recorder, HistoryWriter history) : IOperationSink
 {
     public void Take(ReadOnlySpan<HistoryEvent> events, ReadOnlySpan<CompletedOperation> operations)

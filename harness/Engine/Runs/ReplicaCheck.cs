@@ -7,17 +7,21 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Which nodes of a run are compared at its end, and how they are asked.</summary>
+/// <summary>Selects the replicas to compare at the end of a run, and the method of reading them.</summary>
 internal static class ReplicaCheck
 {
     private const long SettleNanos = 5_000_000_000;
 
-    /// <summary>Sentinels, for one, take up to 18 s to make a replica of a deposed primary.</summary>
+    /// <summary>
+    /// The time allowed for convergence after faults. Redis Sentinel, for example, takes up to 18 s to demote an old
+    /// primary to a replica.
+    /// </summary>
     private const long SettleAfterFaultsNanos = 20_000_000_000;
 
     /// <summary>
-    /// A client program may clear the store when it starts, so its further instances wait for the final read. One that
-    /// is pinned, or is held to promises about lag, was written with them in mind.
+    /// Returns true if comparing replicas could change the data and must therefore follow the final read. The
+    /// comparison starts extra instances of a client program, which may clear the store on startup. A program used with
+    /// pinned clients or staleness promises is assumed to support multiple instances.
     /// </summary>
     public static bool MayChangeData(RunOptions options) =>
         options is { System: ExternalSystem { File.Client.Kind.NeedsProgram: true }, PinsClients: false }
@@ -63,7 +67,9 @@ internal static class ReplicaCheck
         }
     }
 
-    /// <summary>Each replica of a cache may evict other keys, so a node has no part in a key that it lacks.</summary>
+    /// <summary>
+    /// Excludes a node from the comparison of keys that it lacks, since cache replicas evict independently.
+    /// </summary>
     private static ReplicaReader WithoutMisses(ReplicaReader read) => async (node, keys, isAgain, cancel) =>
     {
         var answers = await read(node, keys, isAgain, cancel).ConfigureAwait(false);
@@ -84,7 +90,7 @@ internal static class ReplicaCheck
             return ReplicaGapKind.Down;
         }
 
-        // A snapshot is installed at once: until then, a node that receives one seems to make no progress.
+        // A snapshot is installed atomically, so a node that is still receiving one appears to make no progress.
         return status is { IsCaughtUp: false } ? ReplicaGapKind.CatchingUp : null;
     }
 }

@@ -5,18 +5,18 @@ using Testbed.Operations;
 namespace Testbed.Harness.Runs;
 
 /// <summary>The cluster of a run, as its spec describes it or as its running nodes report it.</summary>
-/// <param name="DataElements">k of an erasure code.</param>
-/// <param name="Level">Null: an attached store does not say.</param>
+/// <param name="DataElements">The number of data elements (k) of the erasure code.</param>
+/// <param name="Level">The durability level, or null if an attached store does not report it.</param>
 internal sealed record ResolvedCluster(
     SystemDescription System, int Nodes, int DataElements, SystemSettings Settings, Durability? Level)
 {
     /// <summary>host:port of the nodes to attach to, in node order; empty otherwise.</summary>
     public IReadOnlyList<string> AttachTo { get; init; } = [];
 
-    /// <summary>How many nodes founded the cluster to attach to, as they say; 0: all.</summary>
+    /// <summary>The number of founding members that an attached cluster reports. 0 means all nodes.</summary>
     public int Founders { get; init; }
 
-    /// <summary>Build of the node program as the nodes say it; null: known from the program itself.</summary>
+    /// <summary>The build that the nodes report, or null if it is determined from the program file.</summary>
     public string? NodeBuild { get; init; }
 
     public static ResolvedCluster Of(RunSpec spec)

@@ -4,27 +4,31 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Ends the load while there is still room to read the keys back, check the history and report.</summary>
+/// <summary>
+/// Stops the load while enough memory and disk space remain for the final read, the check and the report.
+/// </summary>
 internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecording recording)
 {
     private const long IntervalNanos = 250_000_000;
 
-    /// <summary>The load may go on for so many intervals after the last look that found room.</summary>
+    /// <summary>The number of intervals for which the load may continue after the last successful check.</summary>
     private const int IntervalsToStop = 4;
 
-    /// <summary>The two lines of a read, where the history's writer has no time to compress them.</summary>
+    /// <summary>
+    /// The size of a read's two history lines, assuming that the writer has no time to compress them.
+    /// </summary>
     private const int FinalReadBytesPerKey = 200;
 
-    // RunSize gives the least that is needed. These factors make it the most.
+    // RunSize gives lower bounds. These factors convert them to upper bounds.
     private const double ScratchFactor = 2.2;
     private const double MemoryFactor = 2;
 
-    /// <summary>A smaller log is not to blame for a full disk.</summary>
+    /// <summary>Logs smaller than this are not reported as filling the disk.</summary>
     private const long MinLargeLogBytes = 1 << 20;
 
     private long _lastFilledBytes;
 
-    /// <summary>Names the logs that take more of their disk than is left of it.</summary>
+    /// <summary>Returns a warning for each log that is larger than the remaining disk space.</summary>
     public static IEnumerable<string> WarningsOfLogs(string directory, MachineRoom room)
     {
         if (room.FreeDiskBytes is not { } free || !Directory.Exists(directory))
@@ -38,7 +42,10 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
                 + $"{Units.Bytes(free)} are free; reduce the store's logging, or choose another disk with --results");
     }
 
-    /// <summary>Returns what ran short, after cancelling <paramref name="end"/>; null if the load ended.</summary>
+    /// <summary>
+    /// Cancels <paramref name="end"/> and returns the reason if memory or disk space runs low. Returns null if the load
+    /// ends first.
+    /// </summary>
     public async Task<string?> WatchAsync(Task running, CancellationTokenSource end)
     {
         var before = Sample();
@@ -79,7 +86,8 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
             return null;
         }
 
-        // Nodes and other programs may fill the same disk. One large file is no trend, so two intervals must agree.
+        // Nodes and other programs may fill the same disk. Use the smaller growth of the last two intervals, so that
+        // one large file is not mistaken for a trend.
         var filled = Math.Max(0, (before.Room.FreeDiskBytes ?? free) - free);
         var filling = IntervalsToStop * Math.Min(filled, _lastFilledBytes);
         _lastFilledBytes = filled;

@@ -5,8 +5,8 @@ namespace Testbed.Harness.Runs;
 internal static class RunBytes
 {
     /// <summary>
-    /// Logical bytes are those of the values that the read of all keys returned in the end, whatever their
-    /// lengths.
+    /// Computes the storage and network metrics. The logical size is the total length of the values returned by the
+    /// final read.
     /// </summary>
     public static ByteMetrics Of(RunOptions options, RunFindings found, RunMetrics metrics)
     {
@@ -31,8 +31,8 @@ internal static class RunBytes
     }
 
     /// <summary>
-    /// Payload that all nodes store now and did not store before the run, and its share of what they store in
-    /// all: memory around it, slabs above all, may have been there for data of others.
+    /// Returns the payload bytes that the run added across all nodes, and a proportional share of the total stored
+    /// bytes. The total is prorated because overhead, mainly slabs, may belong to existing data.
     /// </summary>
     private static (long? Payload, long? Total) Stored(RunFindings found)
     {
@@ -43,7 +43,9 @@ internal static class RunBytes
         return (own, before == 0 || payload == 0 ? total : (long)(total * ((double)own / payload)));
     }
 
-    /// <summary>Nothing of nodes that others use too: their memory is not this run's alone.</summary>
+    /// <summary>
+    /// Computes the memory metrics. Returns null for shared nodes, whose memory cannot be attributed to this run.
+    /// </summary>
     public static MemoryMetrics? Memory(RunFindings found)
     {
         if (!found.GarbageCollected || found.FinalSample.Count == 0)

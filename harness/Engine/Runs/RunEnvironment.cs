@@ -4,7 +4,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>The part of the environment that decides what a run measures.</summary>
+/// <summary>Selects the environment variables that affect a run's measurements.</summary>
 internal static class RunEnvironment
 {
     public const string NodeProgramVariable = "TESTBED_NODE_PROGRAM";
@@ -13,11 +13,11 @@ internal static class RunEnvironment
     private static readonly string[] OfEngine =
         ["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_CONFIG", "DOCKER_TLS_VERIFY", "DOCKER_CERT_PATH"];
 
-    /// <summary>The variables that are set, by name, paths whole.</summary>
+    /// <summary>Returns the relevant variables, sorted by name. The node program's path is made absolute.</summary>
     public static IReadOnlyDictionary<string, string> Of(RunOptions options) =>
         Of(Environment.GetEnvironmentVariables(), options);
 
-    /// <summary>The same from given variables, for tests.</summary>
+    /// <summary>Selects the relevant variables from a given set, which tests can supply.</summary>
     internal static IReadOnlyDictionary<string, string> Of(IDictionary variables, RunOptions options)
     {
         var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
@@ -43,8 +43,8 @@ internal static class RunEnvironment
                 || (options.Kind == ClusterKind.Kubernetes && name == KubeVariable);
 
     /// <summary>
-    /// Settings of the runtime, such as DOTNET_gcServer; names all in capitals are mostly those of the SDK
-    /// and say where things lie.
+    /// Returns true for .NET runtime settings such as DOTNET_gcServer. All-uppercase names are mostly SDK paths and are
+    /// skipped.
     /// </summary>
     private static bool IsOfRuntime(string name) =>
         name.StartsWith("DOTNET_", StringComparison.Ordinal)

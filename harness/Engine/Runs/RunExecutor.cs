@@ -8,10 +8,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Carries out <c>harness run</c>.</summary>
+/// <summary>Implements <c>harness run</c>.</summary>
 internal static class RunExecutor
 {
-    /// <summary>Makes one run; returns the exit code.</summary>
+    /// <summary>Executes one run and returns its exit code.</summary>
     public static async Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel)
     {
         var result = await MakeAsync(options, view, cancel).ConfigureAwait(false);
@@ -30,7 +30,9 @@ internal static class RunExecutor
         RunOptions options, IRunView view, CancellationToken cancel) =>
         MakeAsync(options, view, TimeProvider.System, host: null, cancel);
 
-    /// <summary>The same on any clock and node host; null: the host that the options name.</summary>
+    /// <summary>
+    /// Executes a run with the given clock and node host. If the host is null, the options select it.
+    /// </summary>
     internal static async Task<FinishedRun> MakeAsync(
         RunOptions options, IRunView view, TimeProvider time, Func<ClusterOptions, INodeHost>? host,
         CancellationToken cancel)
@@ -81,8 +83,8 @@ internal static class RunExecutor
     }
 
     /// <summary>
-    /// Keeps the summary with pictures and text. Where the disk is full or the directory gone, the text still
-    /// reaches the terminal.
+    /// Writes the summary and the report. The summary still reaches the terminal if the disk is full or the directory
+    /// was deleted.
     /// </summary>
     private static FinishedRun Report(
         RunOptions options, Manifest manifest, Summary summary, RunDirectory directory, IRunView view)
@@ -114,8 +116,8 @@ internal static class RunExecutor
     }
 
     /// <summary>
-    /// What the keys of a run begin with in a cluster that outlives it: values of other runs, before or at
-    /// the same time, must never be read as this run's. The operations drawn are the same with and without.
+    /// Returns a unique key prefix for a cluster that outlives the run, so that the run never reads values from earlier
+    /// or concurrent runs. The prefix does not affect which operations are generated.
     /// </summary>
     private static string KeyPrefix(string runId)
     {
@@ -125,5 +127,5 @@ internal static class RunExecutor
     }
 }
 
-/// <summary>How a run ended; the line says in short what the text says.</summary>
+/// <summary>The result of a run. <c>Line</c> is a one-line version of <c>Text</c>.</summary>
 internal sealed record FinishedRun(string DirectoryPath, Summary Summary, string Text, string Line, RunData Run);

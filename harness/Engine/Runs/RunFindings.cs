@@ -8,114 +8,117 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>What a run has found. One that was cut short lacks the values of later phases.</summary>
+/// <summary>
+/// The observations collected during a run. If the run ends early, the values of later phases are missing.
+/// </summary>
 internal sealed record RunFindings
 {
-    /// <summary>The causes that showed while the run went on; <see cref="RunVerdict"/> finds the others.</summary>
+    /// <summary>The causes detected during the run. <see cref="RunVerdict"/> derives the rest afterwards.</summary>
     public IReadOnlyList<Cause> Causes { get; init; } = [];
 
-    /// <summary>What the phases have to tell the reader of the summary.</summary>
+    /// <summary>Notes from the phases, to be shown in the summary.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
-    /// <summary>Why files of the run are not whole; null when they are.</summary>
+    /// <summary>The error that left the run's files incomplete, or null if there was none.</summary>
     public string? DiskProblem { get; init; }
 
     /// <summary>True after Ctrl-C.</summary>
     public bool Interrupted { get; init; }
 
-    /// <summary>The load was ended early because the run could only be void.</summary>
+    /// <summary>True if the load was stopped early because the run was certain to be VOID.</summary>
     public bool WasGivenUp { get; init; }
 
-    /// <summary>When the measured time began; null when it never did.</summary>
+    /// <summary>The start time of the measurement, or null if it never started.</summary>
     public long? MeasuredFromNanos { get; init; }
 
     public Footprint? Footprint { get; init; }
 
     public RunMetrics? Metrics { get; init; }
 
-    /// <summary>The violation at which <c>--fail-fast</c> stopped the run; null for none.</summary>
+    /// <summary>The violation that made <c>--fail-fast</c> stop the run, or null.</summary>
     public StreamingViolation? StoppedBy { get; init; }
 
-    /// <summary>Null if it cannot be read.</summary>
+    /// <summary>The history, or null if it could not be read.</summary>
     public History? History { get; init; }
 
     public HistoryCheck? Check { get; init; }
 
     /// <summary>
-    /// True when answers were wrong already before a fault came that the level does not promise to survive.
+    /// True if a promise was already broken before the first fault that the durability level need not survive.
     /// </summary>
     public bool WrongBeforeLoss { get; init; }
 
-    /// <summary>The report of the read of every key; null when it was not reached.</summary>
+    /// <summary>The report of the final read of all keys, or null if the run ended before it.</summary>
     public LoadReport? FinalRead { get; init; }
 
     public ReplicaComparison? Replicas { get; init; }
 
-    /// <summary>The nodes before the first record; an attached cluster may hold data of others.</summary>
+    /// <summary>The node sample taken before loading. An attached cluster may already hold data.</summary>
     public IReadOnlyList<NodeRow> SampleBefore { get; init; } = [];
 
-    /// <summary>The nodes after the final read.</summary>
+    /// <summary>The node sample taken after the final read.</summary>
     public IReadOnlyList<NodeRow> FinalSample { get; init; } = [];
 
-    /// <summary>True when the nodes of both samples had collected their garbage.</summary>
+    /// <summary>True if the nodes ran a garbage collection before both samples.</summary>
     public bool GarbageCollected { get; init; }
 
-    /// <summary>What was sent during phases of one operation alone.</summary>
+    /// <summary>The network traffic of the phases that use a single operation type.</summary>
     public IReadOnlyList<TrafficMetrics> Traffic { get; init; } = [];
 
-    /// <summary>What the cluster has to say of where its nodes ran.</summary>
+    /// <summary>Notes from the cluster about where its nodes ran.</summary>
     public IReadOnlyList<string> ClusterNotes { get; init; } = [];
 
-    /// <summary>Nodes that went away with their machines though no fault took them.</summary>
+    /// <summary>Messages about nodes whose machines were lost for reasons other than an injected fault.</summary>
     public IReadOnlyList<string> Losses { get; init; } = [];
 
-    /// <summary>By node: whether it said at the end that it lacks nothing.</summary>
+    /// <summary>Whether each node reported being caught up at the end of the run.</summary>
     public IReadOnlyList<bool> CaughtUp { get; init; } = [];
 
-    /// <summary>By node: what it used in the measured time.</summary>
+    /// <summary>The resource usage of each node during the measurement.</summary>
     public IReadOnlyList<NodeSampler.Usage> Usage { get; init; } = [];
 
     public IReadOnlyDictionary<string, long> ClientCounters { get; init; } = new Dictionary<string, long>();
 
-    /// <summary>Bytes the clients sent during the measured time; null when it never ended.</summary>
+    /// <summary>The bytes that the clients sent during the measurement, or null if it did not finish.</summary>
     public long? ClientSentBytes { get; init; }
 
-    /// <summary>The workload used the store as a cache.</summary>
+    /// <summary>True if the workload used the store as a cache.</summary>
     public bool FillsMisses { get; init; }
 
-    /// <summary>Null where syncs were not watched.</summary>
+    /// <summary>The sync metrics, or null if sync calls were not monitored.</summary>
     public SyncMetrics? Syncs { get; init; }
 
     /// <summary>See <see cref="PromiseScope.DurabilityDoubt"/>.</summary>
     public string? DurabilityDoubt { get; init; }
 
-    /// <summary>What a verdict against the store has to add about the order that a power failure chose.</summary>
+    /// <summary>
+    /// A note on how a simulated power failure reordered writes. It is appended to an INVALID verdict.
+    /// </summary>
     public string? Reordering { get; init; }
 
-    /// <summary>What the clocks of generators that shared the load may have been off.</summary>
+    /// <summary>The upper bound on the clock error of the generators.</summary>
     public long ClockErrorNanos { get; init; }
 
     public string? GeneratorNote { get; init; }
 
-    /// <summary>What generators in other processes say that they used in the measured time.</summary>
+    /// <summary>The CPU time that separate generator processes reported for the measurement.</summary>
     public double GeneratorCpuSeconds { get; init; }
 
     public SliceMetrics? Slices { get; init; }
 
-    /// <summary>Null when the measured time never began.</summary>
+    /// <summary>The CPU usage, or null if the measurement never started.</summary>
     public CpuUsage? Cpus { get; init; }
 
     public IReadOnlyList<CpuRow> CpuRows { get; init; } = [];
 
     public bool LinkProxy { get; init; }
 
-    /// <summary>What became of the faults that began.</summary>
+    /// <summary>The records of the faults that were attempted.</summary>
     public IReadOnlyList<FaultRecord> Faults { get; init; } = [];
 
-    /// <summary>The faults of the run's schedule.</summary>
     public IReadOnlyList<PlannedFault> Schedule { get; init; } = [];
 
-    /// <summary>What became of every fault, also of those whose turn never came.</summary>
+    /// <summary>The records of all planned faults, including those that never became due.</summary>
     public IReadOnlyList<FaultRecord> PlannedFaults =>
     [
         .. Faults,
@@ -125,19 +128,19 @@ internal sealed record RunFindings
 
     public IReadOnlyList<Reaction> Reactions { get; init; } = [];
 
-    /// <summary>The rows of <c>faults.csv</c>; null when the measured time never began.</summary>
+    /// <summary>The rows of <c>faults.csv</c>, or null if the measurement never started.</summary>
     public IReadOnlyList<FaultRow>? FaultRows { get; init; }
 
-    /// <summary>By the id of a fault: how its nodes caught up afterwards.</summary>
+    /// <summary>The catch-up result of each fault, keyed by fault id.</summary>
     public IReadOnlyDictionary<int, CatchUp> CatchUps { get; init; } = new Dictionary<int, CatchUp>();
 
-    /// <summary>True when all nodes were back and one said that the cluster is LOST.</summary>
+    /// <summary>True if a node reported the cluster as LOST after all nodes were back up.</summary>
     public bool IsLost { get; init; }
 
-    /// <summary>How many nodes might still have failed, from sample to sample.</summary>
+    /// <summary>The number of additional node failures that the cluster could tolerate at each sample.</summary>
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
-    /// <summary>The restarts with another build; null: there were none.</summary>
+    /// <summary>The metrics of the rolling upgrade, or null if there was none.</summary>
     public UpgradeMetrics? Upgrade { get; init; }
 
     public ReadBackMetrics? ReadBack =>
@@ -169,5 +172,5 @@ internal sealed record RunFindings
     };
 }
 
-/// <summary>What <see cref="CatchUpWatch"/> saw after one fault.</summary>
+/// <summary>The catch-up result that <see cref="CatchUpWatch"/> recorded for one fault.</summary>
 internal readonly record struct CatchUp(long? AtNanos, bool BySnapshot, RebuildStatus? Rebuild);

@@ -3,10 +3,12 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Gives a history what only its run knows, so that examples can speak of it.</summary>
+/// <summary>
+/// Adds a run's phases, faults and key names to its history, so that counterexamples can refer to them.
+/// </summary>
 internal static class RunHistory
 {
-    /// <param name="keys">Null: what the store calls them is not known.</param>
+    /// <param name="keys">The format of the keys in the store, or null if unknown.</param>
     public static History InRun(
         this History history, KeyFormat? keys, IReadOnlyList<PhaseSpan> phases, IReadOnlyList<FaultRow> faults)
     {
@@ -20,7 +22,7 @@ internal static class RunHistory
         return history with { Phases = phases };
     }
 
-    /// <summary>The same for a run that is over.</summary>
+    /// <summary>Adds the phases, faults and key names from the files of a finished run.</summary>
     public static History InRun(this History history, RunDirectory run, Summary summary)
     {
         var manifest = run.ReadManifest();

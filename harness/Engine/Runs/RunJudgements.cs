@@ -8,8 +8,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Says how every promise, planned fault and replica ended. It goes by what the run was asked to test, not by what the
-/// run got to, so that nothing can drop out.
+/// Reports an outcome for every promise, planned fault and replica. The list is based on the plan rather than on how
+/// far the run got, so that nothing is silently omitted.
 /// </summary>
 internal static class RunJudgements
 {
@@ -31,7 +31,10 @@ internal static class RunJudgements
         };
     }
 
-    /// <summary>Whether the store kept its promises in a run with this fault. Only shrinking lays the blame.</summary>
+    /// <summary>
+    /// Reports whether the store kept its promises in a run with this fault. Only shrinking can determine which fault
+    /// caused a violation.
+    /// </summary>
     private static Judgement OfFault(FaultRecord record, Summary run)
     {
         var id = record.Fault.Id.ToString(CultureInfo.InvariantCulture);

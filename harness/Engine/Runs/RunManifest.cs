@@ -10,10 +10,10 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Collects what <c>manifest.json</c> says about the options, the source and the machine.</summary>
+/// <summary>Builds <c>manifest.json</c>, which records the options, source revision and machine.</summary>
 internal static class RunManifest
 {
-    /// <summary>The file of a run that keeps the description of its store.</summary>
+    /// <summary>The name of the file that holds the run's copy of the store description.</summary>
     public const string DescriptionName = "system.json";
 
     public static Manifest Build(
@@ -65,7 +65,9 @@ internal static class RunManifest
         };
     }
 
-    /// <summary>The spec with its seed and with whole paths: the same run from anywhere.</summary>
+    /// <summary>
+    /// Serializes the spec with its seed and absolute paths, so that the run can be repeated from any directory.
+    /// </summary>
     private static Dictionary<string, IReadOnlyList<string>> Stored(RunOptions o) =>
         o.Spec.With(Flags.Seed, o.Seed)
             .With(Flags.Workload, o.Spec.Has(Flags.Workload) ? WholeWorkload(o) : null)
@@ -129,7 +131,7 @@ internal static class RunManifest
         ["limits_file"] = o.Thresholds.LimitsFile ?? "",
     };
 
-    /// <summary>The options that systems have of their own; empty for those of others.</summary>
+    /// <summary>Returns the store-specific options. Options that belong to other stores get an empty value.</summary>
     private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunOptions options)
     {
         foreach (var option in KnownSystems.Options)
@@ -144,7 +146,7 @@ internal static class RunManifest
         }
     }
 
-    /// <summary>The commit this harness was built from; null where the build did not know it.</summary>
+    /// <summary>The commit that this harness was built from, or null if the build did not record it.</summary>
     public static string? BuiltFrom =>
         TestbedVersion().Split('+') is [_, var commit, ..] ? commit : null;
 

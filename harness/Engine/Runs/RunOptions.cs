@@ -12,9 +12,9 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// A resolved run: its <see cref="RunSpec"/> with defaults, in base units. <see cref="Flags"/> says what each option
-/// means, and <see cref="RunResolver"/> checks what a user gave. It is read-only. Every value follows from the spec
-/// and the context, so a run that was made from another by <see cref="With(RunSpec)"/> can be made again alone.
+/// The immutable, resolved options of a run: its <see cref="RunSpec"/> with defaults applied, in base units.
+/// <see cref="Flags"/> documents each option, and <see cref="RunResolver"/> validates user input. Every value is
+/// derived from the spec and the context, so a run created by <see cref="With(RunSpec)"/> can be reproduced on its own.
 /// </summary>
 internal sealed class RunOptions(RunSpec spec, RunContext context)
 {
@@ -26,17 +26,21 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public ResolvedCluster Cluster { get; } = context.RunningCluster ?? ResolvedCluster.Of(spec);
 
-    /// <summary>The command line; of a run that another command made, <see cref="Arguments"/>.</summary>
+    /// <summary>The command line, or <see cref="Arguments"/> if another command started the run.</summary>
     public IReadOnlyList<string> Argv => Context.Argv ?? Arguments;
 
-    /// <summary>The arguments that make the run again, whatever file or variable says then.</summary>
+    /// <summary>
+    /// The arguments that reproduce the run, independently of config files and environment variables.
+    /// </summary>
     public IReadOnlyList<string> Arguments =>
         Context.Argv is ["run", ..] argv && Spec.Places.Count == 0 ? argv : ["run", .. Spec.OfRun.Arguments];
 
-    /// <summary>Environment variables that say options: the spec holds what they say.</summary>
+    /// <summary>
+    /// The names of the environment variables that set options. Their values are already in the spec.
+    /// </summary>
     public IReadOnlyCollection<string> OptionVariables => Context.OptionVariables;
 
-    /// <summary>What the user should know of how the options were read; one line each.</summary>
+    /// <summary>One-line notes for the user on how the options were interpreted.</summary>
     public IReadOnlyList<string> Notes => Spec.Notes;
 
     // The cluster.
@@ -58,7 +62,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public ClusterKind Kind => Spec.Get(Flags.Cluster);
 
-    /// <summary>What runs the nodes where <see cref="Kind"/> is Docker or Kubernetes.</summary>
+    /// <summary>The container platform, if <see cref="Kind"/> is Docker or Kubernetes.</summary>
     public IPlatform? Platform { get; } = context.Platforms(spec.Get(Flags.Cluster));
 
     public IReadOnlyList<string> AttachTo => Cluster.AttachTo;
@@ -68,7 +72,8 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
     public string? NodeBuild => Cluster.NodeBuild;
 
     /// <summary>
-    /// Of a built-in store; null: the one next to the harness. Others: <see cref="System"/>.
+    /// The node program of a built-in store, or null for the bundled program. External stores keep their program in
+    /// <see cref="System"/>.
     /// </summary>
     public string? NodeProgram => System.UsesBundledNode ? Spec.Get(Flags.NodeProgram) : null;
 
@@ -103,12 +108,14 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public IReadOnlyDictionary<string, string> Properties => Spec.Get(Flags.Properties);
 
-    /// <summary>Null: see <see cref="WorkloadChoice"/>, as for <see cref="ValueBytes"/>.</summary>
+    /// <summary>
+    /// The record count. If this or <see cref="ValueBytes"/> is null, <see cref="WorkloadChoice"/> picks the value.
+    /// </summary>
     public long? Records => Spec.Find(Flags.Records);
 
     public int? ValueBytes => (int?)Spec.Find(Flags.ValueSize);
 
-    /// <summary>Null: closed loop.</summary>
+    /// <summary>The offered rate, or null for a closed loop.</summary>
     public double? RatePerSecond => double.IsFinite(Spec.Get(Flags.Rate)) ? Spec.Get(Flags.Rate) : null;
 
     public string Arrival => Spec.Get(Flags.Arrival);
@@ -119,12 +126,12 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public bool PinsClients => Spec.Get(Flags.PinClients);
 
-    /// <summary>0: the load comes from the harness itself.</summary>
+    /// <summary>The number of generator processes, or 0 if the harness generates the load itself.</summary>
     public int Generators => Spec.Get(Flags.Generators);
 
     public long DurationNanos => Spec.Get(Flags.Duration);
 
-    /// <summary>Operations after which the measured time ends early; null: it does not.</summary>
+    /// <summary>The number of operations after which the measurement ends, or null for no limit.</summary>
     public long? OperationCount => Spec.Find(RunLength.OperationCount);
 
     public long Precondition => Spec.Get(Flags.Precondition);
@@ -160,10 +167,12 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public string? UpgradeTo => Spec.Get(Flags.UpgradeTo);
 
-    /// <summary>When the upgrade begins, from the start of the measured time; null: never.</summary>
+    /// <summary>
+    /// The start of the upgrade relative to the start of the measurement, or null without an upgrade.
+    /// </summary>
     public long? UpgradeAtNanos => UpgradeTo is null ? null : DurationNanos / 6;
 
-    /// <summary>Test-only: nodes that answer wrongly.</summary>
+    /// <summary>Test-only: the nodes that deliberately return wrong values.</summary>
     public IReadOnlyList<int> LyingNodes => Spec.Get(Flags.LyingNode) switch
     {
         "all" => [.. Enumerable.Range(0, Nodes)],
@@ -186,7 +195,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public IReadOnlyList<string> Labels => Spec.Get(Flags.Label);
 
-    /// <summary>False leaves the page and the charts out.</summary>
+    /// <summary>True if the HTML report and the charts are written.</summary>
     public bool Report => !Spec.Get(Flags.NoReport);
 
     public bool FailFast => Spec.Get(Flags.FailFast);
@@ -215,19 +224,17 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public string? JUnitPath => Spec.Get(Flags.JUnit);
 
-    /// <summary>The cluster as the system needs to know it.</summary>
     public ClusterLayout Layout => new(Nodes, DataElements, Settings);
 
-    /// <summary>Nodes that may be away while reads and writes go on.</summary>
+    /// <summary>The number of nodes that can be down without blocking reads and writes.</summary>
     public int Tolerance => System.Tolerates(Layout);
 
     /// <summary>
-    /// The store was there before the run, or may have been: of one that is reached by its client alone
-    /// nobody knows.
+    /// True if the store may have existed before the run: it is attached, or its description has only a client.
     /// </summary>
     public bool MayHoldOthersKeys => Kind == ClusterKind.Attach || System.MaxNodes == 0;
 
-    /// <summary>How messages name the cluster: <c>raft (5 nodes)</c>, <c>ecc (5,3)</c>.</summary>
+    /// <summary>The cluster's name in messages, such as <c>raft (5 nodes)</c> or <c>ecc (5,3)</c>.</summary>
     public string ClusterName => System.NameOf(Layout);
 
     public FaultLimits FaultLimits => new()
@@ -244,34 +251,37 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
         ClusterName = ClusterName,
     };
 
-    /// <summary>For callers that read some options of a spec, and make no run.</summary>
+    /// <summary>Wraps a spec without validation, for callers that only read options and do not start a run.</summary>
     public static RunOptions Unchecked(RunSpec spec) => new(spec, RunContext.None);
 
     /// <summary>
-    /// Resolves a changed spec in this run's context. Derived values stay in the spec, and the rules of
-    /// <see cref="RunRules"/> are not applied again: they are for what a user gives.
+    /// Resolves a modified spec in this run's context. Derived values stay in the spec. <see cref="RunRules"/> is not
+    /// applied again, since it validates only user input.
     /// </summary>
     public RunOptions With(RunSpec changed) => new(changed, Context);
 
     public RunOptions With(RunContext changed) => new(Spec, changed);
 
-    /// <summary>A seed that the user gave is replaced in the spec, so that the arguments name the new one.</summary>
+    /// <summary>
+    /// Changes the seed. An explicit seed is replaced in the spec, so that the arguments show the new value.
+    /// </summary>
     public RunOptions WithSeed(ulong seed) =>
         SeedGiven ? With(Spec.With(Flags.Seed, seed)) : With(Context with { Seed = seed });
 
-    /// <summary>This run as a part of a series, kept in a directory that its arguments do not name.</summary>
+    /// <summary>Redirects the results to the directory of a series, without changing the run's arguments.</summary>
     public RunOptions KeptIn(string directory) => With(Spec.Derive(Flags.Results, directory));
 
-    /// <summary>This run without page and charts; its arguments stay as they are.</summary>
+    /// <summary>Disables the HTML report and the charts, without changing the run's arguments.</summary>
     public RunOptions WithoutReport() => With(Spec.Derive(Flags.NoReport, true));
 
     /// <summary>
-    /// The schedule of faults for these options; throws <see cref="FaultPlanException"/> with one line that
-    /// says why not.
+    /// Compiles the fault schedule. Throws a one-line <see cref="FaultPlanException"/> if it is invalid.
     /// </summary>
     public FaultPlan CompilePlan() => FaultPlanCompiler.Compile(Faults, FaultLimits, Seed);
 
-    /// <summary>What its cluster is started with; directories and certificates are the caller's.</summary>
+    /// <summary>
+    /// Returns the options for starting the cluster. The caller must set the directories and certificates.
+    /// </summary>
     public ClusterOptions ForCluster(FaultPlan? plan = null) => new()
     {
         Strategy = Strategy,

@@ -9,12 +9,17 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>The phases of a run on its cluster: load, warm-up, measured time with faults, drain.</summary>
+/// <summary>
+/// The run loop. Drives a started cluster through the load, warm-up, measurement (with faults) and drain phases.
+/// </summary>
 internal sealed class RunPhases(
     RunOptions options, ICluster cluster, LoadSource load, ClusterWatch watch, RunRecording recording,
     NodeCrashes crashes, IRunView view)
 {
-    /// <summary>A sample of all nodes at once takes about so long, and would delay the first operations.</summary>
+    /// <summary>
+    /// How early the first sample is taken. Sampling all nodes takes about this long, and would otherwise delay the
+    /// first measured operations.
+    /// </summary>
     private const long FirstSampleLeadNanos = 10_000_000;
 
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(20);
@@ -28,18 +33,19 @@ internal sealed class RunPhases(
     private long _measuredFrom;
     private long _sentBefore;
 
-    /// <summary>What the phases so far have found, so that a run cut short has what came before.</summary>
+    /// <summary>
+    /// The findings so far. Each phase updates them, so they are available even if the run ends early.
+    /// </summary>
     public RunFindings Found { get; private set; } = new();
 
-    /// <summary>Each step of a fault has its own timeout. This is for a hang that escapes them all.</summary>
+    /// <summary>A last-resort timeout for a fault that hangs despite the timeouts of its individual steps.</summary>
     private TimeSpan FaultDeadline =>
         TimeSpan.FromMinutes(options.Kind == ClusterKind.Process ? 1 : 10) + (4 * options.System.StartTimeout);
 
     private long MeasuredUntil => _measuredFrom + options.DurationNanos;
 
     /// <summary>
-    /// A cluster that is LOST refuses for good, and one with too many nodes that ended by themselves gives no answer:
-    /// asking again and again would only take time.
+    /// True if retrying reads is pointless, because the cluster is LOST or too many nodes have crashed.
     /// </summary>
     private bool IsBroken => watch.CatchUp.IsLost || cluster.HasTooFewLeft;
 
@@ -76,7 +82,7 @@ internal sealed class RunPhases(
         }
     }
 
-    /// <summary>Starts the load's source and waits for the first answer. False: the run ends here.</summary>
+    /// <summary>Starts the load source and waits for the first response. Returns false if the run must stop.</summary>
     private async Task<bool> ConnectAsync(CancellationToken cancel)
     {
         if (await load.StartAsync(view, cancel).ConfigureAwait(false) is { } problem)
@@ -107,7 +113,7 @@ internal sealed class RunPhases(
         return false;
     }
 
-    /// <summary>Tries a description on a few records. False: the run ends here.</summary>
+    /// <summary>Tests the store description on a few records. Returns false if the run must stop.</summary>
     private async Task<bool> TryFirstRecordsAsync(CancellationToken cancel)
     {
         if (options.System.UsesBundledNode || load.Own.Spec.InsertCount == 0)
@@ -134,12 +140,12 @@ internal sealed class RunPhases(
             return true;
         }
 
-        // A node or client that has ended is the better explanation, and reports itself.
+        // If a node or the client has exited, that is the real cause, and it is reported separately.
         var isExplained = end.IsCancellationRequested || load.Client.Fault is not null;
         return Void(cause.Kind, isExplained && cause.Blame == Blame.Test ? null : cause.Detail);
     }
 
-    /// <summary>False: the run ends here.</summary>
+    /// <summary>Loads the records. Returns false if the run must stop.</summary>
     private async Task<bool> LoadRecordsAsync(CancellationToken cancel)
     {
         var records = load.Own.Spec.InsertCount;
@@ -175,7 +181,7 @@ internal sealed class RunPhases(
         return Void(CauseKind.RecordsNotLoaded, Invariant($"{records - loaded} of {records} records could not be loaded"));
     }
 
-    /// <summary>Ages the store with the workload's operations. False: the run ends here.</summary>
+    /// <summary>Ages the store by running the workload's operations. Returns false if the run must stop.</summary>
     private async Task<bool> PreconditionAsync(CancellationToken cancel)
     {
         if (options.Precondition == 0)
@@ -196,14 +202,16 @@ internal sealed class RunPhases(
         return !end.IsCancellationRequested;
     }
 
-    /// <summary>When the warm-up begins; null: never.</summary>
+    /// <summary>
+    /// Waits for other runs and the generators. Returns the start time of the warm-up, or null on failure.
+    /// </summary>
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
         recording.Recorder.WriteEndedWindows();
         if (options.Context.OwnsProcess)
         {
-            // The first collection of the measured time would take 10 ms to move all that the start has left.
-            // Each of these moves it on by one generation.
+            // Promote the objects that survived startup now, one generation per call. Otherwise the first GC during the
+            // measurement would spend 10 ms on them.
             GC.Collect();
             GC.Collect(1);
         }
@@ -213,7 +221,7 @@ internal sealed class RunPhases(
         return await load.AgreeAsync(cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Warm-up and measured time with their faults. False: the run ends here.</summary>
+    /// <summary>Runs the warm-up and the measurement with their faults. Returns false if the run must stop.</summary>
     private async Task<bool> MeasureAsync(long warmupFrom, CancellationToken cancel)
     {
         recording.Recorder.SetPhase(PhaseNames.WarmUp, warmupFrom);
@@ -231,7 +239,7 @@ internal sealed class RunPhases(
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         await Task.WhenAll(EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
 
-        // After Ctrl-C what is still in force ends with the cluster, unless that stays.
+        // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
         var healing = options.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;
         LoadReport? report = null;
         try
@@ -240,7 +248,7 @@ internal sealed class RunPhases(
         }
         finally
         {
-            // Every planned time is within the measured time, so this ends as soon as the last node answers
+            // All faults are scheduled within the measurement, so this wait ends as soon as the last node responds
             // again.
             restarts.CancelAfter(report is { CountReached: false } ? RestartTimeout : TimeSpan.Zero);
             await _clock.Time.EndsWithinAsync(FaultDeadline, faults, healing).ConfigureAwait(false);
@@ -297,7 +305,7 @@ internal sealed class RunPhases(
         await healed.ConfigureAwait(false);
         cancel.ThrowIfCancellationRequested();
 
-        // A cluster that has ended without any fault is void, and would only let the final read time out.
+        // If the cluster died without any fault, the run is VOID and the final read would only time out.
         var hasEnded = cluster.HasTooFewLeft && !watch.Tracker.Records.Any(fault => fault.TookEffect);
         return !_violation.IsCancellationRequested && !Found.WasGivenUp && !hasEnded;
     }
@@ -322,11 +330,11 @@ internal sealed class RunPhases(
 
     private async Task EndMeasuringAsync(Task<LoadReport> running)
     {
-        // What is still in flight when the measured time ends counts for its operation, not for the time.
+        // Operations still in flight at the end are recorded, but do not extend the measurement period.
         await Task.WhenAny(running, _clock.DelayUntilAsync(MeasuredUntil, CancellationToken.None))
             .ConfigureAwait(false);
 
-        // Generators compare their clocks after the last operation, which is no time of the load.
+        // Exclude the time that generators spend comparing clocks after the last operation.
         var report = running.IsCompletedSuccessfully ? await running.ConfigureAwait(false) : null;
         var endNanos = report is { CountReached: true } ? report.EndNanos : _clock.NowNanos;
         watch.Tracker.End(
@@ -339,7 +347,9 @@ internal sealed class RunPhases(
 
     private bool ComparesLast => watch.Faults.AreIn(FaultPhase.Drain) || ReplicaCheck.MayChangeData(options);
 
-    /// <summary>Quiet period, catching up, and a read of every key.</summary>
+    /// <summary>
+    /// Waits for the quiet period and for nodes to catch up, compares the replicas and reads every key.
+    /// </summary>
     private async Task DrainAsync(CancellationToken cancel)
     {
         var final = await watch.Faults.DrainAsync(_measuredFrom, () => ReadBackAsync(cancel), cancel)
@@ -369,7 +379,7 @@ internal sealed class RunPhases(
         await watch.WaitForCatchUpAsync(CatchUpTimeout, cancel).ConfigureAwait(false);
         if (!ComparesLast)
         {
-            // First, so that the final read does not take lag for loss.
+            // Let the replicas converge first, so that the final read does not mistake lag for data loss.
             await CompareReplicasAsync(cancel).ConfigureAwait(false);
         }
 
@@ -399,7 +409,7 @@ internal sealed class RunPhases(
         }
     }
 
-    /// <summary>Also after Ctrl-C: the store stays.</summary>
+    /// <summary>Deletes or reports the records left in a store that outlives the run. Also runs after Ctrl-C.</summary>
     private async Task CleanUpAsync()
     {
         if (!options.MayHoldOthersKeys || load.Own.WrittenKeyCount == 0)
@@ -413,7 +423,7 @@ internal sealed class RunPhases(
 
     private void Note(string text) => Found = Found with { Notes = [.. Found.Notes, text] };
 
-    /// <summary>Notes why the run proves nothing. Returns false, as a phase does that ends the run.</summary>
+    /// <summary>Records why the run is VOID. Always returns false, which a phase can return to stop the run.</summary>
     private bool Void(CauseKind kind, string? detail)
     {
         Found = Found.With(kind, detail);

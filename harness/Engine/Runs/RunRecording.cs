@@ -4,7 +4,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>What a run writes while it goes on: metrics, history, samples of the nodes.</summary>
+/// <summary>Owns the files that are written during a run: metrics, history and node samples.</summary>
 internal sealed class RunRecording : IDisposable
 {
     private readonly CsvAppender<NodeRow> _nodes;
@@ -33,7 +33,7 @@ internal sealed class RunRecording : IDisposable
 
     public HistoryWriter History { get; }
 
-    /// <summary>Judges the history as it is written; null without <c>--fail-fast</c>.</summary>
+    /// <summary>Checks the history as it is written. Null without <c>--fail-fast</c>.</summary>
     public FailFast? FailFast { get; }
 
     public void Add(IReadOnlyList<NodeRow> sample) => _disk.Try(() =>

@@ -10,8 +10,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// One run from start to summary. Whatever ends it early (Ctrl-C, a cluster that does not come up, a crash of
-/// a node), what was measured until then is kept and judged.
+/// Executes one run, from cluster startup to summary. If the run ends early (Ctrl-C, a failed startup or a node crash),
+/// the data recorded so far is still saved and checked.
 /// </summary>
 internal sealed class RunSession(
     RunOptions options, IWorkload workload, FaultPlan plan, RunDirectory directory, Manifest manifest,
@@ -20,7 +20,7 @@ internal sealed class RunSession(
     private readonly NodeCrashes _crashes = new(options.Tolerance);
     private readonly DiskGuard _disk = new();
 
-    /// <summary>Makes the run; returns its summary, also when it was cut short.</summary>
+    /// <summary>Executes the run and returns its summary, even if it ended early.</summary>
     public async Task<Summary> RunAsync(CancellationToken cancel)
     {
         using var recording = new RunRecording(options, workload, plan, directory, clock, _disk);
@@ -41,7 +41,7 @@ internal sealed class RunSession(
         return RunSummary.Build(options, directory, Reactions.Add(options, found, _crashes.All), _disk);
     }
 
-    /// <summary>All that needs the cluster, which is gone afterwards.</summary>
+    /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>
     private async Task<RunFindings> DriveAsync(RunRecording recording, CancellationToken cancel)
     {
         using var ownCertificates = options.Tls ? new CertificateDirectory() : null;
@@ -68,7 +68,7 @@ internal sealed class RunSession(
         }
         catch (ResultsException e)
         {
-            // Without its history a run cannot be judged, so it ends where that could not be written.
+            // A run cannot be checked without its history, so a write error ends the run.
             _disk.Note(e);
         }
 
@@ -102,7 +102,7 @@ internal sealed class RunSession(
         return found with { Check = check, WrongBeforeLoss = wrongBeforeLoss };
     }
 
-    /// <summary>Adds to the manifest what only the running cluster knows.</summary>
+    /// <summary>Adds details reported by the running cluster, such as versions, to the manifest.</summary>
     private async Task DescribeAsync(ICluster cluster, CancellationToken cancel)
     {
         var facts = cluster.Facts.ToDictionary();

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Runs;
 /// <summary>Turns the findings of a run into <c>summary.json</c>.</summary>
 internal static class RunSummary
 {
-    /// <summary>The summary; the same for complete runs and for those cut short.</summary>
+    /// <summary>Builds the summary of a complete or aborted run.</summary>
     public static Summary Build(RunOptions options, RunDirectory directory, RunFindings found, DiskGuard disk)
     {
         var metrics = found.Metrics ?? throw new InvalidOperationException("the recorder was not finished");
@@ -33,7 +33,7 @@ internal static class RunSummary
                 directory.RunId, judged.Verdict, promises.Counterexamples, directory.TimelinePath, check.Isolation));
         }
 
-        // Beside another run, neither the harness's CPU time nor that of other programs can be told apart.
+        // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
         var cpus = options.Context.SideBySide is null ? found.Cpus : null;
         var summary = new Summary
         {
@@ -104,7 +104,10 @@ internal static class RunSummary
         return cache with { Recoveries = ratios.Recoveries(faults, from, from + metrics.MeasuredNs) };
     }
 
-    /// <summary>Only the history has keys; it is gone through again where there is something to find.</summary>
+    /// <summary>
+    /// Finds the longest outage of a single key. This needs another pass over the history, so it is done only if a
+    /// fault was applied and operations failed.
+    /// </summary>
     private static KeyOutageMetrics? KeyOutage(
         DiskGuard disk, RunFindings found, RunMetrics metrics, IReadOnlyList<FaultRow> faults) =>
         faults.Min(fault => fault.AppliedNs) is { } first && found.MeasuredFromNanos is { } from
@@ -122,13 +125,16 @@ internal static class RunSummary
             row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos)
             .Select(f => f with
             {
-                // What lived on through its fault may have taken its snapshot before.
+                // A process that survived the fault may have installed its snapshot earlier.
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
                     && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
             })];
     }
 
-    /// <summary>Null: the nodes do not say what they hold, or nothing was measured.</summary>
+    /// <summary>
+    /// Writes and summarizes the fault budget. Returns null if the nodes do not report which data they hold, or if
+    /// nothing was measured.
+    /// </summary>
     private static BudgetMetrics? Budget(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunMetrics metrics)
     {
@@ -171,7 +177,8 @@ internal static class RunSummary
     }
 
     /// <summary>
-    /// Null: nothing was declared. The tolerance is that of data, whatever writes need to go on.
+    /// Returns the data loss that the cluster declared, or null if it declared none. The tolerance here is the number
+    /// of node losses that the data survives, regardless of the write quorum.
     /// </summary>
     private static LossMetrics? Loss(RunOptions options, RunFindings found, HistoryCheck check) =>
         found is { IsLost: true, FinalRead: { } final }

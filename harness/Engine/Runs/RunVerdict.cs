@@ -8,11 +8,12 @@ using static System.FormattableString;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Finds the causes of a run's verdict. No rule here knows another; <see cref="VerdictTable"/> weighs what they find.
+/// Collects the causes of a run's verdict. The rules are independent of each other; <see cref="VerdictTable"/> ranks
+/// the causes.
 /// </summary>
 internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 {
-    /// <summary>Where a smaller share of the operations was sent, the load was not the one offered.</summary>
+    /// <summary>The minimum fraction of offered operations that must be sent for the run to count.</summary>
     public const double MinAttemptedShare = 0.99;
 
     public VerdictKind Verdict => VerdictTable.VerdictOf(Causes);
@@ -49,7 +50,9 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             options.System.Redact(reason));
     }
 
-    /// <summary>What is left of a run whose summary cannot be kept: nobody can look at it again.</summary>
+    /// <summary>
+    /// Revises the verdict of a run whose summary could not be saved and so cannot be inspected later.
+    /// </summary>
     public static Summary NotKept(Summary summary, string problem)
     {
         var cause = FilesIncomplete(problem);
@@ -65,9 +68,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         };
     }
 
-    /// <summary>
-    /// The first fault that the run's level of durability does not promise to survive; null: none.
-    /// </summary>
+    /// <summary>Returns the first fault that the run's durability level does not promise to survive, or null.</summary>
     public static FaultRecord? BeyondLevel(RunOptions options, RunFindings found) =>
         found.Faults.Where(record => record.TookEffect
             && options.Level < record.Fault.Kind.SurvivedAt).MinBy(record => record.AppliedNanos);
@@ -85,7 +86,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     private static IEnumerable<string> MostFrequentError(RunMetrics metrics) =>
         metrics.Reasons.Take(1).Select(reason => "the most frequent error: " + reason.Key);
 
-    /// <summary>Why wrong answers break no promise in this run; null: the promises count.</summary>
+    /// <summary>Returns why anomalies are excused in this run, or null if the promises apply.</summary>
     private static string? Excuse(RunOptions options, RunFindings found)
     {
         // A cache needs no durability to keep its promise: it may come back empty.
@@ -119,7 +120,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     private static Cause FilesIncomplete(string problem) =>
         new(CauseKind.FilesIncomplete, "the run's files are incomplete: " + problem);
 
-    /// <summary>Whether the load came as it was offered in the measured time; if not, who was the limit.</summary>
+    /// <summary>Returns causes if the load was late or shed during the measurement, and names the bottleneck.</summary>
     private static IEnumerable<Cause> OfLoad(RunOptions options, CpuUsage? cpus, RunMetrics metrics)
     {
         if (options.RatePerSecond is null)
@@ -137,7 +138,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
                 + Invariant($"allowed {options.MaxLagNanos / 1e6:F0} ms; lower --rate"));
         }
 
-        // An operation is left out only while thousands of others wait for their answers.
+        // An operation is shed only when thousands of others are waiting for responses.
         var share = metrics.Offered == 0 ? 1 : (double)metrics.Attempted / metrics.Offered;
         if (share < MinAttemptedShare)
         {

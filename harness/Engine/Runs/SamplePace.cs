@@ -5,25 +5,29 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// How often the nodes are sampled. A sample costs a node and the harness milliseconds, which show in the tail, so
-/// samples are frequent only while the state of the cluster may change.
+/// Chooses the node sampling interval. A sample costs the node and the harness milliseconds, which raises tail latency,
+/// so sampling is frequent only while the cluster's state may change.
 /// </summary>
 internal static class SamplePace
 {
     public static readonly TimeSpan Frequent = TimeSpan.FromMilliseconds(250);
     public static readonly TimeSpan Rare = TimeSpan.FromSeconds(2);
 
-    /// <summary>A soak round judges the curves of memory and CPU time, and only gross changes of the tail.</summary>
+    /// <summary>
+    /// The interval for soak rounds, which check memory and CPU trends but only large changes in tail latency.
+    /// </summary>
     public static readonly TimeSpan OfSoak = TimeSpan.FromMilliseconds(750);
 
-    /// <summary>What a node has used since its last sample is lost when it is killed.</summary>
+    /// <summary>
+    /// How long before a kill to sample frequently. Usage since the last sample is lost when a node is killed.
+    /// </summary>
     private const long BeforeKillNanos = 500_000_000;
 
-    /// <summary>Time for an election or a start.</summary>
+    /// <summary>How long to sample frequently after a change, to cover an election or a node's startup.</summary>
     private const long AfterChangeNanos = 2_000_000_000;
 
-    /// <param name="measuredNanos">Time since the measured time began; null before the warm-up.</param>
-    /// <param name="isRecovering">A node is starting or catching up, or none leads.</param>
+    /// <param name="measuredNanos">The time since the measurement began, or null before the warm-up.</param>
+    /// <param name="isRecovering">True if a node is starting or catching up, or if there is no leader.</param>
     public static TimeSpan At(long? measuredNanos, FaultPlan plan, bool isRecovering) =>
         isRecovering || plan.Faults.Any(fault => MayChangeCluster(fault, measuredNanos)) ? Frequent : Rare;
 

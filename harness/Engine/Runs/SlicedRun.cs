@@ -4,10 +4,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>What a run does besides its phases when its load takes turns with the loads of other runs.</summary>
+/// <summary>Handles the extra steps of a run whose load alternates with other runs in time slices.</summary>
 internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock clock, ClusterWatch watch)
 {
-    /// <summary>A run keeps its turn from so long before a kill or a restart until so long after a kill.</summary>
+    /// <summary>A run keeps its turn from this long before a kill or restart until this long after a kill.</summary>
     private const long AroundFaultNanos = 100_000_000;
 
     private const long IdleNanos = 500_000_000;
@@ -23,7 +23,9 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
         return clock.Turns.JoinAsync(clock, watch.Cpu.OtherProcesses);
     }
 
-    /// <summary>Waits for the end of all loads, which a rebuild or the final read of this run would disturb.</summary>
+    /// <summary>
+    /// Waits until all runs have finished their load, so that this run's rebuild or final read does not disturb them.
+    /// </summary>
     public async Task<SliceMetrics> LeaveAsync(CancellationToken cancel)
     {
         var loadNanos = Math.Min(clock.NowNanos - _joinedNanos, options.WarmupNanos + options.DurationNanos);
@@ -39,7 +41,10 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
         return new SliceMetrics(clock.TurnCount, loadNanos / clock.TurnCount, idleCpus);
     }
 
-    /// <summary>An election or a rebuild must not go on while the clock stands still, unseen by the load.</summary>
+    /// <summary>
+    /// Returns true if the run must keep its turn. An election or rebuild that continued while the run's clock was
+    /// paused would not be measured.
+    /// </summary>
     private bool IsNearFault(long nowNanos)
     {
         var soon = nowNanos + AroundFaultNanos - watch.MeasuredFromNanos;
@@ -57,7 +62,7 @@ internal sealed class SlicedRun(RunOptions options, FaultPlan plan, SliceClock c
         return false;
     }
 
-    /// <summary>Null where the CPU time of a node is not known.</summary>
+    /// <summary>Measures the CPU usage of the idle nodes. Returns null if any node's CPU time is unknown.</summary>
     private async Task<double?> IdleCpusAsync(CancellationToken cancel)
     {
         var fromNanos = clock.NowNanos;

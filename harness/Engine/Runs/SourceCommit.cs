@@ -3,20 +3,23 @@ using System.Diagnostics;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Asks git which source a run tests, and which source tests it.</summary>
+/// <summary>Looks up the git commits of the harness and of the store under test.</summary>
 internal static class SourceCommit
 {
     private static readonly TimeSpan GitTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>An installed harness may lie in a repository of somebody else, which is not asked.</summary>
+    /// <summary>
+    /// Returns the harness's commit. Queries only Testbed's own repository, since the harness may be installed inside
+    /// an unrelated one.
+    /// </summary>
     public static (string Commit, bool Dirty) OfHarness(string? builtFrom) =>
         OwnRepository.Above(AppContext.BaseDirectory) is { } root
             ? (builtFrom ?? Git(root, "rev-parse HEAD") ?? "unknown", Git(root, "status --porcelain") is not null)
             : (builtFrom ?? "unknown", false);
 
     /// <summary>
-    /// The commit of the repository around the program that was named for an external store, or else around its
-    /// description or the working directory. Testbed's own repository says nothing about such a store.
+    /// Returns the commit of the repository that contains an external store's program, or else its description, or else
+    /// the working directory. Testbed's own repository is skipped.
     /// </summary>
     public static string? OfStore(string? description, string workingDirectory, string? program = null)
     {
@@ -25,7 +28,7 @@ internal static class SourceCommit
             if (Directory.Exists(directory) && OwnRepository.Above(directory) is null
                 && Git(directory, "rev-parse HEAD") is { } commit)
             {
-                // Results and trend files often lie in the repository without being tracked.
+                // Ignore untracked files, which are often just results and trend files.
                 var isChanged = Git(directory, "status --porcelain --untracked-files=no") is not null;
                 return isChanged ? commit + ".changed" : commit;
             }
@@ -34,7 +37,7 @@ internal static class SourceCommit
         return null;
     }
 
-    /// <summary>What git prints; null: nothing, or it failed.</summary>
+    /// <summary>Runs git and returns its output, or null if it failed or printed nothing.</summary>
     private static string? Git(string directory, string arguments)
     {
         try

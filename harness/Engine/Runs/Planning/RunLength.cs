@@ -76,8 +76,8 @@ internal static class RunLength
         $"{property}={value} has no effect: --duration {DurationText.Format(nanos)} was given";
 
     /// <summary>
-    /// How much longer than on average n random arrivals may take: six standard deviations, so that the
-    /// operations, not the time, end the run.
+    /// Returns the factor by which n Poisson arrivals may exceed their mean duration. Allows six standard deviations,
+    /// so that the operation count rather than the time limit ends the run.
     /// </summary>
     private static double LongestStretch(long operations) => 1 + (6 / Math.Sqrt(operations));
 

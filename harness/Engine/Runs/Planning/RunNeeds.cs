@@ -8,13 +8,13 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>What a run cannot do without: room for its records, its history and the check.</summary>
+/// <summary>Checks that there is enough memory and disk space for a run's records, history and check.</summary>
 internal static class RunNeeds
 {
     /// <summary>Disk space that a run leaves free for its summary and report.</summary>
     public const long ReserveBytes = 8 << 20;
 
-    /// <summary>The most that a built-in node holds.</summary>
+    /// <summary>The maximum number of bytes that a built-in node can store.</summary>
     private const double MaxOfNode = 32.0 * (1L << 30);
 
     private const string Shorten = "use a lower --rate or a shorter --duration";
@@ -75,8 +75,9 @@ internal static class RunNeeds
     }
 
     /// <summary>
-    /// The records in all nodes, if those are built-in and processes. The machine of containers is not known here, a
-    /// cluster that runs already has its room, and programs of others know their own needs.
+    /// Estimates the bytes stored across all built-in nodes that run as local processes. Returns 0 for other clusters:
+    /// the container host is unknown here, an attached cluster is already provisioned, and the needs of external stores
+    /// are unknown.
     /// </summary>
     private static double StoredBytes(RunSize size)
     {

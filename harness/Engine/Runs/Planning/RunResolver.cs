@@ -4,29 +4,28 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>
-/// Turns a spec into a run: works out what it leaves open, and applies <see cref="RunRules"/>.
-/// </summary>
+/// <summary>Resolves a spec into run options: fills in defaults and applies <see cref="RunRules"/>.</summary>
 internal static class RunResolver
 {
     /// <summary>
-    /// A scan touches some 50 records, so 200 a second are more than 2,000 other operations. And of 2,000 a
-    /// second through the API server of a small Kubernetes, half were not answered in time.
+    /// The default rate for scans and for traffic through the Kubernetes API server. A scan reads about 50 records, so
+    /// 200 scans/s cost more than 2,000 other operations. At 2,000 ops/s through the API server of a small cluster,
+    /// half of the requests timed out.
     /// </summary>
     private const double LowRate = 200;
 
     /// <summary>
-    /// Anomalies need transactions that overlap. At a fixed rate they hardly do, or else pile up behind each other's
-    /// locks; a closed loop keeps so many under way on any machine.
+    /// The default number of closed-loop clients for transactions. Anomalies need overlapping transactions. At a fixed
+    /// rate they either rarely overlap or pile up behind locks; a closed loop keeps this many in flight on any machine.
     /// </summary>
     private const int TransactionClients = 10;
 
     private const long DiskToFillBytes = 128L << 20;
 
-    /// <summary>A node may take seconds to come back.</summary>
+    /// <summary>The default duration of an upgrade run. Each node may take seconds to restart.</summary>
     private const long UpgradeNanos = 60_000_000_000;
 
-    /// <summary>Throws <see cref="UsageException"/> with a line for each thing that is wrong.</summary>
+    /// <summary>Resolves and validates a spec. Throws <see cref="UsageException"/> with one line per error.</summary>
     public static RunOptions Resolve(RunSpec spec, RunContext context)
     {
         var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
@@ -35,7 +34,7 @@ internal static class RunResolver
         RunRules.CheckPlant(run);
         if (!spec.IsSaid(Flags.Records) && WorkloadFile.Shipped(run.Workload) is null)
         {
-            // The file's own number comes before a command's default.
+            // The workload file's record count overrides a command's default.
             run = run.With(run.Spec.Without(Flags.Records));
         }
 
@@ -61,13 +60,13 @@ internal static class RunResolver
         return run;
     }
 
-    /// <summary>Only what it takes to start the cluster; throws likewise.</summary>
+    /// <summary>Resolves and validates only the options needed to start the cluster.</summary>
     public static RunOptions ResolveCluster(RunSpec spec, RunContext context)
     {
         var system = spec.Get(Flags.Strategy);
         var kind = spec.Get(Flags.Cluster);
 
-        // Variables are set for many commands at once: those for another kind of cluster are passed over.
+        // Environment variables apply to many commands, so ignore those meant for another kind of cluster.
         Flag[] others =
         [
             .. kind == ClusterKind.Kubernetes ? [] : Flags.In(Flags.OfKubernetes),
@@ -99,7 +98,7 @@ internal static class RunResolver
         Default(Flags.Rate, double.PositiveInfinity, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
-        // Others may reach the nodes there, too.
+        // On Kubernetes, other workloads can reach the nodes too.
         Default(Flags.Tls, true, isOnKubernetes && run.System.HasManagedTls);
         Default(Flags.Duration, UpgradeNanos, run.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));
@@ -110,8 +109,8 @@ internal static class RunResolver
     }
 
     /// <summary>
-    /// For checks that know no options: what fails is blamed on the suspects without which it would pass, or
-    /// else on all of them.
+    /// Runs a check whose errors do not identify an option. Attributes a failure to each suspect whose removal makes
+    /// the check pass, or to all suspects if there is no such option.
     /// </summary>
     private static T Blaming<T>(RunOptions run, Func<RunOptions, T> check, Flag[] suspects)
     {

@@ -11,8 +11,8 @@ using static Testbed.Harness.UsageException;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>
-/// What does not go together, and what a store or this machine cannot do. An option acts or is refused here,
-/// before anything starts: each check throws <see cref="UsageException"/> with one line.
+/// Rejects conflicting options, and options that the store or this machine does not support, before anything starts. No
+/// option is silently ignored. Each check throws a one-line <see cref="UsageException"/>.
 /// </summary>
 internal static class RunRules
 {
@@ -72,7 +72,7 @@ internal static class RunRules
             $"--durability {run.Level.Word()}: {name} supports only {LevelsOf(system)}", Flags.Level);
     }
 
-    /// <summary>Where the nodes run, and how they are reached.</summary>
+    /// <summary>Validates the options for where the nodes run and how they are reached.</summary>
     public static void CheckPlace(RunOptions run)
     {
         var (spec, system, name, kind) = (run.Spec, run.System, run.Strategy, run.Kind);
@@ -223,7 +223,8 @@ internal static class RunRules
     }
 
     /// <summary>
-    /// Refuses thresholds on what the run cannot have. The three short ones are held against any run.
+    /// Rejects thresholds on metrics that the run cannot produce. The three shorthand options, such as
+    /// <c>--min-goodput</c>, are accepted for any run.
     /// </summary>
     public static void CheckThresholds(RunOptions run, WorkloadSpec workload, FaultPlan plan)
     {
@@ -265,7 +266,7 @@ internal static class RunRules
     private static string OwnersOf(SystemOption option) => string.Join(
         " and ", KnownSystems.All.Where(system => system.Options.Contains(option)).Select(s => s.Name));
 
-    /// <summary>Refuses the first of these options that has a value.</summary>
+    /// <summary>Throws a usage error for the first of the given options that is set.</summary>
     private static void Refuse(RunSpec spec, string why, params Flag[] flags)
     {
         if (Array.Find(flags, spec.Has) is { } flag)

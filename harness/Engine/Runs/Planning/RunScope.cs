@@ -6,16 +6,15 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>What a run will have, as its workload and its plan of faults tell before it starts.</summary>
+/// <summary>Predicts the operations, phases and metrics of a run from its workload and fault plan.</summary>
 internal static class RunScope
 {
-    /// <summary>Its operations, phases and metrics.</summary>
     public static ThresholdScope Of(WorkloadSpec workload, FaultPlan plan, RunOptions options)
     {
         var planned = PlannedPhases.Of(plan, 0, options.DurationNanos, options.UpgradeAtNanos)
             .Select(phase => phase.Name).ToHashSet(StringComparer.Ordinal);
 
-        // No plan knows how long nodes take to come back, or when an upgrade ends; both take some time.
+        // Add the phases that the plan omits because it cannot predict how long a recovery or upgrade takes.
         if (planned.Contains(PhaseNames.Recovered))
         {
             planned.Add(PhaseNames.Recovery);

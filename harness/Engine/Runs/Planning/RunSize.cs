@@ -5,11 +5,11 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Runs.Planning;
 
 /// <summary>
-/// What a run of some length takes of the harness's machine. The figures are at the low end of what was measured, so
-/// that only a run that must fail is refused.
+/// Estimates the memory and disk space that a run needs on the harness's machine. The constants are at the low end of
+/// measured values, so that a run is rejected only if it is certain to fail.
 /// </summary>
-/// <param name="Records">The keys that are written, each of which is read in the end.</param>
-/// <param name="Operations">All operations, with those that load and read back the records.</param>
+/// <param name="Records">The number of keys written. Each is read back at the end.</param>
+/// <param name="Operations">The total number of operations, including the initial load and the final read.</param>
 internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double Records, double Operations)
 {
     private const int HistoryBytesPerOperation = 30;
@@ -17,13 +17,15 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
     private const int MemoryBytesPerTransaction = 200;
     private const int FailFastBytesPerKey = 120;
 
-    /// <summary>The scratch file in which a long history is checked.</summary>
+    /// <summary>The size of the scratch file needed to check a long history.</summary>
     public double ScratchBytes => Workload.HasTransactions || Operations <= HistoryLimits.Default.OperationsInMemory
         ? 0 : Operations * ScratchBytesPerOperation;
 
     public double DiskBytes => (Operations * HistoryBytesPerOperation) + ScratchBytes;
 
-    /// <summary>The memory of the two checks that grow with a run: of transactions, and <c>--fail-fast</c>.</summary>
+    /// <summary>
+    /// The memory needed by the transaction checker or by <c>--fail-fast</c>. Both grow with the run.
+    /// </summary>
     public double MemoryBytes
     {
         get
@@ -37,7 +39,10 @@ internal sealed record RunSize(RunOptions Options, WorkloadSpec Workload, double
         }
     }
 
-    /// <summary>At <c>--rate max</c> the length is not known, and only the records count.</summary>
+    /// <summary>
+    /// Estimates the size of a run. At <c>--rate max</c> the operation count is unknown, so only the records are
+    /// counted.
+    /// </summary>
     public static RunSize Planned(RunOptions options, WorkloadSpec workload)
     {
         var offered = (options.RatePerSecond ?? 0) * (options.WarmupNanos + options.DurationNanos) / 1e9;

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Runs.Planning;
 
-/// <summary>Lets runs share their measured time, while each starts, loads and recovers by itself.</summary>
+/// <summary>Synchronizes runs so that they measure concurrently, but start, load and recover one at a time.</summary>
 /// <param name="allReady">Completes once every run has joined or ended.</param>
 /// <param name="previous">Completes once the runs before this one have ended.</param>
 internal sealed class SideBySide(Task allReady, Task previous)

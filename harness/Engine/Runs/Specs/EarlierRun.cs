@@ -10,12 +10,12 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
-/// A run that is made again from its manifest. What has changed since is put back where that is possible, and
-/// said in any case.
+/// Reconstructs an earlier run from its manifest. Inputs that have changed since are restored where possible, and
+/// always reported.
 /// </summary>
 internal sealed class EarlierRun
 {
-    /// <summary>With another value of one of these, the random faults of then would not fit.</summary>
+    /// <summary>Changing any of these options invalidates the recorded random faults.</summary>
     private static readonly Flag[] OfRandomFaults =
     [
         Flags.Chaos, Flags.Seed, Flags.Duration, Flags.Strategy, Flags.Nodes, Flags.Code, Flags.Level,
@@ -30,9 +30,9 @@ internal sealed class EarlierRun
     private readonly List<string> _differences = [];
 
     /// <summary>Throws <see cref="UsageException"/> or <see cref="ResultsException"/>.</summary>
-    /// <param name="given">What is said now; it comes before what was said then.</param>
-    /// <param name="directory">Where relative paths begin.</param>
-    /// <param name="readArguments">The options of a manifest that has no spec, by name.</param>
+    /// <param name="given">The options given now, which override the recorded ones.</param>
+    /// <param name="directory">The base directory for relative paths.</param>
+    /// <param name="readArguments">Extracts the options from an old manifest that has no spec.</param>
     public EarlierRun(
         RunDirectory run, RunSpec given, string directory,
         Func<Manifest, IEnumerable<(string Name, string Text)>> readArguments)
@@ -55,15 +55,17 @@ internal sealed class EarlierRun
 
     public RunSpec Spec { get; }
 
-    /// <summary>What is not as it was then, in one line; null: nothing.</summary>
+    /// <summary>A one-line list of the differences from the original run, or null if there are none.</summary>
     public string? Differences => _differences.Count == 0 ? null
         : $"differences from {_manifest.RunId}: {string.Join("; ", _differences)}";
 
-    /// <summary>The options of one run of a comparison of 2abd54a, from those of the comparison.</summary>
+    /// <summary>
+    /// Derives the options of one run from those of its comparison, for manifests written by commit 2abd54a.
+    /// </summary>
     public static IEnumerable<(string Name, string Text)> OfComparison(
         Manifest manifest, IEnumerable<(string Name, string Text)> said)
     {
-        // The defaults of a sweep are not those of a run, so all that it may have chosen is said.
+        // A sweep has different defaults than a run, so explicitly set every option that it may have chosen.
         var (options, properties) = (manifest.Options, manifest.WorkloadProperties);
         (Flag Flag, string? Text)[] own =
         [
@@ -82,7 +84,7 @@ internal sealed class EarlierRun
         string? Nanos(string name) => options.GetValueOrDefault(name) is { } nanos ? nanos + "ns" : null;
     }
 
-    /// <summary>Sets the variables that decide what is measured as they were then.</summary>
+    /// <summary>Restores the recorded values of the environment variables that affect measurements.</summary>
     /// <param name="set">Sets a variable, or removes it.</param>
     public void RestoreEnvironment(RunOptions options, Action<string, string?> set)
     {
@@ -105,13 +107,16 @@ internal sealed class EarlierRun
         }
     }
 
-    /// <summary>Engine and Kubernetes are those of now, and the node program is an option.</summary>
+    /// <summary>
+    /// Returns false for variables that are not restored: Docker and Kubernetes settings keep their current values, and
+    /// the node program is restored as an option.
+    /// </summary>
     private static bool IsOfMeasurement(string variable) =>
         variable is not (RunEnvironment.NodeProgramVariable or RunEnvironment.KubeVariable)
         && !variable.StartsWith("DOCKER_", StringComparison.Ordinal);
 
     /// <summary>
-    /// The description that the run kept, where its file no longer says the same; else null.
+    /// Returns the run's saved copy of the description if the original file has changed, otherwise null.
     /// </summary>
     private ExternalSystem? StoredDescription(RunDirectory run)
     {
@@ -126,7 +131,9 @@ internal sealed class EarlierRun
             : ExternalSystems.Restore(path, text);
     }
 
-    /// <summary>Random faults are taken from the plan: another version would pick others.</summary>
+    /// <summary>
+    /// Restores random faults from the recorded plan, since another version might draw different ones.
+    /// </summary>
     private RunSpec WithFaults(RunSpec then)
     {
         if (then.Get(Flags.Chaos) == Flags.Chaos.Default)
@@ -145,8 +152,8 @@ internal sealed class EarlierRun
     }
 
     /// <summary>
-    /// Properties that the workload's file says otherwise by now, as they were then. A file that is gone is
-    /// said where the workload is read.
+    /// Restores the recorded values of properties that have since changed in the workload file. A missing file is
+    /// reported later, when the workload is read.
     /// </summary>
     private RunSpec WithProperties(RunSpec then)
     {
@@ -156,7 +163,7 @@ internal sealed class EarlierRun
             return then;
         }
 
-        // What options say is no matter of the file, which may even lack it.
+        // Skip properties set by options. They do not come from the file, which may not even define them.
         var (all, before) = (_given.Over(then), _manifest.WorkloadProperties);
         HashSet<string> said =
         [
@@ -182,14 +189,14 @@ internal sealed class EarlierRun
     }
 
     /// <summary>
-    /// Files of thresholds count as they were. Thresholds that are given now replace those of then, so that
-    /// one can be loosened.
+    /// Restores the recorded contents of threshold files. Thresholds given now replace the recorded ones, so that the
+    /// user can loosen a threshold.
     /// </summary>
     private RunSpec WithThresholds(RunSpec then)
     {
         var (files, kept) = (then.Get(Flags.ThresholdFiles), then.Get(Flags.Threshold));
 
-        // The manifest lists those of the files behind the others.
+        // The manifest lists thresholds from files after all others.
         var ofFiles = (Recorded("limits")?.Split("; ") ?? []).Skip(kept.Count).ToList();
         List<string> replaced =
         [
@@ -205,7 +212,9 @@ internal sealed class EarlierRun
                 _origin);
     }
 
-    /// <summary>The node program, where one was named and is still there. Says how builds differ.</summary>
+    /// <summary>
+    /// Restores the recorded node program if it still exists, and notes any differences between the builds.
+    /// </summary>
     private RunSpec WithProgram(RunSpec then)
     {
         var wasBundled = KnownSystems.Find(_manifest.Strategy) is { UsesBundledNode: true }
@@ -215,7 +224,7 @@ internal sealed class EarlierRun
             return then;
         }
 
-        // One program runs all built-in stores, and no other.
+        // All built-in stores share one node program, which cannot run an external store.
         then = then.Without(Flags.NodeProgram, Flags.UpgradeFrom);
         if (!wasBundled || !_given.Get(Flags.Strategy).UsesBundledNode || Recorded("node_image") is not null
             || _given.Over(then).Get(Flags.Cluster) is ClusterKind.Attach or ClusterKind.Kubernetes
@@ -249,7 +258,7 @@ internal sealed class EarlierRun
         return then.With(Flags.NodeProgram, now, _origin);
     }
 
-    /// <summary>Notes it where a file is gone, broken, or says something else.</summary>
+    /// <summary>Returns false and notes a difference if the file is missing, invalid or changed.</summary>
     private bool IsUnchanged(string file, Func<bool> saysTheSame)
     {
         var what = "has changed";
@@ -279,12 +288,12 @@ internal sealed class EarlierRun
         }
         catch (ClusterStartException)
         {
-            // The run itself will say that there is no program.
+            // The run will report the missing program.
             return false;
         }
     }
 
-    /// <summary>A resolved option of the manifest; null: it has none, or an empty one.</summary>
+    /// <summary>Returns a resolved option from the manifest, or null if it is missing or empty.</summary>
     private string? Recorded(string name) =>
         _manifest.Options.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
 

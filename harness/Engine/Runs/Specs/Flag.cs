@@ -3,29 +3,30 @@ using System.Collections;
 namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
-/// An option. Command line, help, files, environment variables and manifests all work from this declaration.
-/// Its name is its identity, so a command may offer it with another help.
+/// Declares an option for the command line, help, config files, environment variables and manifests. Options are
+/// identified by name, so a command can reuse one with a different help text.
 /// </summary>
 internal abstract record Flag(string Name, string Help)
 {
-    /// <summary>Begins the names of environment variables.</summary>
     public const string VariablePrefix = "TESTBED_";
 
     public string? Alias { get; init; }
 
-    /// <summary>Title under which the help lists it.</summary>
+    /// <summary>The help section that lists the option.</summary>
     public string Section { get; init; } = "Options";
 
-    /// <summary>For tests: not in the help, and only on the command line.</summary>
+    /// <summary>
+    /// True for a test-only option, which is omitted from the help and accepted only on the command line.
+    /// </summary>
     public bool IsHidden { get; init; }
 
-    /// <summary>Values of all sources count; else the first source that has one hides the others.</summary>
+    /// <summary>True if values from all sources are combined. Otherwise the highest-priority source wins.</summary>
     public bool AddsUp { get; init; }
 
-    /// <summary>The default as the help says it, where that is more than one value.</summary>
+    /// <summary>The help text for a default that is not a single fixed value.</summary>
     public string? DefaultText { get; init; }
 
-    /// <summary>Its environment variable, where that is not named after it.</summary>
+    /// <summary>Overrides the environment variable name that is derived from the option's name.</summary>
     public string? Variable { get; init; }
 
     public abstract ValueForm Form { get; }
@@ -38,13 +39,13 @@ internal abstract record Flag(string Name, string Help)
 
     protected abstract object? BoxedDefault { get; }
 
-    /// <summary>The help with the default: that of a command, or else its own.</summary>
+    /// <summary>Returns the help text with the command's default, or else the option's own default.</summary>
     public string Describe(RunSpec? defaults = null) =>
         (Form.IsSwitch ? null : Text(defaults?.Boxed(this)) ?? DefaultText ?? Text(BoxedDefault)) is { } text
             ? $"{Help} [default: {text}]" : Help;
 
     /// <summary>Reads one value; throws <see cref="UsageException"/> with one line.</summary>
-    /// <param name="directory">Where relative paths begin.</param>
+    /// <param name="directory">The base directory for relative paths.</param>
     public object Read(string text, string directory, string? name = null)
     {
         try
@@ -62,7 +63,7 @@ internal abstract record Flag(string Name, string Help)
 
 internal sealed record Flag<T>(string Name, ValueForm<T> Typed, string Help) : Flag(Name, Help)
 {
-    /// <summary>What holds where nothing is said.</summary>
+    /// <summary>The value used if the option is not set.</summary>
     public T Default { get; init; } = default!;
 
     public override ValueForm Form => Typed;
@@ -71,16 +72,16 @@ internal sealed record Flag<T>(string Name, ValueForm<T> Typed, string Help) : F
         Equals(Default, default(T)) || Default is IEnumerable and not string ? null : Default;
 }
 
-/// <summary>A value as somebody wrote it.</summary>
+/// <summary>The unparsed value of an option, with its origin.</summary>
 internal sealed record FlagText(Flag Flag, string Text, Origin Origin, string? Name = null);
 
 /// <summary>The value of an option in a <see cref="RunSpec"/>.</summary>
 internal sealed record FlagValue(Flag Flag, object Value, Origin Origin)
 {
-    /// <summary>What the option reads as this value; one text for each time it is given.</summary>
+    /// <summary>The value formatted as arguments, one for each occurrence of the option.</summary>
     public IReadOnlyList<string> Texts => [.. Flag.Form.WriteBoxed(Value)];
 
-    /// <summary>This value, and behind it a later one of the same repeatable option.</summary>
+    /// <summary>Appends a later value of the same repeatable option to this one.</summary>
     public FlagValue Join(FlagValue later) => new(
         Flag, Flag.Form.JoinBoxed(Value, later.Value),
         later.Origin with { Places = [.. Origin.Places.Union(later.Origin.Places)] });

@@ -9,14 +9,16 @@ using Testbed.Reports;
 namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
-/// Every option of a run, in the order of the help. A new option is one declaration here, and a property of
-/// <see cref="RunOptions"/> for whoever acts on it.
+/// Declares every run option, in help order. To add an option, declare it here and expose it as a property of
+/// <see cref="RunOptions"/>.
 /// </summary>
 internal static class Flags
 {
     public const int MaxValueBytes = 16 << 20;
 
-    /// <summary>Titles of the help. Those of Output leave the run as it is, and are not stored.</summary>
+    /// <summary>
+    /// The help section titles. Options in the Output section do not affect the run and are not stored.
+    /// </summary>
     public const string OfCluster = "Cluster", OfContainers = "Containers", OfKubernetes = "Kubernetes",
         OfWorkload = "Workload", OfLoad = "Load", OfFaults = "Faults", OfUpgrade = "Upgrade",
         OfResults = "Results", OfThresholds = "Thresholds", OfOutput = "Output";
@@ -73,7 +75,7 @@ internal static class Flags
         "Built-in stores: mTLS between nodes, clients and harness, with a generated certificate. "
         + "On by default on Kubernetes; --tls=false turns it off.");
 
-    // TESTBED_CLUSTER tells a node which cluster is its own.
+    // The name TESTBED_CLUSTER is taken: it tells a node which cluster it belongs to.
     public static readonly Flag<ClusterKind> Cluster = Add(OfContainers, new Flag<ClusterKind>(
         "--cluster", Forms.Choice(
             [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes, ClusterKind.Attach],
