@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Testbed.Ecc;
 
-/// <summary>Byte arrays of one owner in power-of-two sizes; keeps a bounded number of free bytes.</summary>
+/// <summary>
+/// A single-owner pool of byte arrays in power-of-two sizes. The total size of the free arrays is bounded.
+/// </summary>
 internal sealed class BufferPool
 {
     private const int SmallestLog2 = 6;
@@ -11,7 +13,7 @@ internal sealed class BufferPool
     private readonly Stack<byte[]>[] _free = [.. Enumerable.Range(0, Classes).Select(_ => new Stack<byte[]>())];
     private long _freeBytes;
 
-    /// <summary>Bytes of all its arrays: those that are rented and those kept for later.</summary>
+    /// <summary>The total size of the pool's arrays, both rented and free.</summary>
     internal long AllocatedBytes { get; private set; }
 
     internal byte[] Rent(int bytes)

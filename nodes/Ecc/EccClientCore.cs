@@ -3,10 +3,14 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>A client of the ECC strategy: counts votes, hedges, steps widths and decides outcomes.</summary>
+/// <summary>
+/// The client side of the ECC protocol. There is no leader, so the client coordinates each operation: it collects a
+/// quorum of replies, hedges against slow nodes, reduces the code width when nodes are unavailable, and decides the
+/// outcome. <c>EccNodeCore</c> describes the protocol.
+/// </summary>
 public sealed class EccClientCore : IClientCore
 {
-    /// <summary>Why there is no compare-and-set.</summary>
+    /// <summary>The error message for a compare-and-set request.</summary>
     internal const string NoCompareAndSet =
         "ecc has no compare-and-set: a coded register cannot know what its key held before a write, nor whether it "
         + "existed; use raft";
@@ -15,7 +19,7 @@ public sealed class EccClientCore : IClientCore
     private readonly Port _port = new();
     private readonly int _maxInFlight;
 
-    /// <summary>A client that has not reached any node yet. Every client needs its own seed.</summary>
+    /// <summary>Creates a client that is not connected to any node yet. Every client needs its own seed.</summary>
     public EccClientCore(EccClientOptions options)
     {
         _maxInFlight = options.MaxInFlight;
@@ -99,7 +103,8 @@ public sealed class EccClientCore : IClientCore
     }
 
     /// <summary>
-    /// Lends the output of the current call to the engine; calls may nest through Complete.
+    /// Gives the engine access to the output of the current call. Calls can nest, because <c>Complete</c> may call back
+    /// into the client.
     /// </summary>
     private sealed class Port : IEnginePort, IOperationOwner
     {

@@ -5,7 +5,7 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>The numbers of a cluster (n, k) and one code per width.</summary>
+/// <summary>The cluster's coding parameters (n, k), with one Reed-Solomon code for each width.</summary>
 internal sealed class EccCode
 {
     private readonly ReedSolomon[] _codes;
@@ -28,72 +28,78 @@ internal sealed class EccCode
         }
     }
 
-    /// <summary>n.</summary>
+    /// <summary>The number of nodes, n.</summary>
     internal int Nodes { get; }
 
-    /// <summary>k.</summary>
+    /// <summary>The number of data elements at full width, k.</summary>
     internal int DataElements { get; }
 
-    /// <summary>f: nodes that may be away.</summary>
+    /// <summary>The number of tolerated node failures, f.</summary>
     internal int Tolerated { get; }
 
-    /// <summary>q = n - f; two quorums intersect.</summary>
+    /// <summary>The quorum size, q = n - f. Any two quorums intersect.</summary>
     internal int Quorum { get; }
 
-    /// <summary>A bit per node.</summary>
+    /// <summary>A bit mask that contains every node.</summary>
     internal uint AllNodes { get; }
 
     /// <summary>
-    /// Store acks a version of that width needs: any q nodes then hold that many elements of it.
+    /// Returns the number of pre-write acks that a version of this width needs, so that any q nodes hold enough
+    /// elements to decode it.
     /// </summary>
     internal int Need(int width) => width == 0 ? Quorum : Tolerated + width;
 
     internal static ulong HashOf(ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key);
 
-    /// <summary>Element index of a node for a key: spreads data and parity over the nodes.</summary>
+    /// <summary>
+    /// Returns the index of the element that a node stores for a key. Rotating by the key's hash spreads data and
+    /// parity evenly over the nodes.
+    /// </summary>
     internal int ElementIndex(int node, ulong hash)
     {
         var index = node - (int)(hash % (uint)Nodes);
         return index < 0 ? index + Nodes : index;
     }
 
-    /// <summary>The node that holds an element index of a key.</summary>
+    /// <summary>Returns the node that stores the given element of a key.</summary>
     internal int NodeOf(int element, ulong hash)
     {
         var node = element + (int)(hash % (uint)Nodes);
         return node >= Nodes ? node - Nodes : node;
     }
 
-    /// <summary>Bytes of a blob: value checksum and element; a tombstone has none.</summary>
+    /// <summary>
+    /// Returns the size of a blob, which is the value's checksum followed by one element. A tombstone has no blob.
+    /// </summary>
     internal static int BlobBytes(int width, int valueBytes) =>
         width == 0 ? 0 : EccElement.PrefixBytes + ((valueBytes + width - 1) / width);
 
-    /// <summary>Writes a node's blob.</summary>
+    /// <summary>Encodes one element of the value and writes it as a blob.</summary>
     internal void Encode(ReadOnlySpan<byte> value, ulong valueChecksum, int width, int elementIndex,
         Span<byte> blob)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(blob, valueChecksum);
         if (value.Length > 0)
         {
-            // At width 1 every element is the value.
+            // At width 1, every element is a copy of the value.
             _codes[width].EncodeElement(value, width == 1 ? 0 : elementIndex, blob[EccElement.PrefixBytes..]);
         }
     }
 
-    /// <summary>Writes a blob whose element is there already.</summary>
+    /// <summary>Writes a blob from an element that is already encoded.</summary>
     internal static void Copy(ReadOnlySpan<byte> element, ulong valueChecksum, Span<byte> blob)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(blob, valueChecksum);
         element.CopyTo(blob[EccElement.PrefixBytes..]);
     }
 
-    /// <summary>Writes all parity elements of a value, one behind the other, in one pass over it.</summary>
+    /// <summary>Writes all parity elements consecutively, in a single pass over the value.</summary>
     internal void EncodeParity(ReadOnlySpan<byte> value, int width, Span<byte> parity, int elementBytes) =>
         _codes[width].EncodeParity(value, parity, elementBytes);
 
     /// <summary>
-    /// E8: restores a value and compares its checksum. Null when it does not match: then one of the elements
-    /// is wrong. (Only a planted bug skips the comparison.)
+    /// Decodes a value and verifies its checksum (invariant E8). Returns null on a mismatch, which means that an
+    /// element is corrupt. Only a planted bug skips the check.
     /// </summary>
     internal byte[]? Decode(ReadOnlySpan<byte> indices, ReadOnlySpan<ReadOnlyMemory<byte>> elements,
         int valueBytes,

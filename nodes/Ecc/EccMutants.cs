@@ -1,8 +1,8 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Bugs that tests plant to prove that they would be found; the table of docs/guides/simulation.md says what finds
-/// each. None in any product path.
+/// Bugs that tests plant to prove that they would be detected. The table in docs/guides/simulation.md lists the check
+/// that detects each one. None is enabled in normal operation.
 /// </summary>
 [Flags]
 internal enum EccMutants
@@ -14,28 +14,28 @@ internal enum EccMutants
     /// </summary>
     ReadBeforeQuorumFinalised = 1,
 
-    /// <summary>A put goes on to finalise with q store acks whatever the width.</summary>
+    /// <summary>A put finalises after q pre-write acks, regardless of the width.</summary>
     CompleteAtQuorumAtAnyWidth = 2,
 
     /// <summary>A put trusts its clock and ignores the votes.</summary>
     BlindClockTags = 4,
 
-    /// <summary>Nodes show un-finalised versions to readers, who finalise them.</summary>
+    /// <summary>Nodes expose unfinalised versions to readers, which then finalise them.</summary>
     ReadersFinaliseUnfinalised = 8,
 
-    /// <summary>A width step replaces the element of the earlier width.</summary>
+    /// <summary>Re-encoding at a narrower width replaces the element of the previous width.</summary>
     WidthStepReplaces = 16,
 
     /// <summary>A pre-write drops the finalised element at once.</summary>
     PreWriteDropsOld = 32,
 
-    /// <summary>Acks leave before the record is durable.</summary>
+    /// <summary>Acks are sent before the log record is durable.</summary>
     AckBeforeDurable = 64,
 
-    /// <summary>A put goes on to finalise with one store ack fewer than its width needs.</summary>
+    /// <summary>A put finalises with one pre-write ack fewer than its width requires.</summary>
     CompleteOneAckShort = 128,
 
-    /// <summary>A put ends when the first node has finalised it.</summary>
+    /// <summary>A put completes as soon as one node has finalised it.</summary>
     PutBeforeQuorumFinalised = 256,
 
     /// <summary>
@@ -43,16 +43,16 @@ internal enum EccMutants
     /// </summary>
     MixedElementDecode = 512,
 
-    /// <summary>A node forgets a tombstone at once: what came before may come back.</summary>
+    /// <summary>A node discards tombstones immediately, so a deleted value can reappear.</summary>
     DeleteResurrects = 1024,
 
     /// <summary>A widening writes under a new tag, as if the value were new.</summary>
     RepairTakesNewTag = 2048,
 
-    /// <summary>Acks of the tag that was given up count for the one that replaces it.</summary>
+    /// <summary>After a retag, acks for the old tag count towards the new tag.</summary>
     RetagCountsOldAcks = 4096,
 
-    /// <summary>A recovering log does not look at the checksum of a group.</summary>
+    /// <summary>Log recovery does not verify the checksum of a record group.</summary>
     TornTailAccepted = 8192,
 
     /// <summary>A get trusts the first node that answers.</summary>
@@ -61,7 +61,7 @@ internal enum EccMutants
     /// <summary>A put ends once its elements are stored, and never finalises.</summary>
     PutSkipsFinalise = 32768,
 
-    /// <summary>Clients and recovering nodes count acks of incarnations that are known to be over.</summary>
+    /// <summary>Clients and recovering nodes count acks from incarnations that are known to be superseded.</summary>
     CrashVectorIgnored = 1 << 16,
 
     /// <summary>A node that restarted empty votes at once.</summary>
@@ -70,11 +70,11 @@ internal enum EccMutants
     /// <summary>A recovering node copies finalised versions only.</summary>
     RecoveryCopiesFinalisedOnly = 1 << 18,
 
-    /// <summary>A node that does not vote itself is taken as a source by recovering ones.</summary>
+    /// <summary>Recovering nodes copy data from a node that is not ready to vote.</summary>
     RecoveryFromNotReady = 1 << 19,
 
     /// <summary>
-    /// A node that is registered at or scanned does not show the new incarnation in its acks.
+    /// After a peer registers with or scans a node, the node omits the peer's new incarnation from its acks.
     /// </summary>
     ScanForgetsIncarnation = 1 << 20,
 
@@ -84,7 +84,9 @@ internal enum EccMutants
     /// <summary>A recovering node votes before it has recovered.</summary>
     RecoveringNodeVotes = 1 << 22,
 
-    /// <summary>Orphans are dropped once q nodes, not all, know the fence and have not finalised.</summary>
+    /// <summary>
+    /// Orphans are dropped once q nodes, rather than all nodes, have fenced the writer without finalising.
+    /// </summary>
     OrphansDroppedAtQuorum = 1 << 23,
 
     /// <summary>A node finalises for a writer that is fenced.</summary>
@@ -93,7 +95,7 @@ internal enum EccMutants
     /// <summary>A node that registers does not learn the fences.</summary>
     FencesForgotten = 1 << 25,
 
-    /// <summary>A recovering log does not notice that its beginning or its end is gone.</summary>
+    /// <summary>Log recovery does not detect that the start or end of the log is missing.</summary>
     ShortLogAccepted = 1 << 26,
 }
 
@@ -101,7 +103,9 @@ public static class EccPlants
 {
     public static IReadOnlyList<string> Names { get; } = [.. Enum.GetNames<EccMutants>().Skip(1)];
 
-    /// <summary>Null: none. Throws <see cref="ArgumentException"/> for a name that is none.</summary>
+    /// <summary>
+    /// Parses the name of a planted bug. Null means no bug. Throws <see cref="ArgumentException"/> for an unknown name.
+    /// </summary>
     internal static EccMutants Parse(string? name) => name is null ? EccMutants.None
         : Names.Contains(name) ? Enum.Parse<EccMutants>(name)
         : throw new ArgumentException($"'{name}' is not a planted bug of ecc: {string.Join(", ", Names)}");

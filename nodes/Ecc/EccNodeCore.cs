@@ -5,23 +5,27 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// A replica of the ECC strategy. With levels os and fsync it replays its log, keeps its incarnation and is
-/// READY at once, merely behind: digests and fills catch it up. At level memory it first registers a new
-/// incarnation and then recovers from the others.
+/// A node of the erasure-coded store, a leaderless quorum protocol based on coded atomic storage (Cadambe et al.,
+/// 2017). Each value is encoded into n elements, one per node. The number of elements needed to decode it is its width.
+/// For each key, a node stores its fin (the highest version it knows to be finalised) and its elements of that version
+/// and newer ones. A put pre-writes elements to at least f + width nodes and then finalises the version on a quorum of
+/// q = n - f nodes. A get takes the highest fin from q nodes, ensures that q nodes have finalised it, and decodes the
+/// value. See docs/design/ecc.md, and docs/design/invariants.md for the invariants E1 to E11.
 /// </summary>
-/// <remarks>
-/// Makes the parts, which know each other from their constructors only, and hands each input to those it is
-/// for. Replica holds the keys; Standing says what this node's word is worth; Rebuild regains a lost memory;
-/// Repair keeps nodes equal and tidy; Operations makes this node a client of the others; Service answers.
-/// </remarks>
+/// <remarks>At durability levels os and fsync, a restarted node replays its log, keeps its incarnation and is READY
+/// immediately. It catches up through anti-entropy. At level memory, it registers a new incarnation and then rebuilds
+/// its data from its peers. This class wires the components together through their constructors and routes each input
+/// to them. By folder: Replica stores the keys, Standing tracks whether the node may acknowledge and vote, Rebuild
+/// recovers lost data, Repair runs anti-entropy and cleanup, Operations lets the node act as a client, and Service
+/// handles requests.</remarks>
 public sealed class EccNodeCore : INodeCore
 {
     /// <summary>
-    /// Version of the records a node's log holds, checkpoints among them, see <see cref="ReplicaRecords"/>.
+    /// The format version of the log records, including checkpoints. See <see cref="ReplicaRecords"/>.
     /// </summary>
     public const int RecordVersion = 1;
 
-    // A node at rest compares a digest now and then; it looks more often for keys that it may widen.
+    // An idle node wakes periodically to compare digests, and more often if it has keys to widen.
     private const long RestMicros = 40_000;
     private const long RestWithNarrowKeysMicros = 20_000;
 
@@ -52,7 +56,7 @@ public sealed class EccNodeCore : INodeCore
     private bool _hadLog;
     private long _wallMicros;
 
-    /// <summary>A node over its store, which must be empty.</summary>
+    /// <summary>Creates a node on the given store, which must be empty.</summary>
     public EccNodeCore(EccOptions options, KvStore store)
     {
         options.Validate();
@@ -105,23 +109,23 @@ public sealed class EccNodeCore : INodeCore
     /// <inheritdoc cref="Registration.IsClaiming"/>
     internal bool IsClaiming => _registration.IsClaiming;
 
-    /// <summary>True when the others take this node for replaced, which makes it as good as empty.</summary>
+    /// <summary>True if the peers consider this node replaced, in which case it counts as empty.</summary>
     internal bool IsRefused => _renewal.IsRefused;
 
     /// <summary>
-    /// True once this node has voted about any key. A host that keeps a sign of it tells it to later
-    /// processes (<see cref="EccOptions.Amnesia"/>): only so can a cluster whose nodes were all killed at
-    /// once see that it lost its memory, and is not new.
+    /// True once this node may have voted on any key. The host persists this fact and passes it to later processes as
+    /// <see cref="EccOptions.Amnesia"/>. Without it, a cluster whose nodes were all killed at once could not
+    /// distinguish data loss from a first start.
     /// </summary>
     public bool HasPart => !_readiness.IsStarting && _readiness.ReadySlots > 0;
 
     /// <summary>
-    /// True when more nodes are empty than the code tolerates, and have been for a while: requests are
-    /// refused until enough of them come back or the operator gives the data up (<see cref="EccReset"/>).
+    /// True if more than f nodes have been empty for some time. Requests are rejected until enough nodes return with
+    /// their data or the operator resets the cluster (<see cref="EccReset"/>).
     /// </summary>
     public bool IsLost => _service.IsLost;
 
-    /// <summary>True when the digests of the start are through and no element is missing.</summary>
+    /// <summary>True if the initial digest comparison is complete and no element is missing.</summary>
     internal bool IsCaughtUp =>
         _readiness.IsReady && _digests.StartPassDone && _replica.MissingElements == 0;
 
@@ -150,7 +154,7 @@ public sealed class EccNodeCore : INodeCore
         _replica.Store.EndLoad();
         Enter(now, output);
 
-        // E1: the gateway's tags must differ from those of earlier lives, whatever the clock does.
+        // Invariant E1: the gateway's tags must differ from those of earlier processes, even if the clock jumps.
         var identity = new SplitMix64(_options.Seed ^ ((ulong)_options.Self.Index << 56) ^ (_log.Lives << 40)
             ^ (ulong)now.WallMicros ^ _options.Nonce);
         _engine.Identify(EccClientCore.ClientIdOf(identity), identity.Next());
@@ -173,7 +177,7 @@ public sealed class EccNodeCore : INodeCore
         _orphans.Tick();
         if (_options.Volatile && !_readiness.IsStarting)
         {
-            // As in StorageDone: nobody else would clear this node of suspicion.
+            // Stop the failure detector from suspecting this node itself, as StorageDone does when there is a log.
             _engine.Health.Heard(_options.Self.Index);
         }
 
@@ -192,7 +196,8 @@ public sealed class EccNodeCore : INodeCore
     }
 
     /// <summary>
-    /// Handles what the node said to itself; each message leads to at most a few more, and all end.
+    /// Handles the messages that the node sent to itself. Each message causes only a few more, and every such chain is
+    /// finite.
     /// </summary>
     private void Leave()
     {
@@ -204,7 +209,7 @@ public sealed class EccNodeCore : INodeCore
 
     public void Expect(ReadOnlyMemory<byte> frame)
     {
-        // The first one is handled at once, and under light load it is the only one.
+        // Do not prefetch for the first message. It is handled immediately, and under light load it is the only one.
         var messages = new FrameReader(frame);
         messages.TryNext(out _);
         while (messages.TryNext(out var message))
@@ -312,7 +317,7 @@ public sealed class EccNodeCore : INodeCore
         _replica.Gate.Done(upTo);
         if (_replica.Gate.AllSettled)
         {
-            // A node whose disk was slow suspects itself like any other; nobody else would clear it of that.
+            // A slow disk makes the failure detector suspect this node itself. Nothing else would clear that.
             _engine.Health.Heard(_options.Self.Index);
         }
 
@@ -321,10 +326,13 @@ public sealed class EccNodeCore : INodeCore
 
     public void Flush(ICoreOutput output)
     {
-        // Nothing waits for the end of a batch: every input is answered when it is handled.
+        // Nothing is deferred to the end of a batch, because replies are sent as each input is handled.
     }
 
-    /// <summary>Nodes rightly differ in elements, widths and pre-writes; they must agree on what is final.</summary>
+    /// <summary>
+    /// Returns the timestamp of the key's finalised version, or 0 if the key is absent. Nodes must agree on this
+    /// version, whereas their elements, widths and pre-writes may differ.
+    /// </summary>
     public ulong Peek(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         value = default;

@@ -3,110 +3,121 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>What nodes and clients of ECC must both know.</summary>
+/// <summary>The settings shared by ECC nodes and clients.</summary>
 public abstract record EccSettings
 {
-    /// <summary>Nodes of the cluster, n; at least 2.</summary>
+    /// <summary>The number of nodes, n. Must be at least 2.</summary>
     public required int Nodes { get; init; }
 
-    /// <summary>Data elements k, 1 to n - 1.</summary>
+    /// <summary>The number of data elements, k, from 1 to n - 1.</summary>
     public required int DataElements { get; init; }
 
-    /// <summary>Decides identities and choices: every client process and instance needs its own.</summary>
+    /// <summary>
+    /// The seed for client IDs and random choices. It must be unique to each client process and instance.
+    /// </summary>
     public required ulong Seed { get; init; }
 
     /// <summary>
-    /// Values up to this size are written at width 1: coding them saves nothing. Not where widths are fixed.
+    /// Values up to this size are written at width 1, because encoding them saves no space. Ignored if the width is
+    /// fixed.
     /// </summary>
     public int TinyValueBytes { get; init; } = 64;
 
     /// <summary>
-    /// Puts always code at width k, wait for f + k nodes and never step down, as CAS does: a baseline.
+    /// If true, puts always use width k and wait for f + k nodes. This is the baseline behaviour of coded atomic
+    /// storage.
     /// </summary>
     public bool FixedWidth { get; init; }
 
     /// <summary>
-    /// Least time before an operation asks further nodes, asks again or steps down; 0: as response times say.
+    /// The minimum delay before an operation hedges, resends or reduces its width. If 0, the hedge delay follows the
+    /// measured response times.
     /// </summary>
     public long MinHedgeMicros { get; init; }
 
-    /// <summary>The codec's kernel; null: the best this CPU has. All give the same bytes.</summary>
+    /// <summary>
+    /// The codec kernel, or null for the best one that this CPU supports. All kernels produce the same output.
+    /// </summary>
     public Kernel? Kernel { get; init; }
 
     /// <summary>Test only: planted bugs.</summary>
     internal EccMutants Mutants { get; init; }
 }
 
-/// <summary>What an ECC node must know; validated by <see cref="EccNodeCore"/>'s constructor.</summary>
+/// <summary>The options of an ECC node. The <see cref="EccNodeCore"/> constructor validates them.</summary>
 public sealed record EccOptions : EccSettings
 {
     public required NodeId Self { get; init; }
 
-    /// <summary>Maximum operations coordinated at once for thin clients; one more is answered busy.</summary>
+    /// <summary>
+    /// The maximum number of concurrent operations for thin clients. Further requests get a Busy reply.
+    /// </summary>
     public int GatewaySlots { get; init; } = 256;
 
     /// <summary>
-    /// Longest time for which a thin client's operation is tried, whatever it asks for: a host waits no
-    /// longer for a unary call.
+    /// The upper bound on the timeout of a thin client's operation. The host does not wait longer than this for a unary
+    /// call.
     /// </summary>
     public long GatewayTimeoutMicros { get; init; } = 60_000_000;
 
-    /// <summary>Maximum bytes of pre-writes not finalised; beyond, pre-writes are refused.</summary>
+    /// <summary>The maximum total size of unfinalised pre-writes. Further pre-writes are rejected.</summary>
     public long PendingBytesLimit { get; init; } = 512L * 1024 * 1024;
 
     /// <summary>
-    /// Age from which a pre-write counts as left behind by its writer. It is dropped once all nodes agree
-    /// that it has not been finalised and never will be. No less than <see cref="GatewayTimeoutMicros"/>, so
-    /// that its writer cannot still be at it.
+    /// The age at which a pre-write is considered abandoned. It is dropped once all nodes agree that it has not been
+    /// finalised and never will be. This should be at least <see cref="GatewayTimeoutMicros"/>, so that the write
+    /// cannot still be in progress.
     /// </summary>
     public long OrphanAgeMicros { get; init; } = 60_000_000;
 
-    /// <summary>Missing elements that are restored at the same time.</summary>
+    /// <summary>The maximum number of missing elements that are restored concurrently.</summary>
     public int FillsInFlight { get; init; } = 16;
 
-    /// <summary>Narrow values that are widened at the same time; 0 switches widening off.</summary>
+    /// <summary>The maximum number of values that are widened concurrently. Zero disables widening.</summary>
     public int WidensInFlight { get; init; } = 4;
 
     public int WidensPerSecond { get; init; } = 1_000;
 
-    /// <summary>Time between two digests with a random peer when nothing is known to be missing.</summary>
+    /// <summary>The interval between digest exchanges with a random peer when no data is known to be missing.</summary>
     public long DigestIntervalMicros { get; init; } = 1_000_000;
 
-    /// <summary>Maximum bytes per second that a node which lost its memory reads from others.</summary>
+    /// <summary>The maximum rate at which a rebuilding node reads from its peers.</summary>
     public long RebuildBytesPerSecond { get; init; } = 128L * 1024 * 1024;
 
-    /// <summary>Keys that such a node looks at in one go, about.</summary>
+    /// <summary>The approximate number of keys that a rebuilding node lists per request.</summary>
     public int RebuildKeysPerPage { get; init; } = 256;
 
     /// <summary>
-    /// Bytes of elements that such a node fetches at once, at most; a single larger one goes alone.
+    /// The maximum size of the elements that a rebuilding node fetches per request. A larger element is fetched on its
+    /// own.
     /// </summary>
     public int RebuildBytesPerPull { get; init; } = 64 * 1024;
 
-    /// <summary>Stretches of the hash order that such a node recovers at the same time.</summary>
+    /// <summary>The number of hash ranges that a node rebuilds concurrently.</summary>
     public int RebuildPagesAtOnce { get; init; } = 4;
 
     /// <summary>
-    /// The live data are rewritten, in stretches, once the log exceeds both this and twice the live bytes.
+    /// An incremental checkpoint starts when the log exceeds both this size and twice the size of the live data.
     /// </summary>
     public long CheckpointBytes { get; init; } = 64L * 1024 * 1024;
 
     public int CheckpointBytesPerTick { get; init; } = 256 * 1024;
 
     /// <summary>
-    /// Level memory: what the node knows dies with its process. A process that starts is a new and empty
-    /// node, whatever its predecessor of the same id had promised.
+    /// True at durability level memory, where the node's state is lost when its process exits. Every process starts as
+    /// an empty node, regardless of what its predecessor acknowledged.
     /// </summary>
     public bool Volatile { get; init; }
 
-    /// <summary>Drawn at random by the host for each start of the process: tells its lives apart.</summary>
+    /// <summary>
+    /// A random number that the host generates at each start, to distinguish the processes of a node.
+    /// </summary>
     public ulong Nonce { get; init; }
 
     /// <summary>
-    /// What an earlier process of this node had promised is lost: it has voted
-    /// (<see cref="EccNodeCore.HasPart"/>) at level memory, or its damaged log was put aside and an empty one
-    /// begun. It recovers from the others, and never takes itself for a part of a new cluster. True in every
-    /// life from then on.
+    /// True if the node has lost state that an earlier process acknowledged. Either it voted at level memory
+    /// (<see cref="EccNodeCore.HasPart"/>), or its corrupt log was replaced with an empty one. Such a node recovers
+    /// from its peers and never founds a new cluster. The flag stays set across all later restarts.
     /// </summary>
     public bool Amnesia { get; init; }
 
@@ -117,16 +128,15 @@ public sealed record EccOptions : EccSettings
     public bool TestLie { get; init; }
 
     /// <summary>
-    /// Test only: at the first f nodes every 20th read finds that a byte of the element it asks for has
-    /// changed in memory.
+    /// Test only: on the first f nodes, every 20th read corrupts one byte of the requested element in memory.
     /// </summary>
     public bool TestRot { get; init; }
 
-    /// <summary>The part that operations keep to which this node carries out itself.</summary>
+    /// <summary>The options for operations that this node coordinates itself.</summary>
     internal EngineOptions Engine =>
         new(this, GatewaySlots + RepairQueue.SlotsFor(this), Limits.ScanAnswerBytes, Self.Index);
 
-    /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> for a limit that cannot be kept.</summary>
+    /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> if an option is out of range.</summary>
     internal void Validate()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(GatewaySlots, 1);
@@ -140,19 +150,24 @@ public sealed record EccOptions : EccSettings
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(Self.Index, Nodes);
     }
 
-    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
+    /// <summary>
+    /// Test only: returns a copy with the named bug planted, or with no bug if the name is null. See
+    /// docs/guides/simulation.md.
+    /// </summary>
     public EccOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }
 
-/// <summary>What an ECC client must know; validated by <see cref="EccClientCore"/>'s constructor.</summary>
+/// <summary>The options of an ECC client. The <see cref="EccClientCore"/> constructor validates them.</summary>
 public sealed record EccClientOptions : EccSettings
 {
-    /// <summary>Slots 0 to this number - 1 may be used.</summary>
+    /// <summary>The number of operation slots. Slots are numbered from 0.</summary>
     public int MaxInFlight { get; init; } = 4096;
 
-    /// <summary>The part that operations keep to.</summary>
     internal EngineOptions Engine => new(this, MaxInFlight, long.MaxValue);
 
-    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
+    /// <summary>
+    /// Test only: returns a copy with the named bug planted, or with no bug if the name is null. See
+    /// docs/guides/simulation.md.
+    /// </summary>
     public EccClientOptions WithPlant(string? name) => this with { Mutants = EccPlants.Parse(name) };
 }

@@ -1,6 +1,6 @@
 namespace Testbed.Ecc;
 
-/// <summary>Counts the hedge timers that pass without a node's answer, and says who is suspected.</summary>
+/// <summary>Counts hedge timeouts per node to decide which nodes are suspected of having failed.</summary>
 internal sealed class LateNodes(int nodes)
 {
     private const int TimeoutsUntilSuspected = 3;
@@ -8,10 +8,10 @@ internal sealed class LateNodes(int nodes)
     private readonly int[] _timeouts = new int[nodes];
     private readonly long[] _lastTimeoutAt = new long[nodes];
 
-    /// <summary>Nodes that let three timers pass, none of which was followed by an answer in time.</summary>
+    /// <summary>The nodes that have timed out three times since their last timely reply.</summary>
     internal uint Suspected { get; private set; }
 
-    /// <summary>A timer passed; it counts once in a hedge period.</summary>
+    /// <summary>Records a timeout. At most one is counted per hedge period.</summary>
     internal void TimedOut(int node, long now, long periodMicros)
     {
         if (now - _lastTimeoutAt[node] < periodMicros)

@@ -1,9 +1,9 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The 95th percentile of the last 64 response times of one node. Of answers that come within a millisecond
-/// the slowest counts: under load one frame would fill the window, and with its youngest operations. Most
-/// reads would seem late then, and ask all nodes just when these have too much to do.
+/// Tracks the 95th percentile of a node's last 64 response times. Replies that arrive within one millisecond form a
+/// single sample, the slowest. Otherwise, under load, the most recent operations of one frame would fill the window.
+/// Most reads would then appear late and hedge to all nodes, just when the nodes are overloaded.
 /// </summary>
 internal sealed class LatencyWindow(long initialMicros)
 {
@@ -19,7 +19,7 @@ internal sealed class LatencyWindow(long initialMicros)
 
     internal long P95Micros { get; private set; } = initialMicros;
 
-    /// <summary>True when the percentile was brought up to date.</summary>
+    /// <summary>Adds a sample. Returns true if the percentile was recomputed.</summary>
     internal bool Add(long micros, long now)
     {
         var isFull = _count == Size;
@@ -29,7 +29,7 @@ internal sealed class LatencyWindow(long initialMicros)
             return false;
         }
 
-        // A rise is followed at once: until then reads hedge in vain.
+        // Recompute immediately when latency rises, because reads hedge needlessly until then.
         var hasRisen = isFull && _samples[_last] > P95Micros;
         (_last, _lastBegunAt) = ((_last + 1) % Size, now);
         _samples[_last] = micros;

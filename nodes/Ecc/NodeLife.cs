@@ -3,8 +3,7 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// What the parts of a node do when its standing changes: at the start, once others have let it in, and when
-/// the operator gives all data up.
+/// Coordinates the node's components during state changes: startup, completed registration and an operator's reset.
 /// </summary>
 internal sealed class NodeLife(
     int self, Replica replica, FenceTable fences, StandingLog log, Readiness readiness, NodeStanding standing,
@@ -31,16 +30,14 @@ internal sealed class NodeLife(
         }
     }
 
-    /// <summary>
-    /// Writes all records that say where the node stands once more, for a log that begins anew.
-    /// </summary>
+    /// <summary>Logs the node's identity and fences again at the start of a checkpoint.</summary>
     internal void AppendStanding()
     {
         log.AppendIdentity();
         fences.AppendAll();
     }
 
-    /// <summary>The process begins; its log has been replayed.</summary>
+    /// <summary>Starts the node after its log has been replayed.</summary>
     internal void Start(ulong random)
     {
         replica.Held.BeginAges(engine.NowMicros);
@@ -61,7 +58,7 @@ internal sealed class NodeLife(
         }
     }
 
-    /// <summary>Others have answered this node's registration.</summary>
+    /// <summary>Applies the state change caused by a registration reply.</summary>
     internal void Follow(StandingChange change)
     {
         if (change == StandingChange.None)
@@ -69,15 +66,14 @@ internal sealed class NodeLife(
             return;
         }
 
-        // What this node told its own operations under an earlier incarnation is void: they ask it again.
+        // This node's replies under its previous incarnation are invalid, so its own operations must resend to it.
         engine.LinkUp(self);
         if (change == StandingChange.Registered)
         {
             rebuild.Begin(engine.NowMicros);
         }
 
-        // A node is let in as incarnation 0 when the cluster was founded a moment ago and no process of the
-        // node was there before.
+        // A node registers as incarnation 0 only if the cluster was just founded and the node had no earlier process.
         if (change == StandingChange.Founded
             || (change == StandingChange.Registered && readiness.Incarnation == 0))
         {
@@ -85,7 +81,7 @@ internal sealed class NodeLife(
         }
     }
 
-    /// <summary>All data are given up: nothing of what is under way counts.</summary>
+    /// <summary>Discards all data and abandons all work in progress.</summary>
     internal void BeginAnew(long wallMicros)
     {
         log.AppendReset();

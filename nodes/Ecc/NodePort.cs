@@ -3,8 +3,8 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// A node's way out: to endpoints through the host, to itself through a queue that is emptied at the end of
-/// each call, so that a node is one of its own peers without special cases.
+/// Sends a node's messages. Messages to other endpoints go through the host. Messages to the node itself go into a
+/// queue that is drained at the end of each call, so the node can treat itself like any other peer.
 /// </summary>
 internal sealed class NodePort(NodeId self, DurabilityGate gate, bool ackBeforeDurable)
     : IEnginePort, IReplicaLog
@@ -21,10 +21,10 @@ internal sealed class NodePort(NodeId self, DurabilityGate gate, bool ackBeforeD
     internal long MessagesSent { get; private set; }
     internal long AppendedBytes { get; private set; }
 
-    /// <summary>The record appended last in this life.</summary>
+    /// <summary>The sequence number of the last record that this process appended.</summary>
     internal LogSequence LastAppended => new(_appended);
 
-    /// <summary>Records up to that one are no longer needed.</summary>
+    /// <summary>Allows the log to discard records up to the given sequence number.</summary>
     internal void Release(LogSequence upTo) => _output!.Release(upTo);
 
     internal void Use(ICoreOutput output) => _output = output;
@@ -33,7 +33,8 @@ internal sealed class NodePort(NodeId self, DurabilityGate gate, bool ackBeforeD
         Begin(Endpoint.Peer(new NodeId((byte)node)), maxBytes, false);
 
     /// <summary>
-    /// Room for a message that, when asked so, leaves only after all records so far are durable.
+    /// Returns a buffer for a message. If <c>afterDurable</c> is true, the message is held until all records appended
+    /// so far are durable.
     /// </summary>
     internal Span<byte> Begin(Endpoint to, int maxBytes, bool afterDurable)
     {
@@ -70,7 +71,7 @@ internal sealed class NodePort(NodeId self, DurabilityGate gate, bool ackBeforeD
         }
     }
 
-    /// <summary>The next message to this node itself that may be handled now.</summary>
+    /// <summary>Dequeues the next loopback message that is not waiting for the log.</summary>
     internal bool TryTakeLocal(out ReadOnlyMemory<byte> message)
     {
         if (_plain.TryDequeue(out message))

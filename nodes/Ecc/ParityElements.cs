@@ -1,18 +1,18 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The parity elements of one value, computed in one pass over it before they are copied into the messages to
-/// several nodes. The memory is used for the next value again.
+/// A reusable buffer for the parity elements of one value. They are computed in a single pass and then copied into the
+/// messages for each node.
 /// </summary>
 internal sealed class ParityElements(EccCode code)
 {
-    /// <summary>Parity of larger values is computed element by element, each in its message.</summary>
+    /// <summary>Above this total size, each parity element is encoded directly into its message instead.</summary>
     internal const int LimitBytes = 1024 * 1024;
 
     /// <summary>
-    /// Up to four inputs fit a tile of the codec, which makes a parity element in one go: then passing over
-    /// the value for each, straight into the messages, costs less than the copies. Measured: 0.65 to 1.1 of
-    /// the speed at widths 2 to 4, 1.1 to 1.8 at 6 and 8.
+    /// The smallest width at which precomputing pays off. Up to four inputs fit in one codec tile, so encoding each
+    /// element directly into its message is cheaper than copying. The measured relative speed of precomputing is 0.65
+    /// to 1.1 at widths 2 to 4, and 1.1 to 1.8 at widths 6 and 8.
     /// </summary>
     internal const int MinWidth = 5;
 
@@ -22,7 +22,8 @@ internal sealed class ParityElements(EccCode code)
     private int _count;
 
     /// <summary>
-    /// Computes them, unless that saves nothing: a narrow code, a single element, or too large a value.
+    /// Computes the parity elements. Does nothing if the code is narrow, there is only one parity element, or the value
+    /// is too large.
     /// </summary>
     internal void Compute(ReadOnlySpan<byte> value, int width)
     {
@@ -47,12 +48,12 @@ internal sealed class ParityElements(EccCode code)
         (_elementBytes, _width, _count) = (elementBytes, width, count);
     }
 
-    /// <summary>The element of that index; empty when it was not computed.</summary>
+    /// <summary>Returns the element with this index, or an empty span if it was not precomputed.</summary>
     internal ReadOnlySpan<byte> Of(int index, int width) =>
         width == _width && index >= width && index < width + _count
             ? _buffer.AsSpan((index - width) * _elementBytes, _elementBytes)
             : default;
 
-    /// <summary>What was computed belongs to no value any more.</summary>
+    /// <summary>Invalidates the computed elements.</summary>
     internal void Clear() => _count = 0;
 }

@@ -3,9 +3,9 @@ using System.Numerics;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The failure detector and the hedge timers. A node whose link is down is suspected at once; a node that
-/// let three hedge timers pass, each in a new hedge period, is suspected until an answer to a probe comes in
-/// time. On a slow disk a node answers reads at once and writes late: then it is left out of writes alone.
+/// Detects failed nodes and computes hedge delays. A node is excluded as soon as its link is down. A node that times
+/// out in three separate hedge periods is suspected until it replies to a probe in time. A node with a slow disk is
+/// late only for writes, and is excluded only from writes.
 /// </summary>
 internal sealed class PeerHealth
 {
@@ -29,13 +29,15 @@ internal sealed class PeerHealth
     /// <summary>Nodes whose last probe was a write.</summary>
     private uint _writeProbes;
 
-    /// <summary>Nodes that were lately seen to rebuild: reads ask others first, and puts do not need them.</summary>
+    /// <summary>
+    /// The nodes recently seen rebuilding. Reads prefer other nodes, and puts do not require their acks.
+    /// </summary>
     private uint _recovering;
 
-    /// <summary>A percentile has moved since the medians were taken.</summary>
+    /// <summary>True if a percentile has changed since the medians were computed.</summary>
     private bool _stale = true;
 
-    /// <summary>No hedge comes sooner than after that time, whatever the response times say.</summary>
+    /// <summary>Creates the detector. <c>minHedgeMicros</c> is a lower bound on all hedge delays.</summary>
     internal PeerHealth(int nodes, long minHedgeMicros = 0)
     {
         _minHedgeMicros = minHedgeMicros;
@@ -62,18 +64,18 @@ internal sealed class PeerHealth
     /// <summary>Nodes that are up and not suspected.</summary>
     internal uint Live => Up & ~_late.Suspected;
 
-    /// <summary>Those of them that were not lately seen to rebuild.</summary>
+    /// <summary>The live nodes that were not recently seen rebuilding.</summary>
     internal uint LiveVoters => Live & ~_recovering;
 
-    /// <summary>Live nodes whose writes are not late either.</summary>
+    /// <summary>The live nodes that also acknowledge writes in time.</summary>
     internal uint LiveWriters => Live & ~_lateWriters.Suspected;
 
     /// <summary>How long a read waits before it asks further nodes.</summary>
     internal long ReadHedgeMicros { get; private set; }
 
     /// <summary>
-    /// How long a pre-write waits before it steps to a narrower width. That costs more than a read's hedge,
-    /// so the wait is longer.
+    /// How long a put waits before it re-encodes at a narrower width. This costs more than hedging a read, so the delay
+    /// is longer.
     /// </summary>
     internal long WriteHedgeMicros { get; private set; }
 
@@ -85,9 +87,7 @@ internal sealed class PeerHealth
 
     internal void LinkDown(int node) => Up &= ~(1u << node);
 
-    /// <summary>
-    /// An answer came after that time. Late ones move the percentile but do not clear suspicion.
-    /// </summary>
+    /// <summary>Records a response time. A late reply updates the percentile but does not clear suspicion.</summary>
     internal void Answered(int node, long micros, bool write, long now)
     {
         var window = write ? _writes[node] : _reads[node];
@@ -98,7 +98,7 @@ internal sealed class PeerHealth
         }
     }
 
-    /// <summary>The node answered something whose time says nothing about operations: it lives.</summary>
+    /// <summary>Records that the node is alive, without taking a latency sample.</summary>
     internal void Heard(int node) => _late.Clear(node);
 
     private void InTime(int node, bool write)
@@ -111,8 +111,8 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// The node is rebuilding what it lost: it answered without a vote, or asked for keys. After a while without
-    /// such a sign it counts as a voter again.
+    /// Marks the node as rebuilding, because it replied without a vote or requested rebuild data. The mark expires
+    /// unless it is renewed.
     /// </summary>
     internal void Recovers(int node, long now)
     {
@@ -121,8 +121,8 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// Adds nodes to those chosen until there are as many as wanted, in turn from the first one on: live ones
-    /// that vote, then other live ones, then suspected ones.
+    /// Adds nodes to <c>chosen</c> in round-robin order from <c>first</c> until it has <c>wanted</c> members. Prefers
+    /// live voters, then other live nodes, then suspected nodes.
     /// </summary>
     internal uint Choose(int wanted, int first, uint among, uint avoid, uint chosen)
     {
@@ -138,7 +138,7 @@ internal sealed class PeerHealth
         return chosen;
     }
 
-    /// <summary>A hedge timer passed without the node's answer.</summary>
+    /// <summary>Records that the node did not reply within the hedge delay.</summary>
     internal void TimedOut(int node, long now, bool write)
     {
         _late.TimedOut(node, now, WriteHedgeMicros);
@@ -149,9 +149,9 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// The node is no longer suspected if this answers a probe in time; one that wrote is answered by
-    /// <paramref name="write"/> alone. The operation may have ended before, since it does not wait for
-    /// suspected nodes.
+    /// Clears suspicion if this is a timely reply to a probe. A write probe requires a reply with
+    /// <paramref name="write"/> set. The operation may already have completed, because it does not wait for suspected
+    /// nodes.
     /// </summary>
     internal void ProbeAnswered(int node, ulong operationId, bool write, long now)
     {
@@ -169,7 +169,7 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// Suspected nodes that shall take part in this operation to see whether they answer again.
+    /// Returns the suspected nodes that this operation should probe to see whether they have recovered.
     /// </summary>
     internal uint TakeProbes(long now, ulong operationId, bool write)
     {
@@ -190,8 +190,8 @@ internal sealed class PeerHealth
     }
 
     /// <summary>
-    /// Brings the hedge times up to date: the median over the nodes of their 95th percentiles, so that a slow
-    /// minority does not lengthen everybody's wait.
+    /// Recomputes the hedge delays from the median of the nodes' 95th percentiles, so that a slow minority does not
+    /// increase them.
     /// </summary>
     internal void Refresh(long now)
     {

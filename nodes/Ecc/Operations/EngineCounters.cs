@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>What the operation machines count, under the names of the status report.</summary>
+/// <summary>The operation counters that appear in the status report.</summary>
 internal sealed class EngineCounters(int dataElements)
 {
     internal long Operations;
@@ -23,7 +23,9 @@ internal sealed class EngineCounters(int dataElements)
     internal long BytesReceived;
     internal long UnknownOutcomes;
 
-    /// <summary>Writes that were ok, by the width they were finalised at; deletes at 0.</summary>
+    /// <summary>
+    /// The number of successful writes, indexed by the width at which they were finalised. Index 0 counts deletes.
+    /// </summary>
     internal readonly long[] WritesOfWidth = new long[dataElements + 1];
 
     internal void Report(IStatusSink sink)

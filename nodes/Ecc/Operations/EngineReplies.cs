@@ -4,7 +4,7 @@ namespace Testbed.Ecc;
 
 internal static class EngineReplies
 {
-    /// <summary>False when the message is no reply or is malformed.</summary>
+    /// <summary>Passes a reply to the engine. Returns false if the message is malformed or is not a reply.</summary>
     internal static bool TryDispatch(OperationEngine engine, int node, ReadOnlyMemory<byte> message)
     {
         if (message.IsEmpty || node >= engine.Code.Nodes)

@@ -6,8 +6,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Get: one round when q nodes agree and show enough elements; else it finalises the highest finalised
-/// version it saw at q nodes before it returns that version's value.
+/// The state machine for gets. A get asks q nodes for their highest finalised version and their elements. If they agree
+/// and supply enough elements, it completes in one round. Otherwise it first finalises the highest reported version on
+/// q nodes, so that no later get can return an older value.
 /// </summary>
 internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine puts)
 {
@@ -56,8 +57,8 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
     }
 
     /// <summary>
-    /// What some nodes showed turned out void. True when nothing else spoke for the target; the get then
-    /// starts again.
+    /// Restarts the get if every reply that reported its target version has been invalidated. Returns true if it
+    /// restarted.
     /// </summary>
     internal bool BeginsAgain(OperationSlot slot)
     {
@@ -81,12 +82,13 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
         }
     }
 
-    /// <summary>Asks one more node, or one node again; it shall send its element.</summary>
+    /// <summary>Sends or resends the current request to one node, asking for its element.</summary>
     internal void SendTo(OperationSlot slot, int node) =>
         Send(slot, node, slot.Phase == OperationPhase.Read ? EccVersion.None : slot.Target, 1u << node);
 
     /// <summary>
-    /// Nodes that have not shown the target version's finalisation and, where needed, its element.
+    /// Returns the nodes that have not yet confirmed the target version or, unless it is a tombstone, sent their
+    /// element of it.
     /// </summary>
     internal static uint Unsettled(OperationSlot slot)
     {
@@ -143,7 +145,10 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
         }
     }
 
-    /// <summary>The target's element is kept whatever the node sends later; else the newest is.</summary>
+    /// <summary>
+    /// Returns true if the new element should replace the held one. The target version is preferred, then the newest
+    /// version.
+    /// </summary>
     private static bool IsBetter(OperationSlot slot, in EccElement held, in EccElement element) =>
         element.Version == slot.Target
         || !held.Exists
@@ -180,16 +185,16 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
             return;
         }
 
-        // Once pinned, the nodes keep the target's elements: it stays the target until all have answered. It
-        // was the newest of q votes, so nothing that ended before the get began is newer, and q nodes know it
-        // when it is returned.
+        // After a pin the nodes retain the target's elements, so keep the target until all of them have replied. This
+        // is linearizable: the target was the newest of q votes, so no operation that completed before the get is
+        // newer, and q nodes have finalised it by the time it is returned.
         var awaited = slot.Pin ? slot.Targets & ~slot.Answered & ~slot.GaveUp & Health.Up : 0;
         if (awaited != 0 || MaxFin(slot) <= slot.Target)
         {
             return;
         }
 
-        // Someone finalised a newer version, and the elements of the old one are being dropped: follow.
+        // A newer version was finalised and the old elements are being dropped, so switch to the newer version.
         rounds.Counters.Restarts++;
         if (++slot.Restarts % RestartsUntilPin != 0)
         {
@@ -213,7 +218,7 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
         ReadAll(slot);
     }
 
-    /// <summary>The newest version that was shown as finalised is the one to return.</summary>
+    /// <summary>Sets the target to the newest version that any node reported as finalised.</summary>
     private static void Aim(OperationSlot slot)
     {
         slot.Target = MaxFin(slot);
@@ -245,8 +250,8 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
     }
 
     /// <summary>
-    /// Ends the get when q nodes have fin at least the target and the target can be decoded. True also when
-    /// the decoded value was wrong and the get failed for good.
+    /// Completes the get if q nodes have finalised the target or a newer version and the target can be decoded. Also
+    /// returns true if the get failed because of repeated checksum mismatches.
     /// </summary>
     private bool TryComplete(OperationSlot slot)
     {
@@ -325,7 +330,7 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
                 valueChecksum, trusts: _mixesVersions);
         if (decoded is null)
         {
-            // One of the elements is not what it claims to be: none is trusted, and all are asked for again.
+            // One element is corrupt, but it is unknown which. Discard them all and fetch them again.
             rounds.Counters.CorruptElements++;
             slot.DecodeFailures++;
             Array.Clear(slot.Elements);

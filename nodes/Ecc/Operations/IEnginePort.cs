@@ -1,13 +1,14 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Where the operation machines put messages: a client's streams, or a node's peers and itself.
+/// The message output of the operation state machines. A client writes to its streams, and a node writes to its peers
+/// and itself.
 /// </summary>
 internal interface IEnginePort
 {
-    /// <summary>Room for one message; followed by <see cref="End"/>.</summary>
+    /// <summary>Returns a buffer for one message. The caller must then call <see cref="End"/>.</summary>
     Span<byte> Begin(int node, int maxBytes);
 
-    /// <summary>Ends the message begun last.</summary>
+    /// <summary>Completes the current message.</summary>
     void End(int writtenBytes);
 }

@@ -2,12 +2,12 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>Whoever began an operation, and is told of its end.</summary>
+/// <summary>The component that started an operation and is notified when it completes.</summary>
 internal interface IOperationOwner
 {
     /// <summary>
-    /// The operation ended. Its slot is free already; key, target version and value checksum can be read
-    /// during this call.
+    /// Called when the operation completes. The slot is already free, but its key, target version and value checksum
+    /// remain valid during this call.
     /// </summary>
     void Completed(OperationSlot slot, in ClientResult result);
 }

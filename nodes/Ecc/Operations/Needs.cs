@@ -1,7 +1,7 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// How many answers an operation needs at each step. A planted bug that gets such a number wrong does it
+/// The number of replies that an operation requires at each step. Planted bugs that alter quorum sizes are applied
 /// here.
 /// </summary>
 internal sealed class Needs
@@ -22,15 +22,15 @@ internal sealed class Needs
         }
     }
 
-    /// <summary>Votes that a get compares.</summary>
+    /// <summary>The number of votes that a get must collect.</summary>
     internal int Votes { get; }
 
-    /// <summary>Nodes that know a version as finalised before a get returns it.</summary>
+    /// <summary>The number of nodes that must have finalised a version before a get returns it.</summary>
     internal int FinalsOfGet { get; }
 
-    /// <summary>Nodes that know a version as finalised before its put ends.</summary>
+    /// <summary>The number of nodes that must have finalised a version before its put completes.</summary>
     internal int FinalsOfPut { get; }
 
-    /// <summary>Nodes that hold a version of that width before it is finalised.</summary>
+    /// <summary>Returns the number of nodes that must store a version of this width before it is finalised.</summary>
     internal int StoresOf(int width) => _stores[width];
 }

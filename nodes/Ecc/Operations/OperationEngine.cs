@@ -5,18 +5,18 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Carries out operations (put, delete, get, scan) as a client of the nodes: takes their replies, keeps time,
-/// and applies rule CV. A client drives one for its operations, a node one for thin clients and its own
-/// repairs.
+/// Coordinates puts, deletes, gets and scans. It processes replies, runs timers and discards replies from superseded
+/// incarnations (the crash vector rule, CV). Every client has an engine. Every node also has one, for thin clients and
+/// for its own repairs.
 /// </summary>
 internal sealed class OperationEngine
 {
     /// <summary>
-    /// Why a write fails when too few nodes have room for it; a node gives the same reason at any limit.
+    /// The error when too few nodes have capacity for a write. Nodes use the same text for their other limits.
     /// </summary>
     internal const string NoRoom = "a limit is reached; nothing was done, try again";
 
-    /// <summary>Why operations fail while more than f nodes are empty.</summary>
+    /// <summary>The error returned while more than f nodes are empty.</summary>
     internal const string Lost = "LOST: more nodes than are tolerated are empty";
     private const long TimerGrainMicros = 1_000;
 
@@ -27,11 +27,10 @@ internal sealed class OperationEngine
     private readonly Action<int, uint>? _heard;
     private long _timersCheckedAt = long.MinValue / 2;
 
-    /// <summary>An engine that knows no node to be up yet.</summary>
-    /// <param name="port">Where its messages go.</param>
-    /// <param name="heard">
-    /// Called with every later incarnation of a node that replies make known; null: nobody needs it.
-    /// </param>
+    /// <summary>Creates an engine that initially considers all nodes down.</summary>
+    /// <param name="port">The output for the engine's messages.</param>
+    /// <param name="heard">An optional callback, invoked whenever a reply reveals a newer incarnation of a
+    /// node.</param>
     internal OperationEngine(
         EccCode code, in EngineOptions options, IEnginePort port, Action<int, uint>? heard)
     {
@@ -55,7 +54,9 @@ internal sealed class OperationEngine
     /// <inheritdoc cref="OperationTable.LastVersion"/>
     internal EccVersion LastVersion => _table.LastVersion;
 
-    /// <summary>Before the first operation: who writes, and from where on operations are numbered.</summary>
+    /// <summary>
+    /// Sets the client ID and the starting point for operation IDs. Must be called before the first operation.
+    /// </summary>
     internal void Identify(uint clientId, ulong firstId)
     {
         _clock.ClientId = clientId;
@@ -63,7 +64,7 @@ internal sealed class OperationEngine
     }
 
     /// <summary>
-    /// Advances time, before each batch of inputs; checks timers at most once per millisecond.
+    /// Advances the clock before each batch of inputs. Checks the timers at most once per millisecond.
     /// </summary>
     internal void Tick(CoreTime now)
     {
@@ -148,8 +149,9 @@ internal sealed class OperationEngine
     }
 
     /// <summary>
-    /// A node says that more than f are empty. When as many say so that q votes cannot come, the operation
-    /// has failed: an un-finalised put for certain, since only its writer would ever finalise it.
+    /// Handles a node's report that more than f nodes are empty. The operation ends once so many nodes have refused
+    /// that a quorum is impossible. An unfinalised put has then definitely failed, because only its writer could
+    /// finalise it.
     /// </summary>
     internal void OnRefusal(int node, ulong operationId)
     {
@@ -179,9 +181,9 @@ internal sealed class OperationEngine
     }
 
     /// <summary>
-    /// Finds the operation a reply belongs to and applies rule CV and the vote to it; null when the reply
-    /// does not count. <paramref name="write"/> says which response times it is a sample of; null: of none (a
-    /// scan's work depends on its length).
+    /// Finds the operation for a reply, applies the crash vector rule and records the vote. Returns null if the reply
+    /// must be ignored. <paramref name="write"/> selects the write or read latency window. It is null for scans, which
+    /// are not sampled because their duration depends on their length.
     /// </summary>
     private OperationSlot? TakeReply(int node, in EccReplyHead head, bool? write)
     {
@@ -200,8 +202,8 @@ internal sealed class OperationEngine
 
         if (head.Incarnation < _rounds.IncarnationOf(node) && !IgnoresVoid)
         {
-            // The node was asked again when its later incarnation became known; a process that still answers
-            // so is over, and asking it again at once would never end.
+            // The request was already resent when the newer incarnation became known. This reply comes from a
+            // superseded process, so resending immediately would loop forever.
             Counters.VoidAcks++;
             return null;
         }
@@ -236,8 +238,8 @@ internal sealed class OperationEngine
     private bool IgnoresVoid => _rounds.IsPlanted(EccMutants.CrashVectorIgnored);
 
     /// <summary>
-    /// Rule CV. When an incarnation turns out to be newer than known, whatever the node acked before is
-    /// void: all of it came from an older one.
+    /// Applies the crash vector rule (CV). If the incarnation is newer than any known for the node, all of the node's
+    /// earlier acks came from an older incarnation and are invalidated.
     /// </summary>
     private void Raise(int node, uint incarnation)
     {
@@ -262,10 +264,10 @@ internal sealed class OperationEngine
         }
     }
 
-    /// <summary>Ends everything that is under way: this node's memory is given up.</summary>
+    /// <summary>Aborts all operations in progress when the node is reset.</summary>
     internal void AbandonAll()
     {
-        // Scans before their gets, which they would begin again.
+        // Abort scans first, because a running scan would start new gets.
         foreach (var scanGets in (ReadOnlySpan<bool>)[false, true])
         {
             foreach (var slot in _table)

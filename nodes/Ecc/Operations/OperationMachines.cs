@@ -5,8 +5,8 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Hands what happens to an operation - its begin, a timer, a lost link, a void answer - to the machine that
-/// carries it out in its present phase.
+/// Dispatches an operation's events (start, timer, link change, invalidated reply) to the state machine for its current
+/// phase.
 /// </summary>
 internal sealed class OperationMachines
 {
@@ -101,8 +101,8 @@ internal sealed class OperationMachines
     {
         slot.HedgeAtMicros = _rounds.NowMicros + (2 * _rounds.HedgeMicros(slot));
 
-        // A node that answered a read without helping is rebuilding, not late; nor is one without room for a
-        // write.
+        // A node that replied is not late, even if it could not serve a read because it is rebuilding, or had no
+        // capacity for a write.
         var late = slot.Targets & Unsettled(slot)
             & ~(slot.IsPutPhase ? slot.Full : slot.Answered);
         for (var rest = late; rest != 0; rest &= rest - 1)
@@ -126,11 +126,11 @@ internal sealed class OperationMachines
         }
     }
 
-    // Where too many are late, all are busy, or this client is. To ask more would only add to that.
+    // If too many nodes are late, the cluster or this client is overloaded, and hedging would only add load.
     private bool CanDoWithout(uint late) => BitOperations.PopCount(Health.Up & ~late) >= _rounds.Needs.Votes;
 
     /// <summary>
-    /// Nodes whose answer to what is asked now is still missing, or was no vote where one is needed.
+    /// Returns the nodes that have not replied to the current request, or that replied without a required vote.
     /// </summary>
     private static uint Unsettled(OperationSlot slot) => slot.Phase switch
     {
@@ -142,7 +142,7 @@ internal sealed class OperationMachines
         _ => 0,
     };
 
-    /// <summary>Nodes that stored the element but had no vote to give. They may have one by now.</summary>
+    /// <summary>Returns the nodes that stored the element but could not vote. They may be able to vote now.</summary>
     private static uint Voteless(OperationSlot slot) =>
         slot.Phase == OperationPhase.PreWrite && !slot.VotesCounted && slot.IsWrite
             ? slot.Acks & ~slot.Votes : 0;
@@ -165,7 +165,7 @@ internal sealed class OperationMachines
         }
     }
 
-    /// <summary>A node can be reached: it is asked what it has not answered.</summary>
+    /// <summary>Resends the current request to a reconnected node if its reply is still outstanding.</summary>
     internal void OnLinkUp(OperationSlot slot, int node)
     {
         if ((Unsettled(slot) & (1u << node)) != 0)
@@ -194,7 +194,8 @@ internal sealed class OperationMachines
     }
 
     /// <summary>
-    /// What a node had answered is void; where a Finalize rested on that, it goes to all once more.
+    /// Discards a node's invalidated replies and resends the request. If a Finalize named that node as evidence, it is
+    /// also resent to the other pending nodes.
     /// </summary>
     internal void OnVoid(OperationSlot slot, int node)
     {
@@ -208,7 +209,7 @@ internal sealed class OperationMachines
         var again = 0u;
         if (slot.Phase is OperationPhase.Finalize or OperationPhase.ReadFinalize && slot.EvidenceNode == node)
         {
-            // Answers to the Finalize sent before say nothing about the version any more.
+            // Replies to the previous Finalize no longer prove anything about the version.
             again = Unsettled(slot) & slot.Targets;
             slot.Fenced = 0;
             _table.Renew(slot);

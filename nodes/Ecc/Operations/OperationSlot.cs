@@ -12,7 +12,7 @@ internal enum OperationKind : byte
     /// <summary>A get on behalf of a scan.</summary>
     ScanGet,
 
-    /// <summary>A get on behalf of this node, which lacks its element.</summary>
+    /// <summary>A get that restores an element missing from this node.</summary>
     Fill,
 
     /// <summary>A get whose value is then written again under a wider encoding.</summary>
@@ -35,16 +35,16 @@ internal struct Generation
 {
     internal EccVersion Version;
 
-    /// <summary>Nodes it was sent to over a link that still stands.</summary>
+    /// <summary>The nodes that this generation was sent to over a link that is still up.</summary>
     internal uint Sent;
 
-    /// <summary>Nodes whose valid ack says stored or superseded.</summary>
+    /// <summary>The nodes that sent a valid ack with status Stored or Superseded.</summary>
     internal uint Acked;
 }
 
 /// <summary>
-/// One operation under way. Slots are made once and used again; every field is written by the machine of the
-/// operation's kind only.
+/// The state of one operation in progress. Slots are allocated once and reused. Only the state machine for the
+/// operation's kind writes to the fields.
 /// </summary>
 internal sealed class OperationSlot
 {
@@ -61,11 +61,12 @@ internal sealed class OperationSlot
     internal int Index { get; }
 
     /// <summary>
-    /// Sequence number and slot index: tells the replies of this operation from those of earlier ones.
+    /// A sequence number combined with the slot index. It distinguishes replies to this operation from replies to
+    /// earlier ones.
     /// </summary>
     internal ulong Id;
 
-    /// <summary>Place in the engine's list of active slots.</summary>
+    /// <summary>The index in the list of active slots.</summary>
     internal int ActiveIndex = -1;
 
     internal IOperationOwner Owner = null!;
@@ -85,35 +86,39 @@ internal sealed class OperationSlot
     internal bool Degraded;
     internal bool AnythingSent;
 
-    /// <summary>Nodes this phase was sent to.</summary>
+    /// <summary>The nodes that the current phase's request was sent to.</summary>
     internal uint Targets;
 
     internal uint Answered;
 
-    /// <summary>Nodes that let the hedge timer pass and have not answered since.</summary>
+    /// <summary>The nodes that missed the hedge timeout and have not replied since.</summary>
     internal uint GaveUp;
 
-    /// <summary>Nodes whose READY valid reply to this operation is in <see cref="Fins"/>: votes.</summary>
+    /// <summary>
+    /// The nodes that have voted, that is, whose valid READY reply is recorded in <see cref="Fins"/>.
+    /// </summary>
     internal uint Votes;
 
-    /// <summary>Nodes that refused the operation: too many are empty.</summary>
+    /// <summary>The nodes that refused the operation because too many nodes are empty.</summary>
     internal uint Refused;
 
     /// <summary>
-    /// Nodes that had no room for the element sent last in this phase: answers, but no acknowledgements.
+    /// The nodes that had no capacity for the last element sent in this phase. Their replies do not count as acks.
     /// </summary>
     internal uint Full;
 
-    /// <summary>One of them had none because its store is full, not only for the moment.</summary>
+    /// <summary>
+    /// True if a node rejected the element because its store is full, rather than because of a temporary limit.
+    /// </summary>
     internal bool IsStoreFull;
 
     /// <summary>Nodes whose valid reply, READY or not, is in <see cref="Fins"/>.</summary>
     internal uint Acks;
 
-    /// <summary>Highest fin each node showed to this operation.</summary>
+    /// <summary>The highest finalised version that each node reported to this operation.</summary>
     internal readonly EccVersion[] Fins;
 
-    /// <summary>The node whose acknowledgement the Finalize sent last rested on; -1: none.</summary>
+    /// <summary>The node that the last Finalize named as evidence, or -1 if there is none.</summary>
     internal int EvidenceNode = -1;
 
     // Put.
@@ -129,16 +134,18 @@ internal sealed class OperationSlot
     internal EccVersion Chosen;
     internal uint FinalizeAcks;
 
-    /// <summary>Nodes that do not finalise what this writer wrote.</summary>
+    /// <summary>The nodes that refused to finalise this write.</summary>
     internal uint Fenced;
 
     // Get.
     internal EccVersion Target;
 
-    /// <summary>It asked the nodes that others ask, not those with data elements.</summary>
+    /// <summary>
+    /// True if the get queried the same nodes as the rest of its batch, rather than the nodes with data elements.
+    /// </summary>
     internal bool SharesNodes;
 
-    /// <summary>Nodes that showed the target as finalised and stand by it.</summary>
+    /// <summary>The nodes that reported the target as finalised in a reply that is still valid.</summary>
     internal uint Witnesses;
     internal readonly EccElement[] Elements;
     internal readonly byte[] DecodeIndices;
@@ -147,7 +154,7 @@ internal sealed class OperationSlot
     internal int DecodeFailures;
     internal bool Pin;
 
-    // Scan, and a scan's gets.
+    // Scans and the gets that they issue.
     internal ScanState? Scan;
     internal int ScanLimit;
     internal OperationSlot? Parent;
@@ -158,7 +165,7 @@ internal sealed class OperationSlot
 
     internal bool IsPutPhase => Phase is OperationPhase.PreWrite or OperationPhase.Finalize;
 
-    /// <summary>Prepares for a new operation and lets go of the frames of the last one.</summary>
+    /// <summary>Prepares the slot for a new operation and releases its references to received frames.</summary>
     internal void Reset()
     {
         Phase = OperationPhase.Idle;
@@ -183,7 +190,8 @@ internal sealed class OperationSlot
     }
 
     /// <summary>
-    /// Forgets what a node answered: its ack turned out void (rule CV). Elements are facts and stay.
+    /// Discards a node's replies after the crash vector rule invalidated them. Received elements are still correct and
+    /// are kept.
     /// </summary>
     internal void Void(int node)
     {

@@ -4,12 +4,12 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The operations under way. Their slots are made once and used again; a reply finds its operation by the id
-/// it brings back. <c>foreach</c> visits them all, and any may end meanwhile.
+/// The table of operations in progress. Slots are allocated once and reused, and replies are matched by operation ID.
+/// Operations may complete while the table is being enumerated.
 /// </summary>
 internal sealed class OperationTable
 {
-    /// <summary>Gets that scans may have under way, all together.</summary>
+    /// <summary>The maximum number of concurrent gets issued by all scans together.</summary>
     internal const int ScanGetSlots = 64;
     private const int IndexBits = 20;
 
@@ -35,11 +35,11 @@ internal sealed class OperationTable
 
     internal int Count { get; private set; }
 
-    /// <summary>Version the operation that ended last wrote or returned; for tests of E5.</summary>
+    /// <summary>The version that the last completed operation wrote or returned. Used to test invariant E5.</summary>
     internal EccVersion LastVersion { get; private set; }
 
     /// <summary>
-    /// Answers to an earlier process must not count: the ids of this one begin somewhere else.
+    /// Starts operation IDs at a random point, so that they do not match replies meant for an earlier process.
     /// </summary>
     internal void BeginIds(ulong random) => _sequence = random >> (IndexBits + 1);
 
@@ -60,12 +60,10 @@ internal sealed class OperationTable
         return slot;
     }
 
-    /// <summary>
-    /// Gives the slot a new id: answers to what was asked under the old one are ignored from now on.
-    /// </summary>
+    /// <summary>Assigns a new ID to the slot, so that replies to its earlier requests are ignored.</summary>
     internal void Renew(OperationSlot slot) => slot.Id = (++_sequence << IndexBits) | (uint)slot.Index;
 
-    /// <summary>A free slot for a scan's get; false when all of them are busy.</summary>
+    /// <summary>Reserves a slot for a get issued by a scan. Returns false if all such slots are busy.</summary>
     internal bool TryRentScanGet(out int index) => _freeScanGets.TryPop(out index);
 
     internal void ReturnScanGet(int index) => _freeScanGets.Push(index);
@@ -73,7 +71,7 @@ internal sealed class OperationTable
     /// <summary>True while the slot holds an operation.</summary>
     internal bool IsBusy(int index) => _slots[index] is { ActiveIndex: >= 0 };
 
-    /// <summary>The operation that a reply belongs to; null when it has ended.</summary>
+    /// <summary>Returns the operation with this ID, or null if it has completed.</summary>
     internal OperationSlot? Find(ulong id)
     {
         var index = (int)(id & ((1u << IndexBits) - 1));
@@ -81,7 +79,7 @@ internal sealed class OperationTable
     }
 
     /// <summary>
-    /// Ends an operation. The last thing a machine does with a slot: it may be in use again on return.
+    /// Completes an operation. The caller must not touch the slot afterwards, because it may already have been reused.
     /// </summary>
     internal void Finish(OperationSlot slot, in ClientResult result)
     {
@@ -102,8 +100,8 @@ internal sealed class OperationTable
             _counters.DegradedReads++;
         }
 
-        // The owner reads key and version during Completed, and may begin an operation in the same slot from
-        // there: so the fields are cleared first, save those it reads.
+        // The owner may start a new operation in this slot from Completed, so clear the slot first. Keep the key and
+        // version, which the owner reads.
         var key = slot.Key;
         var target = slot.Target;
         slot.Reset();
@@ -112,12 +110,11 @@ internal sealed class OperationTable
         slot.Owner.Completed(slot, result);
     }
 
-    /// <summary>Visits the operations under way.</summary>
     public Visitor GetEnumerator() => new(this);
 
     /// <summary>
-    /// Goes backwards: an operation that ends leaves its place to the last one, which was visited already or
-    /// is new.
+    /// Enumerates backwards. A completed operation is replaced by the last one in the list, which is either new or
+    /// already visited.
     /// </summary>
     internal struct Visitor(OperationTable table)
     {

@@ -6,9 +6,11 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Put and delete: pre-write with votes, retag, width steps, finalise. Also the second half of a widening,
-/// which writes a finalised value again under the next generation and needs no votes, since its tag is the
-/// value's own.
+/// The state machine for puts and deletes. A put pre-writes one element per node under a tag taken from the clock. Each
+/// reply is a vote that carries the node's highest finalised version. If one of q votes is at least as new as the tag,
+/// the put switches to a higher tag. If nodes are unavailable, it re-encodes the value at a narrower width. Once f +
+/// width nodes have stored their elements, it finalises the version on q nodes. This class also runs the write phase of
+/// widening, which rewrites a finalised value as the next generation of the same tag and therefore needs no votes.
 /// </summary>
 internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock clock)
 {
@@ -28,7 +30,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         rounds.BeginPhase(slot, OperationPhase.PreWrite);
         AddGeneration(slot, width);
 
-        // With fewer unsuspected nodes than are needed suspicion is useless: ask everyone.
+        // If there are too few unsuspected nodes, send to all connected nodes.
         var targets = liveCount < Code.Need(width)
             ? Health.Up
             : live | Health.TakeProbes(rounds.NowMicros, slot.Id, write: true);
@@ -52,8 +54,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
             return 1;
         }
 
-        // A node that rebuilds answers late, behind the pages that it has fetched. It gets its element, but the put
-        // does not need its acknowledgement.
+        // A rebuilding node replies late, because requests queue behind the pages it has fetched. It still receives its
+        // element, but the width is chosen so that its ack is not required.
         var promptNodes = BitOperations.PopCount(Health.LiveWriters & Health.LiveVoters);
         return Math.Clamp(promptNodes - Code.Tolerated, 1, Code.DataElements);
     }
@@ -143,8 +145,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// A node that still stands by what it acknowledged. Without one the Finalize is void and only asks what
-    /// the nodes know.
+    /// Returns evidence that names a node whose ack is still valid. Without such a node, the Finalize has no effect and
+    /// only queries the nodes.
     /// </summary>
     private EccEvidence EvidenceOf(OperationSlot slot)
     {
@@ -206,8 +208,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Once all others have answered, nobody waits for nodes without room. A widening does: it is in no
-    /// hurry, and would only be tried again.
+    /// Continues without the nodes that lack capacity, once all others have replied. Widening keeps waiting, because it
+    /// is not urgent and would only be retried.
     /// </summary>
     private void GoOnWithoutFull(OperationSlot slot)
     {
@@ -215,14 +217,15 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         var awaited = newest.Sent & Health.Up & ~(newest.Acked | slot.GaveUp | slot.Full);
         if (awaited == 0 && slot.Kind != OperationKind.Widen)
         {
-            // The nodes asked now get as long to answer as the first ones had.
+            // Give the additional nodes a full hedge delay to reply.
             slot.HedgeAtMicros = Math.Max(slot.HedgeAtMicros, rounds.NowMicros + Health.WriteHedgeMicros);
             AskOthers(slot);
         }
     }
 
     /// <summary>
-    /// The loop body of "put": first the votes, once; then the newest generation with enough acks.
+    /// Advances the put after an ack. Checks the tag against a quorum of votes once, then finalises the newest
+    /// generation that has enough acks.
     /// </summary>
     private void Evaluate(OperationSlot slot)
     {
@@ -265,9 +268,9 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// A finalised version may be newer than this tag. The votes came after the invocation, so one new tag
-    /// above all of them is enough; holders only rename. The clock makes it distinct from every other tag of
-    /// this client.
+    /// Switches to a higher tag, because a finalised version may be newer than the current tag. The votes were cast
+    /// after the put began, so one tag above all of them is sufficient. Nodes that already hold the element only rename
+    /// it. The clock keeps the tag unique within this client.
     /// </summary>
     private void Retag(OperationSlot slot)
     {
@@ -338,9 +341,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// The version is not finalised there: this writer is fenced, or all who had acknowledged its pre-write
-    /// have lost their memory since, as after a reset. When that leaves fewer than q nodes, waiting is
-    /// pointless.
+    /// Handles a node's refusal to finalise. Either this writer is fenced, or all nodes that acknowledged the pre-write
+    /// have since lost their state, for example in a reset. Ends the put if fewer than q nodes remain.
     /// </summary>
     private void Refused(OperationSlot slot, int node)
     {
@@ -363,9 +365,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
         AskOthers(slot);
     }
 
-    /// <summary>
-    /// Asks the nodes that were left out, and steps down in width where they cannot help either.
-    /// </summary>
+    /// <summary>Sends the request to the remaining nodes, and reduces the width if there are still too few.</summary>
     private void AskOthers(OperationSlot slot)
     {
         for (var rest = Health.Up & ~slot.Targets; rest != 0; rest &= rest - 1)
@@ -390,14 +390,14 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// When no generation can still get its acks from the nodes that answer, encodes narrower for those.
-    /// Earlier elements stay where they are: an earlier generation may yet complete. With fixed widths the
-    /// put goes on waiting instead, until its deadline.
+    /// Re-encodes the value at a narrower width if no generation can get enough acks from the responsive nodes. Earlier
+    /// elements are kept, because their generation may still complete. With a fixed width, the put waits until its
+    /// deadline instead.
     /// </summary>
     private void StepWidth(OperationSlot slot)
     {
-        // A widening is in no hurry and never steps: it waits for slow nodes and gives up only when one is
-        // gone.
+        // Widening is not urgent and never reduces the width. It waits for slow nodes and gives up only if a node is
+        // down.
         var live = slot.Kind == OperationKind.Widen ? Health.Up : Health.Up & ~(slot.GaveUp | slot.Full);
         if (CanComplete(slot, live))
         {
@@ -429,7 +429,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// True when a generation has its acks once these nodes have acknowledged what they were sent.
+    /// Returns true if some generation would have enough acks once the given nodes acknowledge their pre-writes.
     /// </summary>
     private bool CanComplete(OperationSlot slot, uint nodes)
     {
@@ -446,8 +446,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Ends a put when so many nodes have no room that the others, late ones included, are too few at any
-    /// width. It has failed for certain: only its writer would ever finalise it, and has not begun to.
+    /// Fails the put if the nodes that have capacity, including late ones, are too few for any width. The failure is
+    /// definite, because only the writer could finalise the put and it has not started to.
     /// </summary>
     private void FailWithoutRoom(OperationSlot slot)
     {
@@ -468,9 +468,9 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
     }
 
     /// <summary>
-    /// Gives up before finalise: no reader can have seen any generation and none ever will, so the nodes may
-    /// drop them. Best effort; a pre-write that is not taken back is an orphan, nothing worse. A widening's
-    /// version may be tried again, so it is left to that.
+    /// Retracts the pre-writes of a put that is abandoned before finalisation. No reader has seen them or ever will, so
+    /// the nodes can drop them. This is best effort: a pre-write that remains just becomes an orphan. Widening does not
+    /// retract, because it may retry the same version.
     /// </summary>
     internal void Retract(OperationSlot slot)
     {

@@ -3,22 +3,19 @@ using System.Numerics;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Which nodes a get asks. Alone it asks those with data elements. Gets that begin together ask the same
-/// nodes, whatever elements these hold: all of them travel to each node in one frame, are answered in one and
-/// end together, so that those which follow them begin together as well. If each asked nodes of its own, a
-/// frame would end only some of them, and what follows would be spread over all nodes in ever smaller frames;
-/// these cost more than decoding.
+/// Chooses the nodes that a get queries. A single get prefers the nodes with data elements. Gets in the same batch all
+/// query the same nodes, so they share request and reply frames and complete together, which keeps the following gets
+/// batched too. If each get chose its own nodes, batches would fragment into ever smaller frames, which costs more than
+/// decoding parity.
 /// </summary>
 internal sealed class ReadChoice(Rounds rounds)
 {
     /// <summary>
-    /// Larger values fill frames by themselves; then it is better that all nodes have something to send.
+    /// Larger values fill frames without batching, so it is better to spread their reads over all nodes.
     /// </summary>
     private const int MaxSharedBytes = 4096;
 
-    /// <summary>
-    /// Nodes that the first get of this batch asked; 0: there was none, or it found too few.
-    /// </summary>
+    /// <summary>The nodes chosen by the first get of this batch, or 0 if no get has found a full quorum yet.</summary>
     private uint _shared;
     private int _lastValueBytes;
 
@@ -26,13 +23,13 @@ internal sealed class ReadChoice(Rounds rounds)
 
     private PeerHealth Health => rounds.Health;
 
-    /// <summary>A batch of inputs begins: what it begins is apart from what began before.</summary>
+    /// <summary>Starts a new batch, whose gets choose their nodes independently of earlier batches.</summary>
     internal void BeginBatch() => _shared = 0;
 
-    /// <summary>A get has found a value of that size; the next ones are expected to be like it.</summary>
+    /// <summary>Records the size of a value that was read, as an estimate for the next gets.</summary>
     internal void Found(int valueBytes) => _lastValueBytes = valueBytes;
 
-    /// <summary>The nodes to ask first.</summary>
+    /// <summary>Returns the nodes to query first.</summary>
     internal uint Of(OperationSlot slot)
     {
         var mayShare = slot.Kind == OperationKind.Get && _lastValueBytes <= MaxSharedBytes;
@@ -45,7 +42,7 @@ internal sealed class ReadChoice(Rounds rounds)
         // A node that lacks its own element asks the others first.
         var avoid = slot.Kind == OperationKind.Fill ? 1u << rounds.Options.Self : 0;
 
-        // In the order of element indices: data elements first.
+        // Choose in order of element index, so that data elements come first.
         var chosen = Health.Choose(Code.Quorum, Code.NodeOf(0, slot.KeyHash), Code.AllNodes, avoid, 0);
         if (mayShare && BitOperations.PopCount(chosen) == Code.Quorum)
         {
@@ -56,8 +53,8 @@ internal sealed class ReadChoice(Rounds rounds)
     }
 
     /// <summary>
-    /// True when a data element of the get's target could not be had. Where nodes are shared, parity alone
-    /// does not show that.
+    /// Returns true if a data element of the target version was unavailable. For batched gets, the use of parity does
+    /// not imply this.
     /// </summary>
     internal bool LacksData(OperationSlot slot)
     {

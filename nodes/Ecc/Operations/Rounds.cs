@@ -2,18 +2,12 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>
-/// Sends what operations ask the nodes, round by round, and says how long a round waits before others are
-/// asked or the same ones again.
-/// </summary>
+/// <summary>Sends the requests of each message round and sets the round's hedge and resend timers.</summary>
 internal sealed class Rounds
 {
     private const long FirstResendMicros = 250_000;
 
-    /// <summary>
-    /// How often the time between two resends doubles: up to 4 s, since an operation may be tried for a
-    /// minute.
-    /// </summary>
+    /// <summary>Caps the exponential resend backoff at 4 s. An operation may be retried for up to a minute.</summary>
     private const int MaxDoublings = 4;
 
     private readonly IEnginePort _port;
@@ -44,7 +38,7 @@ internal sealed class Rounds
 
     internal bool IsPlanted(EccMutants bug) => (Options.Settings.Mutants & bug) != 0;
 
-    /// <summary>Starts a message round: answers and timers begin anew.</summary>
+    /// <summary>Starts a message round, resetting the reply masks and timers.</summary>
     internal void BeginPhase(OperationSlot slot, OperationPhase phase)
     {
         slot.Phase = phase;
@@ -56,7 +50,7 @@ internal sealed class Rounds
         slot.Resends = 0;
     }
 
-    /// <summary>How long the operation waits in its phase before it asks others.</summary>
+    /// <summary>Returns how long the operation waits in its current phase before it contacts more nodes.</summary>
     internal long HedgeMicros(OperationSlot slot) => slot.Phase switch
     {
         OperationPhase.PreWrite or OperationPhase.Finalize => Health.WriteHedgeMicros,
@@ -64,14 +58,16 @@ internal sealed class Rounds
         _ => Health.ReadHedgeMicros,
     };
 
-    /// <summary>The round's messages are sent again: sets when that happens next.</summary>
+    /// <summary>Counts a resend and schedules the next one.</summary>
     internal void CountResend(OperationSlot slot)
     {
         slot.ResendAtMicros = NowMicros + (ResendMicros << Math.Min(++slot.Resends, MaxDoublings));
         Counters.Resends++;
     }
 
-    /// <summary>Room for a message of the round; followed by <see cref="End"/>.</summary>
+    /// <summary>
+    /// Returns a buffer for a request of the current round. The caller must then call <see cref="End"/>.
+    /// </summary>
     internal Span<byte> Begin(OperationSlot slot, int node, int maxBytes)
     {
         slot.Targets |= 1u << node;
@@ -79,7 +75,7 @@ internal sealed class Rounds
         return _port.Begin(node, maxBytes);
     }
 
-    /// <summary>Room for a message that no round waits for.</summary>
+    /// <summary>Returns a buffer for a message that expects no reply.</summary>
     internal Span<byte> BeginAside(int node, int maxBytes) => _port.Begin(node, maxBytes);
 
     internal void End(int writtenBytes)
@@ -90,7 +86,7 @@ internal sealed class Rounds
     }
 
     /// <summary>
-    /// Nodes to ask at once because others answered without a vote: a read does not wait for those to
+    /// Returns replacements for the nodes that replied without a vote, so that a read does not wait for them to
     /// recover.
     /// </summary>
     internal uint Instead(OperationSlot slot, uint votes, int first)
@@ -104,10 +100,10 @@ internal sealed class Rounds
         return Health.Choose(Code.Quorum, first, ~slot.Targets, 0, awaited) & ~awaited;
     }
 
-    /// <summary>The latest incarnation of a node that replies have made known.</summary>
+    /// <summary>Returns the node's highest incarnation seen in any reply.</summary>
     internal uint IncarnationOf(int node) => _incarnations[node];
 
-    /// <summary>A reply shows that incarnation; true when it is later than those known.</summary>
+    /// <summary>Records an incarnation from a reply. Returns true if it is newer than the known one.</summary>
     internal bool HearOf(int node, uint incarnation)
     {
         if (incarnation <= _incarnations[node])
@@ -119,7 +115,9 @@ internal sealed class Rounds
         return true;
     }
 
-    /// <summary>A node's latest known incarnation: every acknowledgement that counts comes from it.</summary>
+    /// <summary>
+    /// Returns evidence that names the node's latest known incarnation, which is the source of all its valid acks.
+    /// </summary>
     internal EccEvidence EvidenceOf(int node, bool isWriters) =>
         node < 0 ? new EccEvidence(EccEvidence.NoNode, 0, isWriters)
             : new EccEvidence(node, _incarnations[node], isWriters);

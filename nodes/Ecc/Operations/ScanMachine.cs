@@ -6,9 +6,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Scan: q nodes list their present keys with elements; what they agree on and can be decoded is taken,
-/// every other key goes through an ordinary get. Linearizable per key; keys written during the scan may or
-/// may not be seen.
+/// The state machine for scans. For each page, q nodes list their keys and elements. A key is decoded directly if the
+/// nodes agree on its version and supply enough elements. Any other key is read with a normal get. A scan is
+/// linearizable per key, and may or may not see concurrent writes.
 /// </summary>
 internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachine gets) : IOperationOwner
 {
@@ -36,7 +36,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         var scan = slot.Scan!;
         scan.ClearPage();
 
-        // Each page has an id of its own: a late answer to an earlier page must not count for this one.
+        // Use a new ID for each page, so that late replies for an earlier page are ignored.
         table.Renew(slot);
         rounds.BeginPhase(slot, OperationPhase.Scan);
 
@@ -47,9 +47,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         }
     }
 
-    /// <summary>
-    /// Another node for each page: elements are spread over all, so should be the listing's work.
-    /// </summary>
+    /// <summary>Returns a different starting node for each page, to spread the work over all nodes.</summary>
     private int FirstOf(OperationSlot slot) => (int)((slot.Id >> 20) % (uint)Code.Nodes);
 
     private void Send(OperationSlot slot, int node, uint nodeMask)
@@ -96,7 +94,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         }
     }
 
-    /// <summary>Walks the answers side by side, up to the smallest last key of a truncated one.</summary>
+    /// <summary>Merges the replies in key order, stopping when a truncated reply runs out.</summary>
     private void Merge(OperationSlot slot)
     {
         var scan = slot.Scan!;
@@ -110,7 +108,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         var exhausted = false;
         while (!exhausted && scan.HasFront != 0 && scan.Page.Count < wanted)
         {
-            // A truncated answer that is used up says nothing about further keys: the page ends here.
+            // The page ends when a truncated reply runs out, because that node's further keys are unknown.
             exhausted = !TakeSmallest(scan);
         }
 
@@ -130,7 +128,9 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         }
     }
 
-    /// <summary>Takes the smallest key of all fronts. False when a truncated answer ended with it.</summary>
+    /// <summary>
+    /// Adds the smallest remaining key to the page. Returns false if it was the last key of a truncated reply.
+    /// </summary>
     private bool TakeSmallest(ScanState scan)
     {
         var key = default(ReadOnlyMemory<byte>);
@@ -170,7 +170,8 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
     }
 
     /// <summary>
-    /// Decodes a key at once when q nodes show the same fin, none a higher one, and elements suffice.
+    /// Decodes a value directly if q nodes report the same finalised version, none reports a newer one, and there are
+    /// enough elements.
     /// </summary>
     private bool TryTake(ScanState scan, ReadOnlyMemory<byte> key, uint holders, out KvEntry entry)
     {
@@ -232,7 +233,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         return false;
     }
 
-    /// <summary>Begins the gets that the page still needs; ends the page when there are none.</summary>
+    /// <summary>Starts the gets that the page still needs, and completes the page once all keys are resolved.</summary>
     internal void Pump(OperationSlot slot)
     {
         var scan = slot.Scan!;
@@ -258,7 +259,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         }
     }
 
-    /// <summary>A get for one key of a page; false when all slots for such gets are busy.</summary>
+    /// <summary>Starts a get for one key of the page. Returns false if no slot is free.</summary>
     private bool TryBeginGet(OperationSlot parent, int position, ReadOnlyMemory<byte> key)
     {
         if (!table.TryRentScanGet(out var index))
@@ -272,7 +273,7 @@ internal sealed class ScanMachine(OperationTable table, Rounds rounds, GetMachin
         return true;
     }
 
-    /// <summary>One of these gets ended; its scan may have ended before.</summary>
+    /// <summary>Handles the result of a get issued by a scan. The scan itself may already have ended.</summary>
     public void Completed(OperationSlot slot, in ClientResult result)
     {
         var (parent, parentId, position) = (slot.Parent!, slot.ParentId, slot.ParentPosition);

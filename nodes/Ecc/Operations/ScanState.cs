@@ -3,46 +3,48 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>What a scan has gathered so far.</summary>
+/// <summary>The progress and partial result of a scan.</summary>
 internal sealed class ScanState(int nodes)
 {
-    /// <summary>Entries not yet walked, per node that answered this page.</summary>
+    /// <summary>The unread entries of each node's reply for this page.</summary>
     internal readonly ReadOnlyMemory<byte>[] Rest = new ReadOnlyMemory<byte>[nodes];
 
-    /// <summary>The entry at the front of each node's answer.</summary>
+    /// <summary>The current entry of each node's reply.</summary>
     internal readonly EccScanEntry[] Front = new EccScanEntry[nodes];
 
     /// <summary>Nodes with an entry in <see cref="Front"/>.</summary>
     internal uint HasFront;
 
-    /// <summary>Nodes that answered this page.</summary>
+    /// <summary>The nodes that have replied for this page.</summary>
     internal uint Replied;
 
-    /// <summary>Nodes that answered this page and have more keys.</summary>
+    /// <summary>The nodes whose reply for this page was truncated.</summary>
     internal uint Truncated;
 
     /// <summary>First key of the page.</summary>
     internal ReadOnlyMemory<byte> Start;
 
-    /// <summary>True when the page begins behind <see cref="Start"/>.</summary>
+    /// <summary>True if the page starts after <see cref="Start"/> rather than at it.</summary>
     internal bool AfterStart;
 
-    /// <summary>True once a page showed that there is nothing behind it.</summary>
+    /// <summary>True if there are no keys after the current page.</summary>
     internal bool AtEnd;
 
-    /// <summary>Keys of this page, in order; the value is missing where a get has to find it.</summary>
+    /// <summary>The entries of this page in key order. An entry that still needs a get has no value.</summary>
     internal readonly List<KvEntry> Page = [];
 
-    /// <summary>Per key of the page: 0 get not begun, 1 get under way, 2 present, 3 absent.</summary>
+    /// <summary>
+    /// The state of each key in the page: 0 = get not started, 1 = get in progress, 2 = present, 3 = absent.
+    /// </summary>
     internal readonly List<byte> PageStates = [];
 
-    /// <summary>Gets not ended yet.</summary>
+    /// <summary>The number of keys that are still waiting for a get.</summary>
     internal int Unresolved;
 
     /// <summary>First position of the page that may still need a get.</summary>
     internal int NextGet;
 
-    /// <summary>Present keys of earlier pages.</summary>
+    /// <summary>The entries collected from earlier pages.</summary>
     internal List<KvEntry> Result = [];
 
     internal long ResultBytes;
@@ -68,7 +70,7 @@ internal sealed class ScanState(int nodes)
         ResultBytes = 0;
     }
 
-    /// <summary>Drops a node's answer (rule CV).</summary>
+    /// <summary>Discards a node's reply after the crash vector rule invalidated it.</summary>
     internal void Void(int node)
     {
         var bit = 1u << node;

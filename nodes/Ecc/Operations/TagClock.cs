@@ -1,8 +1,8 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// A hybrid logical clock that never gives the same time twice: tags of one client are distinct (E1). Wall
-/// time only makes a first guess good; safety does not depend on it.
+/// A hybrid logical clock that never repeats a timestamp, so a client's tags are unique (invariant E1). Wall time only
+/// improves the initial guess. Safety does not depend on it.
 /// </summary>
 internal sealed class TagClock
 {
@@ -10,22 +10,22 @@ internal sealed class TagClock
     private ulong _seen;
     private ulong _wall;
 
-    /// <summary>Whose tags these are: time and client make a tag.</summary>
+    /// <summary>The client ID, which forms a tag together with a timestamp.</summary>
     internal uint ClientId { get; set; }
 
-    /// <summary>Takes the machine's time; a jump back is harmless.</summary>
+    /// <summary>Updates the wall time. A backward jump is harmless.</summary>
     internal void Advance(long wallMicros) => _wall = wallMicros > 0 ? (ulong)wallMicros : 0;
 
-    /// <summary>A version with this time exists somewhere.</summary>
+    /// <summary>Records a timestamp seen in a reply.</summary>
     internal void See(ulong hlc) => _seen = Math.Max(_seen, hlc);
 
-    /// <summary>A new time above everything seen and issued.</summary>
+    /// <summary>Returns a timestamp greater than any seen or issued so far.</summary>
     internal ulong Next()
     {
         _issued = Math.Max(_wall, Math.Max(_seen, _issued) + 1);
         return _issued;
     }
 
-    /// <summary>The next time of a clock that trusts the machine only (mutant).</summary>
+    /// <summary>Returns a timestamp that ignores those seen in replies. Used only by a planted bug.</summary>
     internal ulong NextBlind() => _issued = Math.Max(_wall, _issued + 1);
 }
