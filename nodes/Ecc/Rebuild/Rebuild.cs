@@ -3,13 +3,16 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// A registered node regains its state while it serves. It recovers some stretches of the hash order at a
-/// time (<see cref="RebuildLane"/>) and then votes there. Bounded in flight and in rate; slots that requests
-/// ask for come first.
+/// Rebuilds the state of a node that restarted empty, while the node serves requests. The hash space is divided into
+/// slots. Several ranges of slots are recovered concurrently (<see cref="RebuildLane"/>), and the node votes in each
+/// slot as soon as it is recovered. Concurrency and read rate are limited. Slots that clients request are recovered
+/// first.
 /// </summary>
 internal sealed class Rebuild
 {
-    /// <summary>The rate may be exceeded for that long, so that a page need not wait for a tick.</summary>
+    /// <summary>
+    /// The burst allowance of the rate limit, so that a page does not have to wait for the next tick.
+    /// </summary>
     private const long BurstMicros = 10_000;
     private const long StuckAfterMicros = 1_000_000;
 
@@ -34,7 +37,7 @@ internal sealed class Rebuild
         (_code, _options, _readiness) = (code, options, readiness);
         (_hearsay, _log) = (hearsay, log);
 
-        // Answers to an earlier process may still arrive and must match no question of this one.
+        // Start exchange IDs at the nonce, so that they do not match late replies meant for an earlier process.
         _exchange = options.Nonce;
         _lanes = [.. Enumerable.Range(0, options.RebuildPagesAtOnce)
             .Select(_ => new RebuildLane(code, options, replica, port, this, known, readiness, health))];
@@ -44,24 +47,21 @@ internal sealed class Rebuild
 
     internal long ReadBytes { get; private set; }
 
-    /// <summary>
-    /// True when for a while too few nodes have answered that vote in the slots missing here.
-    /// </summary>
+    /// <summary>True if the rebuild has stalled because too few peers can vote in the missing slots.</summary>
     internal bool IsLost => IsRunning && _now - _progressAt >= StuckAfterMicros
         && _lanes.Any(l => l.IsHopeless);
 
-    /// <summary>Slots are missing, and the rate allows to read on.</summary>
+    /// <summary>True if slots are still missing and the rate limit allows another read.</summary>
     internal bool MayGoOn => IsRunning && _now + BurstMicros >= _mayGoOnAt;
 
     private bool IsRunning => _readiness.Standing == EccStanding.Recovering;
 
     /// <summary>
-    /// From now until all slots vote again this process lacks what an earlier one held. Also called when it
-    /// resumes a recovery.
+    /// Records the time at which the node started without its data. Also called when an interrupted rebuild resumes.
     /// </summary>
     internal void CameBackEmpty(long now) => (_emptyAt, _now) = (now, now);
 
-    /// <summary>The cluster is new: nothing was lost.</summary>
+    /// <summary>Records that the cluster is new, so no data was lost.</summary>
     internal void NothingToRebuild() => _emptyAt = -1;
 
     internal void Begin(long now)
@@ -72,7 +72,7 @@ internal sealed class Rebuild
         Tick(now);
     }
 
-    /// <summary>The node begins anew: nothing of what is under way counts.</summary>
+    /// <summary>Abandons the work in progress in all lanes.</summary>
     internal void Abandon()
     {
         foreach (var lane in _lanes)
@@ -93,13 +93,13 @@ internal sealed class Rebuild
         }
     }
 
-    /// <summary>Numbers exchanges, so that each answer finds its lane and its question.</summary>
+    /// <summary>Returns a new exchange ID, which matches a reply to its lane and request.</summary>
     internal ulong NextExchange() => ++_exchange;
 
     /// <summary>
-    /// Finds consecutive missing slots that no other lane has, beginning with one that was asked for if there
-    /// is one. Several at once, because a page of many small slots takes hardly longer than one slot, but
-    /// each lane gets its share.
+    /// Chooses a range of missing slots that no other lane is rebuilding, starting at a requested slot if there is one.
+    /// A page of many small slots takes little longer than a single slot, so the range is as long as the lane's fair
+    /// share allows.
     /// </summary>
     internal bool TryChoose(RebuildLane lane, out uint first, out uint end)
     {
@@ -131,7 +131,7 @@ internal sealed class Rebuild
     }
 
     /// <summary>
-    /// The first slot that was asked for, is missing, and that no other lane has; -1: none.
+    /// Returns the first requested slot that is missing and not assigned to another lane, or -1 if there is none.
     /// </summary>
     internal int FirstRequested(RebuildLane lane)
     {
@@ -175,7 +175,7 @@ internal sealed class Rebuild
         }
     }
 
-    // The rate counts what is received.
+    // The rate limit applies to received bytes.
     private void Take(in EccReplyHead head, int messageBytes)
     {
         ReadBytes += messageBytes;
@@ -185,12 +185,13 @@ internal sealed class Rebuild
     }
 
     /// <summary>
-    /// True when the peer believes that this process is over; its answer then says nothing about slots.
+    /// Returns true if the peer knows a newer incarnation of this node. Its reply then carries no information about
+    /// slots.
     /// </summary>
     internal bool IsOutbidFor(in EccReplyHead head) =>
         head.KnownCount > _options.Self.Index && head.KnownOf(_options.Self.Index) > _readiness.Incarnation;
 
-    /// <summary>A lane has made progress: from now on this node votes in these slots, if any.</summary>
+    /// <summary>Records a lane's progress and enables voting in the given range of slots, which may be empty.</summary>
     internal void Recovered(int first, int behind)
     {
         _progressAt = _now;
@@ -219,7 +220,8 @@ internal sealed class Rebuild
     }
 
     /// <summary>
-    /// By the slots recovered so far in this life; 0 when none is, and when nothing is left.
+    /// Estimates the remaining time from this process's progress. Returns 0 if there is no progress yet or the rebuild
+    /// is complete.
     /// </summary>
     private long LeftMillis()
     {

@@ -4,15 +4,17 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// One of the stretches of the hash order that a rebuild works on at the same time. Page by page it looks at
-/// what q READY nodes hold there, and rebuilds this node's element of every version that an acknowledgement
-/// of an earlier incarnation may have counted for.
+/// Rebuilds one hash range at a time, concurrently with the other lanes. For each page, it lists the versions on q
+/// READY nodes and reconstructs this node's element of every version that may depend on an ack from an earlier
+/// incarnation.
 /// </summary>
 internal sealed class RebuildLane
 {
     private const long AnswerTimeoutMicros = 500_000;
 
-    /// <summary>Looking costs little, so others are asked long before the first ones are given up.</summary>
+    /// <summary>
+    /// The delay before all peers are queried. Listing is cheap, so this is much shorter than the timeout.
+    /// </summary>
     private const long AskAllAfterMicros = 50_000;
     private const int MaxScanDoublings = 1;
     private const int MaxPullDoublings = 7;
@@ -53,19 +55,19 @@ internal sealed class RebuildLane
 
     internal long RebuiltKeys => _page.RebuiltKeys;
 
-    /// <summary>Too few nodes that vote in this stretch answered when they were asked last.</summary>
+    /// <summary>True if the last attempt failed because too few peers can vote in this range.</summary>
     internal bool IsHopeless { get; private set; }
 
-    /// <summary>How much is done of a slot that is not recovered yet.</summary>
+    /// <summary>The completed fraction of the current slot.</summary>
     internal double PartOfSlot => (double)(_cursor % EccSlotScan.GroupsPerSlot) / EccSlotScan.GroupsPerSlot;
 
     private bool IsIdle => !_scanning && _awaited == 0;
 
-    /// <summary>True while the slot is in this lane's stretch.</summary>
+    /// <summary>Returns true if the slot is in this lane's remaining range.</summary>
     internal bool Has(int slot) =>
         slot >= _cursor / EccSlotScan.GroupsPerSlot && (uint)slot * EccSlotScan.GroupsPerSlot < _end;
 
-    /// <summary>Nothing of what is under way counts, and no stretch is this lane's.</summary>
+    /// <summary>Abandons the current page and releases the lane's range.</summary>
     internal void Clear()
     {
         GiveUpPage();
@@ -87,7 +89,7 @@ internal sealed class RebuildLane
         Continue();
     }
 
-    // Slow nodes get more time after each failure. When all have answered, waiting is pointless.
+    // The timeout grows after a failure to allow for slow nodes, unless all nodes have already replied.
     private void TendScan()
     {
         var doublings = _peers.Awaited == 0 ? 0 : Math.Min(_failures, MaxScanDoublings);
@@ -107,7 +109,7 @@ internal sealed class RebuildLane
         }
     }
 
-    // Elements take their time over a slow link, so each failure makes the next fetch more patient.
+    // Transferring elements over a slow link takes time, so each failure doubles the timeout.
     private void TendPull()
     {
         if ((_awaited & ~_health.Up) != 0
@@ -124,7 +126,7 @@ internal sealed class RebuildLane
         _page.Clear();
     }
 
-    /// <summary>The page is given up and looked at again, with everyone.</summary>
+    /// <summary>Abandons the page. The next attempt queries all peers.</summary>
     private void Fail()
     {
         GiveUpPage();
@@ -132,7 +134,7 @@ internal sealed class RebuildLane
         _failures++;
     }
 
-    /// <summary>Sends what comes next, unless answers are awaited or the rate is used up.</summary>
+    /// <summary>Sends the next request, unless replies are outstanding or the rate limit has been reached.</summary>
     internal void Continue()
     {
         if (!IsIdle || _now < _notBefore || !_rebuild.MayGoOn)
@@ -150,7 +152,7 @@ internal sealed class RebuildLane
         }
     }
 
-    // When a request asks for a slot elsewhere, the lane ends its present slot and goes there.
+    // If a client needs a different slot, the lane finishes its current slot and then moves to that one.
     private bool TryFindStretch()
     {
         var rest = _cursor % EccSlotScan.GroupsPerSlot;
@@ -186,8 +188,7 @@ internal sealed class RebuildLane
         }
     }
 
-    // Asks others in place of nodes that are down, do not vote in this stretch themselves, or whose answer is
-    // void.
+    // Queries replacements for nodes that are down, cannot vote in this range, or sent a reply that is now invalid.
     private void AskInstead(int valid)
     {
         var missing = _code.Quorum - valid - BitOperations.PopCount(_peers.Awaited);
@@ -259,7 +260,7 @@ internal sealed class RebuildLane
 
         if (reply.Head.Incarnation != _page.IncarnationOf(node))
         {
-            // The peer has restarted empty since it showed these elements.
+            // The peer has restarted empty since it listed these elements.
             Fail();
             return;
         }

@@ -6,8 +6,8 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// One stretch of the hash order as q READY nodes show it: which versions this node must hold, the elements
-/// it rebuilds its own from, and the fins it adopts.
+/// One page of a rebuild. Merges the listings of a hash range from q READY nodes to determine which versions this node
+/// must store, which elements to fetch, and which finalised versions to adopt.
 /// </summary>
 internal sealed class RebuildPage(EccCode code, EccOptions options, Replica replica, CrashVector known)
 {
@@ -39,14 +39,14 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     private readonly record struct Want(
         ReadOnlyMemory<byte> Key, ulong Hash, EccVersion Version, int ValueBytes, uint Sources, bool IsFin);
 
-    /// <summary>The page is complete below this group.</summary>
+    /// <summary>The exclusive upper bound of the hash groups that this page covers.</summary>
     internal uint Covered { get; private set; }
 
     internal long RebuiltBytes { get; private set; }
 
     internal long RebuiltKeys { get; private set; }
 
-    /// <summary>Elements are still to be fetched.</summary>
+    /// <summary>True if there are more elements to fetch.</summary>
     internal bool HasMore => _chunkEnd < _wants.Count;
 
     internal bool HasAnswer(int node) => _answers[node] is not null;
@@ -67,8 +67,8 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     internal void Take(int node, in EccSlotScanReply reply) => _answers[node] = reply;
 
     /// <summary>
-    /// Compares the valid answers: all from the first group on, as far as all of them reach. Elements come
-    /// from prompt nodes where these suffice.
+    /// Merges the valid replies over the range that all of them cover, starting at group <c>first</c>. The nodes in
+    /// <c>prompt</c> are preferred as sources of elements.
     /// </summary>
     internal void Merge(uint first, uint prompt)
     {
@@ -108,9 +108,8 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         _groups += Covered - first;
         MergeByHash();
 
-        // Tells the store how many keys to expect, since they come in the order of their hashes. The number
-        // is estimated from those seen so far. A few keys in a narrow stretch may mislead, so it is limited
-        // to a multiple of what the store holds.
+        // Keys arrive in hash order, so presize the store with an estimate from the keys seen so far. A small sample
+        // can be misleading, so cap the estimate at a multiple of the current size.
         var expected = _keys / _groups * EccSlotScan.Slots * EccSlotScan.GroupsPerSlot;
         replica.Store.Reserve((int)Math.Min(expected, MaxGrowth * (replica.Store.Count + _fins.Count)));
     }
@@ -154,9 +153,9 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     }
 
     /// <summary>
-    /// Every version from the highest fin on that the sources can decode may have completed with an
-    /// acknowledgement of this node's earlier incarnation. Versions below are superseded, and one that cannot
-    /// be decoded never completed with its help.
+    /// Selects the versions of one key to rebuild. Any decodable version at or above the highest finalised one may have
+    /// completed with an ack from this node's earlier incarnation. Lower versions are superseded, and an undecodable
+    /// version cannot have completed with such an ack.
     /// </summary>
     private void MergeKey(ReadOnlySpan<Seen> entries)
     {
@@ -215,7 +214,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         }
     }
 
-    // As many as decode; data elements first.
+    // Chooses just enough nodes to decode the value, preferring data elements.
     private uint Sources(uint holders, int width, ulong hash)
     {
         var chosen = 0u;
@@ -231,7 +230,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         return chosen;
     }
 
-    /// <summary>Prepares the next fetch, bounded in bytes; returns the nodes to ask.</summary>
+    /// <summary>Prepares the next size-limited fetch and returns the nodes to send it to.</summary>
     internal uint NextChunk()
     {
         Array.Clear(_wantedBytes);
@@ -275,8 +274,8 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
     internal void TakeElements(int node, ReadOnlyMemory<byte> entries) => _elements[node] = entries;
 
     /// <summary>
-    /// Rebuilds this node's elements from those fetched. False when some are damaged or do not arrive: then
-    /// the page must be looked at again, unless it is told to leave such gaps to the ordinary fills.
+    /// Reconstructs this node's elements from the fetched ones. Returns false if an element is corrupt or missing and
+    /// the page must be retried. If <c>giveUp</c> is true, such gaps are left to background repair instead.
     /// </summary>
     internal bool ApplyChunk(bool giveUp)
     {
@@ -320,7 +319,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
             }
             else if (!element.Exists && entry.Fin != want.Version)
             {
-                // Given up by its writer, or superseded meanwhile; either way no longer needed.
+                // The version was retracted or superseded in the meantime, so it is no longer needed.
                 over = true;
                 if (entry.Fin > want.Version && entry.Fin.Width <= code.DataElements)
                 {
@@ -348,8 +347,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         var status = replica.PreWrite(want.Key.Span, want.Hash, EccVersion.None, element, isOwed: true);
         if (want.IsFin)
         {
-            // At once, not with the whole page: otherwise large values would be held as pre-writes until the
-            // page ends.
+            // Finalise immediately. Otherwise large values would be held as pre-writes until the end of the page.
             replica.Finalize(want.Key.Span, want.Hash, want.Version);
         }
 
@@ -362,7 +360,7 @@ internal sealed class RebuildPage(EccCode code, EccOptions options, Replica repl
         return status is EccStoreStatus.Stored or EccStoreStatus.Superseded;
     }
 
-    /// <summary>Adopts the fins of the page; their elements are held by then.</summary>
+    /// <summary>Adopts the page's finalised versions, after their elements have been stored.</summary>
     internal void FinaliseAll()
     {
         foreach (var (key, hash, fin) in _fins)

@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Chooses the nodes a rebuild asks: as many as must answer, those first that answered lately. A node that
-/// kept a rebuild waiting is asked last for a while, so that it costs one wait and not one per page.
+/// Chooses the peers that a rebuild queries, preferring responsive ones. A peer that timed out is deprioritised for a
+/// while, so that it delays the rebuild once rather than on every page.
 /// </summary>
 internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
 {
@@ -12,16 +12,16 @@ internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
     private readonly long[] _muteUntil = new long[code.Nodes];
     private uint _mute;
 
-    /// <summary>A bit per node asked in this exchange.</summary>
+    /// <summary>A bit mask of the nodes queried in this exchange.</summary>
     internal uint Asked { get; private set; }
 
-    /// <summary>Those of them that may still answer.</summary>
+    /// <summary>The queried nodes that are up and have not replied yet.</summary>
     internal uint Awaited => Asked & ~Answered & health.Up;
 
-    /// <summary>Those that have answered, whatever it was.</summary>
+    /// <summary>The nodes that have replied, with or without a vote.</summary>
     internal uint Answered { get; private set; }
 
-    /// <summary>Those that do not vote themselves where they were asked.</summary>
+    /// <summary>The nodes that replied that they cannot vote in the requested range.</summary>
     internal uint Refused { get; private set; }
 
     internal void Begin(long now)
@@ -35,8 +35,8 @@ internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
     }
 
     /// <summary>
-    /// Adds nodes until this many more are awaited, or none is left. Suspected and mute nodes come last but
-    /// are not left out: without them there may be too few.
+    /// Chooses up to <c>count</c> additional nodes and returns them. Suspected and unresponsive nodes come last, but
+    /// are not excluded because a quorum may need them.
     /// </summary>
     internal uint AskMore(int count)
     {
@@ -49,7 +49,9 @@ internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
         return added;
     }
 
-    /// <summary>True when the answer belongs to this exchange and is the node's first.</summary>
+    /// <summary>
+    /// Records a reply. Returns false if the node was not queried in this exchange or has already replied.
+    /// </summary>
     internal bool TakeAnswer(int node, bool votes)
     {
         var bit = 1u << node;
@@ -63,7 +65,7 @@ internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
         return true;
     }
 
-    /// <summary>These nodes let a rebuild wait.</summary>
+    /// <summary>Deprioritises nodes that did not reply in time.</summary>
     internal void KeptWaiting(uint nodes, long now)
     {
         _mute |= nodes;
@@ -73,6 +75,6 @@ internal sealed class RebuildPeers(EccCode code, int self, PeerHealth health)
         }
     }
 
-    /// <summary>Of nodes that hold something, those to ask first.</summary>
+    /// <summary>The nodes that have not timed out recently, which are preferred as sources.</summary>
     internal uint Prompt => ~_mute;
 }

@@ -3,9 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>
-/// Answers a recovering peer: what this node holds of a stretch of the hash order, and elements of it.
-/// </summary>
+/// <summary>Serves a rebuilding peer by listing the versions in a hash range and sending their elements.</summary>
 internal sealed class RebuildSource
 {
     private const int AnswerLimitBytes = 1024 * 1024;
@@ -35,15 +33,15 @@ internal sealed class RebuildSource
     }
 
     /// <summary>
-    /// "on Scan": this node remembers the new incarnation before it lists what it holds, and from then on its
-    /// answers make acknowledgements of the earlier one void. So where an operation counted such an
-    /// acknowledgement together with one of this node, the list has the element.
+    /// Lists a hash range for a peer. The peer's new incarnation is recorded first, so all later replies from this node
+    /// invalidate the old incarnation's acks. Therefore, if an operation counted acks from both the old incarnation and
+    /// this node, the listing includes its element.
     /// </summary>
     internal void OnScan(Endpoint from, in EccSlotScan scan)
     {
         if (!Admit(from, scan.Incarnation))
         {
-            // It must hear that a later incarnation is known, or it would ask for ever.
+            // Tell the peer that a newer incarnation exists. Otherwise it would retry forever.
             var outbid = new EccSlotScanReply(_readiness.HeadOfNothing(scan.ExchangeId), scan.First, default);
             _port.End(outbid.Write(_port.Begin(from, outbid.MaxBytes, !_options.Volatile)));
             return;
@@ -57,7 +55,7 @@ internal sealed class RebuildSource
         {
             while (++slot < Readiness.Slots && Serves(slot))
             {
-                // One answer covers all slots in a row that this node votes in.
+                // One reply covers all consecutive slots in which this node votes.
             }
 
             head = head with { Ready = true };
@@ -99,7 +97,7 @@ internal sealed class RebuildSource
         }
     }
 
-    // Pre-writes lie in no order, so where there are very many the stretch is made shorter first.
+    // Pre-writes are unordered and cannot be paged, so shrink the range if it contains too many.
     private void ShrinkToHeld(uint first)
     {
         while (_replica.Held.Count > MaxHeldPerPage && _next - first > 1)
@@ -128,7 +126,7 @@ internal sealed class RebuildSource
             return false;
         }
 
-        // Ends between two groups only, because the keys of one come in no order.
+        // Stop only at a group boundary, because the keys within a group are unordered.
         if (group != _lastGroup && _keys >= _limit)
         {
             _next = group;

@@ -4,10 +4,10 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Keeps the fins of the nodes equal. Each second one stretch of the key order is compared with a random
-/// peer; after a start, a new link, or a sign that somebody was away, all keys are compared with that peer,
-/// one stretch at a time. Adopting a fin is like receiving a Finalize: it is a fact, whoever tells it, unless
-/// the teller has lost its memory since.
+/// Runs anti-entropy, so that all nodes converge on the same finalised versions. Once a second, the node compares the
+/// digest of one key range with a random peer. After a start, a reconnect or a sign that either node missed writes, it
+/// compares all keys with that peer, range by range. Adopting a peer's version is equivalent to receiving a Finalize,
+/// and is safe unless the peer has since lost its state.
 /// </summary>
 internal sealed class DigestExchange
 {
@@ -53,13 +53,15 @@ internal sealed class DigestExchange
     {
         internal bool Up;
 
-        /// <summary>True while the whole key order is walked; else one stretch per turn.</summary>
+        /// <summary>
+        /// True during a full comparison of all keys. Otherwise one range is compared each time the peer is chosen.
+        /// </summary>
         internal bool Fast;
         internal long LastFastEndedAt = long.MinValue / 2;
         internal byte[] After = [];
         internal EccKeyRange Range;
 
-        /// <summary>0 when nothing is in flight.</summary>
+        /// <summary>The ID of the exchange in flight, or 0 if there is none.</summary>
         internal ulong ExchangeId;
         internal long SentAtMicros;
     }
@@ -69,8 +71,8 @@ internal sealed class DigestExchange
     private long Adopted { get; set; }
 
     /// <summary>
-    /// True once everything was compared, since the start, with so many peers that together with this node
-    /// they are a quorum: by E5 one of them knows each completed operation.
+    /// True once all keys have been compared with q - 1 peers since startup. With this node they form a quorum, so by
+    /// invariant E5 every completed operation is known to at least one member.
     /// </summary>
     internal bool StartPassDone => BitOperations.PopCount(_passedPeers) >= _code.Quorum - 1;
 
@@ -162,8 +164,8 @@ internal sealed class DigestExchange
         _port.End(reply.Write(span));
     }
 
-    // True while a crash could still undo some fin. Others would adopt it and keep it after the crash, so the
-    // message waits until all fins are durable.
+    // True while a crash could still undo a finalisation. Peers would adopt that version and keep it after the crash,
+    // so messages wait until all changes are durable.
     private bool IsUnsettled => !_replica.Gate.AllSettled;
 
     internal void OnReply(int node, in EccDigestReply reply)
@@ -199,8 +201,8 @@ internal sealed class DigestExchange
     }
 
     /// <summary>
-    /// Adopts the peer's higher fins and tells it ours. True when a difference is too old to come from an
-    /// operation under way: then one of the two nodes was away.
+    /// Adopts the peer's newer versions and sends it the ones that are newer here. Returns true if a difference is too
+    /// old to come from an operation in progress, which means that one of the nodes missed writes.
     /// </summary>
     private bool Reconcile(int node, in EccKeyRange range, ReadOnlyMemory<byte> theirs)
     {
@@ -250,7 +252,10 @@ internal sealed class DigestExchange
         return offset + EccFinList.Write(_push.AsSpan(offset), key, fin);
     }
 
-    /// <summary>Only a hint, so comparing hybrid clocks is good enough.</summary>
+    /// <summary>
+    /// Returns true if the version is too old to belong to a running write. This is only a heuristic, so hybrid clocks
+    /// are accurate enough.
+    /// </summary>
     private bool IsOld(EccVersion fin)
     {
         _newestFin = Math.Max(_newestFin, fin.Hlc);
@@ -258,8 +263,8 @@ internal sealed class DigestExchange
     }
 
     /// <summary>
-    /// Wall time as this node sees it now: what <see cref="IsOld"/> compares with. That a clock was ahead for
-    /// a while is forgotten, or everything would look old until the right time has caught up with it.
+    /// Sets the wall time that <see cref="IsOld"/> uses. The time may move backwards. Otherwise, after the clock had
+    /// been ahead, every version would look old until real time caught up.
     /// </summary>
     internal void SeeWall(long wallMicros) => _wall = wallMicros > 0 ? (ulong)wallMicros : 0;
 
@@ -277,7 +282,7 @@ internal sealed class DigestExchange
         }
     }
 
-    /// <summary>Nothing was compared yet: this node begins anew.</summary>
+    /// <summary>Restarts the full comparison with every connected peer after a reset.</summary>
     internal void BeginAnew()
     {
         _passedPeers = 0;

@@ -4,10 +4,11 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Drops pre-writes whose writer is gone. Age alone does not prove that: a writer that was only paused would
-/// finalise a version whose elements are gone. So there are two rounds with all n nodes. First all of them
-/// fence the writer. If then none has finalised the version and none has lost its memory in between, nobody
-/// ever will, and it can go (E11). Nothing waits for that. While a node is away, orphans stay.
+/// Removes orphans, which are pre-writes whose writer has died. Age alone is not proof, because a paused writer could
+/// later finalise a version whose elements were dropped. The sweep therefore runs two rounds with all n nodes. The
+/// first fences the writer. The second confirms that no node has finalised the version or lost its state in between.
+/// The version can then never be finalised and is dropped (invariant E11). No operation waits for the sweep, and
+/// orphans remain while any node is down.
 /// </summary>
 internal sealed class OrphanSweep(
     EccCode code, EccOptions options, Replica replica, NodePort port, CrashVector known, Readiness readiness,
@@ -29,7 +30,7 @@ internal sealed class OrphanSweep(
     private long _sentAt;
     private long _nextAt;
 
-    /// <summary>Orphans that this node had dropped everywhere.</summary>
+    /// <summary>The number of orphans that this node has told all nodes to drop.</summary>
     internal long Dropped { get; private set; }
 
     private int Self => options.Self.Index;
@@ -57,10 +58,13 @@ internal sealed class OrphanSweep(
         }
     }
 
-    /// <summary>What is under way is given up.</summary>
+    /// <summary>Abandons the current round.</summary>
     internal void Abandon() => _awaited = 0;
 
-    /// <summary>Old pre-writes of one writer, from where the last round ended.</summary>
+    /// <summary>
+    /// Collects old pre-writes of a single writer, resuming where the last sweep stopped. Returns false if there are
+    /// none.
+    /// </summary>
     private bool Collect()
     {
         _orphans.Clear();
@@ -88,7 +92,7 @@ internal sealed class OrphanSweep(
 
     private void Consider(int index)
     {
-        // What a node wrote to widen a value is no orphan: that node tries again itself.
+        // Pre-writes from widening are not orphans, because the widening node retries them.
         var held = replica.Held;
         var version = held.VersionAt(index);
         if (!held.IsPinnedAt(index) && version.Rid == 0
@@ -189,7 +193,7 @@ internal sealed class OrphanSweep(
         Abandon();
         for (var node = 0; node < code.Nodes; node++)
         {
-            // Another process has taken its place meanwhile, and that one was not asked.
+            // The node has since been replaced by a process that did not take part in this round.
             if ((answered & (1u << node)) != 0 && known.IsVoid(node, _incarnations[node]))
             {
                 return;

@@ -7,9 +7,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Restores redundancy: elements this node lacks (fill), and values that were written narrow while nodes
-/// were away (widen). Both are ordinary gets; a widening then writes the value again. Both are bounded in
-/// flight, widenings also in number per second.
+/// Runs background repairs. A fill restores an element that this node lacks. A widening re-encodes, at full width, a
+/// value that was written while nodes were down. Both start with a normal get. The concurrency of both is limited, and
+/// widening is also rate-limited.
 /// </summary>
 internal sealed class RepairQueue : IOperationOwner
 {
@@ -62,7 +62,7 @@ internal sealed class RepairQueue : IOperationOwner
 
     internal long Widens { get; private set; }
 
-    /// <summary>Nothing is left to repair: the node begins anew.</summary>
+    /// <summary>Discards all queued repairs when the node is reset.</summary>
     internal void Clear()
     {
         _replica.Missing.Clear();
@@ -81,7 +81,7 @@ internal sealed class RepairQueue : IOperationOwner
             }
         }
 
-        // Widening only saves memory, so it leaves the CPUs to a rebuild, which restores the tolerance.
+        // Widening only saves memory, so it yields the CPU to rebuilds, which restore fault tolerance.
         var allLive = isReady && _engine.Health.LiveVoters == _code.AllNodes;
         _allLiveSince = allLive ? Math.Min(_allLiveSince, now) : long.MaxValue;
         var mayWiden = allLive && now - _allLiveSince >= AllLiveForMicros;
@@ -102,7 +102,8 @@ internal sealed class RepairQueue : IOperationOwner
         new(KvKind.Get, key, default, 0, now + FillTimeoutMicros);
 
     /// <summary>
-    /// Looks for keys that need repair and are in no queue: after a restart, an overflow, a failed attempt.
+    /// Scans the store for keys that need repair but are not queued, as happens after a restart, a queue overflow or a
+    /// failed attempt.
     /// </summary>
     private void Sweep(long now, bool mayWiden)
     {
@@ -124,7 +125,7 @@ internal sealed class RepairQueue : IOperationOwner
             return;
         }
 
-        // The end: start again, at once only if this pass found something to do.
+        // The pass is complete. Start the next one sooner if this one found work.
         _after = [];
         _nextSweepAt = now + (_sweepFoundWork ? RetryDelayMicros : SweepPauseMicros);
         _sweepFoundWork = false;

@@ -4,22 +4,22 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Keeps the log short: rewrites the live data, a stretch of the hash order at a time while requests go on,
-/// then drops what came before. The checkpoint need not show one single moment: each record says how its key
-/// is when it is written, changes nothing when replayed over the whole log, and is followed by any later
-/// change of the key. So the log is complete wherever it ends.
+/// Compacts the log with a fuzzy checkpoint. It appends the live data one hash range at a time while requests continue,
+/// then releases all older records. No point-in-time snapshot is needed: each record holds its key's state at the time
+/// of writing, has no effect when replayed after the older records, and precedes any later change to the key. Every
+/// prefix of the log is therefore recoverable.
 /// </summary>
 internal sealed class Checkpoint
 {
     /// <summary>
-    /// It goes no further ahead of the disk, which client writes wait for, too. A disk that writes 50 MB/s
-    /// has taken so much after 80 ms.
+    /// The limit on checkpoint data that is not yet durable, because client writes wait for the same disk. At 50 MB/s,
+    /// this amount takes 80 ms to write.
     /// </summary>
     private const long MaxBytesAhead = 4 * 1024 * 1024;
 
     /// <summary>
-    /// But one of so many bytes logged meanwhile is always its own: otherwise the log could grow to many
-    /// times the live data.
+    /// The checkpoint always gets at least 1/MinShare of the bytes logged, even if the disk is behind. Otherwise the
+    /// log could grow to many times the size of the live data.
     /// </summary>
     private const int MinShare = 8;
 
@@ -40,7 +40,8 @@ internal sealed class Checkpoint
     private long _bytesAtBegin;
 
     /// <summary>
-    /// The last record written; how many bytes in all, and since the disk had all of them.
+    /// The last record that the checkpoint wrote. The next two fields count its bytes in total and since the disk last
+    /// caught up.
     /// </summary>
     private LogSequence _last;
     private long _written;
@@ -62,7 +63,7 @@ internal sealed class Checkpoint
     private long LiveBytes => _replica.Store.Bytes.PayloadBytes + _replica.Store.Bytes.KeyBytes
         + _replica.Held.TotalBytes;
 
-    /// <summary>A record of an earlier life was replayed.</summary>
+    /// <summary>Adds a replayed record to the log size.</summary>
     internal void Count(int bytes) => _recoveredBytes += bytes;
 
     internal void Tick()
@@ -131,7 +132,7 @@ internal sealed class Checkpoint
         var group = EccSlotScan.GroupOf(EccCode.HashOf(key));
         if (group != _lastGroup && _budget <= 0)
         {
-            // Ends between two groups only, because the keys of one come in no order.
+            // Stop only at a group boundary, because the keys within a group are unordered.
             _next = group;
             return false;
         }

@@ -3,9 +3,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Knows which keys have changes that are not durable yet. A node must not show a fin it could forget in a
-/// crash: replies about such keys wait for the log, all others leave at once. Keys share 4,096 counters; a
-/// collision only costs waiting.
+/// Tracks which keys have changes that are not yet durable. A node must not report a version that it could lose in a
+/// crash, so replies about these keys wait for the log. Other replies are sent immediately. Keys share 4,096 counters;
+/// a collision only costs waiting.
 /// </summary>
 internal sealed class DurabilityGate
 {
@@ -13,7 +13,7 @@ internal sealed class DurabilityGate
     private readonly int[] _unsettled = new int[Counters];
     private readonly Queue<(long Sequence, int Counter)> _queue = new();
 
-    /// <summary>True when nothing at all is on its way to the log.</summary>
+    /// <summary>True if the changes to all keys are durable.</summary>
     internal bool AllSettled => _queue.Count == 0;
 
     internal LogSequence Durable { get; private set; }

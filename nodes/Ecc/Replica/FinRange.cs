@@ -4,7 +4,7 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Lists and sums up the keys and fins of a stretch of the key order, a bounded number at a time.
+/// Lists a limited number of keys in a range with their finalised versions, and computes their digest.
 /// </summary>
 internal sealed class FinRange
 {
@@ -22,17 +22,17 @@ internal sealed class FinRange
 
     internal uint Count { get; private set; }
 
-    /// <summary>Sum over the keys of a mix of key and fin: equal sets give equal sums.</summary>
+    /// <summary>The sum of a hash of each key and its version. Equal sets have equal sums.</summary>
     internal ulong Sum { get; private set; }
 
-    /// <summary>True when the limit ended the list before the range did.</summary>
+    /// <summary>True if the limit was reached before the end of the range.</summary>
     internal bool Truncated { get; private set; }
 
     internal int EntriesBytes { get; private set; }
 
     internal ReadOnlyMemory<byte> Entries => _entries.AsMemory(0, EntriesBytes);
 
-    /// <summary>The last key listed; empty when none.</summary>
+    /// <summary>The last key listed, or empty if the list is empty.</summary>
     internal byte[] LastKey { get; private set; } = [];
 
     private int _lastOffset;

@@ -3,15 +3,15 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Elements beside the finalised ones in the store: pre-writes that are not finalised, and pinned old
-/// versions. Few at any time; keyed by key and version; pooled memory.
+/// Holds the elements that are not in the store: unfinalised pre-writes and pinned old versions. The table is normally
+/// small. It is indexed by key and version and uses pooled buffers.
 /// </summary>
 internal sealed class HeldTable
 {
     private const int None = -1;
 
     /// <summary>
-    /// Book-keeping charged per entry in the byte accounting: the entry itself and its share of the index.
+    /// The overhead charged per entry in memory accounting, for the entry itself and its share of the index.
     /// </summary>
     internal const int EntryOverheadBytes = 80;
     private readonly BufferPool _pool = new();
@@ -33,18 +33,16 @@ internal sealed class HeldTable
         internal int ValueBytes;
         internal int Next;
 
-        /// <summary>When it came here, or got its present version.</summary>
+        /// <summary>The time at which the entry was added or last retagged.</summary>
         internal long SinceMicros;
 
-        /// <summary>
-        /// 0 for a pre-write; otherwise until when this old version is kept for a pinned reader.
-        /// </summary>
+        /// <summary>The expiry time of a pinned old version, or 0 for a pre-write.</summary>
         internal long ExpiresMicros;
     }
 
     internal int Count { get; private set; }
 
-    /// <summary>Entries that only pinned readers keep.</summary>
+    /// <summary>The number of entries that are retained only because a reader pinned them.</summary>
     internal int PinnedCount { get; private set; }
 
     internal long BlobBytes { get; private set; }
@@ -52,12 +50,12 @@ internal sealed class HeldTable
 
     internal long TotalBytes => BlobBytes + KeyBytes + ((long)Count * EntryOverheadBytes);
 
-    /// <summary>
-    /// What the table takes of memory: whole buffers, room for entries, and what is kept for later ones.
-    /// </summary>
+    /// <summary>The memory allocated by the table, including unused capacity and free pooled buffers.</summary>
     internal long AllocatedBytes => _pool.AllocatedBytes + ((long)_entries.Length * EntryOverheadBytes);
 
-    /// <summary>The first entry at or after a place, in no order; -1: none.</summary>
+    /// <summary>
+    /// Returns the first used index at or after the given one, or -1 if there is none. Entries are unordered.
+    /// </summary>
     internal int NextUsed(int index)
     {
         while (index < _used && _entries[index].Buffer is null)
@@ -165,11 +163,11 @@ internal sealed class HeldTable
         KeyBytes += key.Length;
     }
 
-    /// <summary>Gives the entry another version (retag).</summary>
+    /// <summary>Changes the entry's version when its put is retagged.</summary>
     internal void Rename(int index, EccVersion version, long nowMicros) =>
         (_entries[index].Version, _entries[index].SinceMicros) = (version, nowMicros);
 
-    /// <summary>All ages begin now, because the log they came from records none.</summary>
+    /// <summary>Resets the age of all entries after replay, because the log does not record ages.</summary>
     internal void BeginAges(long nowMicros)
     {
         for (var i = NextUsed(0); i >= 0; i = NextUsed(i + 1))
@@ -178,7 +176,7 @@ internal sealed class HeldTable
         }
     }
 
-    /// <summary>Keeps the entry for a pinned reader until then.</summary>
+    /// <summary>Pins the entry until the given time.</summary>
     internal void KeepUntil(int index, long expiresMicros)
     {
         PinnedCount += _entries[index].ExpiresMicros == 0 ? 1 : 0;
@@ -212,7 +210,7 @@ internal sealed class HeldTable
         }
     }
 
-    /// <summary>Drops what was kept for pinned readers long enough.</summary>
+    /// <summary>Removes the entries whose pins have expired.</summary>
     internal void Expire(long nowMicros)
     {
         for (var i = 0; i < _used && PinnedCount > 0; i++)

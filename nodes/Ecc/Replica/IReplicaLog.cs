@@ -2,7 +2,7 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>Where a replica's records go.</summary>
+/// <summary>The write-ahead log of a replica.</summary>
 internal interface IReplicaLog
 {
     /// <summary>Appends a record; head and body are copied.</summary>

@@ -1,8 +1,8 @@
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Keys that became known without this node's element, in the order in which they shall be restored. Bounded:
-/// what does not fit is found again by a look through the store.
+/// A bounded queue of keys whose element this node must restore. Keys that do not fit are found later by a scan of the
+/// store.
 /// </summary>
 internal sealed class MissingQueue
 {
@@ -11,7 +11,7 @@ internal sealed class MissingQueue
 
     internal int Count => _keys.Count;
 
-    /// <summary>False when there is no room.</summary>
+    /// <summary>Enqueues a key. Returns false if the queue is full.</summary>
     internal bool Add(ReadOnlyMemory<byte> key, long notBefore)
     {
         if (_keys.Count >= Limit)
@@ -23,7 +23,7 @@ internal sealed class MissingQueue
         return true;
     }
 
-    /// <summary>The first key, if its time has come.</summary>
+    /// <summary>Dequeues the first key if it is due.</summary>
     internal bool TryTake(long now, out ReadOnlyMemory<byte> key)
     {
         var isDue = _keys.TryPeek(out var first) && now >= first.NotBefore;

@@ -3,15 +3,15 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Keys whose versions are kept a while for a reader that hot writers overtook. Bounded: when full, a pin is
-/// not given, which costs the reader another round at most.
+/// Tracks hot keys whose old versions are retained briefly, so that a reader can finish despite frequent writes. If the
+/// table is full, a new pin is ignored, which costs the reader at most another round.
 /// </summary>
 internal sealed class PinTable
 {
     internal const long PinMicros = 1_000_000;
 
-    // Most versions kept for a pin. A reader needs those up to the newest that its votes showed; each one
-    // makes every write of the key cost more.
+    // The maximum number of versions retained per pin. A reader needs versions up to the newest among its votes, but
+    // each retained version slows down writes to the key.
     private const int MaxVersions = 64;
     private const int Capacity = 256;
     private readonly Pin[] _pins = new Pin[Capacity];
@@ -37,8 +37,8 @@ internal sealed class PinTable
     }
 
     /// <summary>
-    /// Until when a version that is about to be dropped must be kept, which uses up its pin; 0 when it may
-    /// go.
+    /// Returns the time until which a superseded version must be retained, and counts it against the pin's limit.
+    /// Returns 0 if the version can be dropped.
     /// </summary>
     internal long KeepUntil(ulong hash, EccVersion version, long nowMicros)
     {

@@ -5,9 +5,9 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The keys of one node. Per key: fin and its element in the store; pre-writes above fin, and old versions
-/// for pinned readers, in a table beside it. Every change is one log record, so replaying the log gives the
-/// same state.
+/// The data of one node. For each key, the store holds the highest finalised version (fin) and its element. A separate
+/// table holds newer pre-writes and old versions pinned by readers. Every change is one log record, so replaying the
+/// log reproduces the state.
 /// </summary>
 internal sealed class Replica
 {
@@ -43,18 +43,18 @@ internal sealed class Replica
 
     internal long NowMicros { get; set; }
 
-    /// <summary>Keys whose fin is a value.</summary>
+    /// <summary>The number of keys whose finalised version is not a tombstone.</summary>
     internal long PresentKeys { get; private set; }
 
-    /// <summary>Keys whose fin is a value of which this node lacks its element.</summary>
+    /// <summary>The number of keys for which this node lacks its element of the finalised version.</summary>
     internal long MissingElements { get; private set; }
 
-    /// <summary>Keys whose value is stored narrower than k without being tiny.</summary>
+    /// <summary>The number of keys stored at a width below k, excluding tiny values.</summary>
     internal long NarrowKeys { get; private set; }
 
     internal long CorruptElements { get; private set; }
 
-    /// <summary>Keys whose element shall be restored.</summary>
+    /// <summary>The keys whose element must be restored.</summary>
     internal MissingQueue Missing { get; } = new();
 
     internal static bool IsMissing(in RecordHeader header) => (header.Flags & MissingFlag) != 0;
@@ -65,20 +65,20 @@ internal sealed class Replica
         !IsMissing(header) && VersionOf(header).Width is var width && width > 0 && width < _code.DataElements
         && header.ValueBytes > _options.TinyValueBytes;
 
-    /// <summary>
-    /// Whether the store takes so many bytes more, once all that is held beside it is finalised.
-    /// </summary>
+    /// <summary>Returns true if the store has capacity for this many bytes in addition to all held elements.</summary>
     internal bool HasRoomFor(int bytes) => _store.HasRoomFor(Held.TotalBytes + bytes);
 
     internal EccVersion FinOf(ReadOnlySpan<byte> key) =>
         _store.TryGet(key, out var header, out _) ? VersionOf(header) : EccVersion.None;
 
-    /// <summary>True when this node holds its element of that version, or the version has none.</summary>
+    /// <summary>
+    /// Returns true if this node holds its element of the version, or holds the version as a tombstone.
+    /// </summary>
     internal bool HasElement(ReadOnlySpan<byte> key, ulong hash, EccVersion version) =>
         Held.Find(key, hash, version) >= 0
         || (_store.TryGet(key, out var header, out _) && VersionOf(header) == version && !IsMissing(header));
 
-    /// <summary>Drops what was kept for pinned readers long enough.</summary>
+    /// <summary>Removes old versions whose pins have expired.</summary>
     internal void Tick()
     {
         if (Held.PinnedCount > 0 && NowMicros >= _pinsDueMicros)
@@ -88,7 +88,7 @@ internal sealed class Replica
         }
     }
 
-    /// <summary>Forgets everything: the operator gave it up.</summary>
+    /// <summary>Discards all data when the operator resets the cluster.</summary>
     internal void Clear()
     {
         _store.Clear();
@@ -97,8 +97,9 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// "on PreWrite": superseded, renamed, or stored beside what is there. An element that this node owes,
-    /// because it acknowledged it once, is taken even beyond the limit.
+    /// Handles a pre-write. Unless the version is superseded, renames an existing element or stores the new one
+    /// alongside the key's other versions. <c>isOwed</c> bypasses the capacity limits for an element that this node
+    /// acknowledged earlier.
     /// </summary>
     internal EccStoreStatus PreWrite(ReadOnlySpan<byte> key, ulong hash, EccVersion from,
         in EccElement element, bool isOwed = false)
@@ -107,7 +108,7 @@ internal sealed class Replica
         var known = _store.TryGet(key, out var header, out var present);
         if (known && version <= VersionOf(header))
         {
-            // A finalise that overtook the pre-write left a gap: close it, sparing a fill.
+            // If the Finalize arrived before the pre-write, the element is missing. Store it now to avoid a repair.
             var fills = version == VersionOf(header) && IsMissing(header) && from.IsNone
                 && (isOwed || HasRoomFor(element.Blob.Length)) && Fill(key, hash, element);
             return fills ? EccStoreStatus.Stored : EccStoreStatus.Superseded;
@@ -139,7 +140,7 @@ internal sealed class Replica
             return EccStoreStatus.Refused;
         }
 
-        // A delete of what is known here gives room back, and so does a value that is written wider.
+        // Deleting an existing key or widening its value frees space.
         var givesRoom = known && (version.Width == 0
             || (version.Tag == VersionOf(header).Tag && element.Blob.Length < present.Length));
         if (!isOwed && !givesRoom && !HasRoomFor(key.Length + element.Blob.Length))
@@ -154,7 +155,7 @@ internal sealed class Replica
         return EccStoreStatus.Stored;
     }
 
-    /// <summary>Mutants that lose what a pre-write must leave alone.</summary>
+    /// <summary>Applies the planted bugs that drop elements during a pre-write.</summary>
     private void Plant(ReadOnlySpan<byte> key, ulong hash, EccVersion version)
     {
         if ((_options.Mutants & EccMutants.WidthStepReplaces) != 0)
@@ -178,7 +179,7 @@ internal sealed class Replica
             return false;
         }
 
-        // The writer has given up the old tag for good, so other generations of it are worthless.
+        // The writer has permanently abandoned the old tag, so drop its other generations.
         Held.Rename(index, to, NowMicros);
         DropTag(key, hash, from.Tag);
         Append(ReplicaRecords.Rename, hash, ReplicaRecords.WriteKey(_head, key, from, to), default);
@@ -186,7 +187,8 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// "on Finalize": raises fin and drops lower versions, save those a pinned reader still needs.
+    /// Advances the key's finalised version and drops older versions that are not pinned. Returns false if the version
+    /// is not newer.
     /// </summary>
     internal bool Finalize(ReadOnlySpan<byte> key, ulong hash, EccVersion version)
     {
@@ -228,8 +230,8 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// A writer finalises one generation of its tag only. Once one is finalised, its others are worthless,
-    /// higher ones too; a repairer's are not.
+    /// Returns true if the version can no longer be finalised. A writer finalises only one generation of a tag, which
+    /// makes even its higher generations obsolete. Generations written by a repairing node remain valid.
     /// </summary>
     private static bool IsAbandoned(EccVersion version, EccVersion fin) =>
         version.Tag == fin.Tag && version > fin && version.Rid == 0;
@@ -247,7 +249,9 @@ internal sealed class Replica
         }
     }
 
-    /// <summary>E3: what is held is above fin, or kept for a pinned reader.</summary>
+    /// <summary>
+    /// Maintains invariant E3: every held version is either newer than the finalised one or pinned by a reader.
+    /// </summary>
     private void DropFinalised(ReadOnlySpan<byte> key, ulong hash, EccVersion fin)
     {
         for (var i = Held.First(key, hash); i >= 0;)
@@ -290,7 +294,8 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// Stores the element of fin that was missing; false when fin moved on or the element is damaged.
+    /// Stores the missing element of the finalised version. Returns false if the element is no longer needed or is
+    /// corrupt.
     /// </summary>
     internal bool Fill(ReadOnlySpan<byte> key, ulong hash, in EccElement element)
     {
@@ -329,8 +334,8 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// The element of <paramref name="wanted"/>, else of fin; and fin in any case. A stored element that does
-    /// not match its checksum counts as missing from then on.
+    /// Gets the element of <paramref name="wanted"/>, falling back to that of the finalised version. Always sets
+    /// <c>fin</c>. A stored element that fails its checksum is marked as missing.
     /// </summary>
     internal bool TryGetElement(ReadOnlySpan<byte> key, ulong hash, EccVersion wanted,
         out EccVersion fin, out EccElement element, out ReadOnlySpan<byte> blob)
@@ -365,7 +370,7 @@ internal sealed class Replica
         return true;
     }
 
-    /// <summary>Test switch: a byte of a stored element changes, as memory now and then does.</summary>
+    /// <summary>Test only: flips a bit in a stored element to simulate memory corruption.</summary>
     internal void Rot(ReadOnlySpan<byte> key)
     {
         if (_store.TryGet(key, out var header, out var payload) && payload.Length > 0)
@@ -400,7 +405,7 @@ internal sealed class Replica
         }
     }
 
-    /// <summary>Applies one record of an earlier life.</summary>
+    /// <summary>Applies one log record during replay.</summary>
     internal void Recover(byte type, ReadOnlyMemory<byte> payload)
     {
         if (type is ReplicaRecords.PreWrite or ReplicaRecords.Fill or ReplicaRecords.Fin

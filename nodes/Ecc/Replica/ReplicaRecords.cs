@@ -5,47 +5,48 @@ namespace Testbed.Ecc;
 /// <summary>Types of the records in an ECC node's log.</summary>
 internal static class ReplicaRecords
 {
-    /// <summary>The node started; counted, so that each life has its own client id.</summary>
+    /// <summary>A process start. Starts are counted so that each process gets a different client ID.</summary>
     internal const byte Life = 1;
 
-    /// <summary>Key, element: held, not finalised.</summary>
+    /// <summary>An element was stored but not finalised. Contains the key and the element.</summary>
     internal const byte PreWrite = 2;
 
-    /// <summary>Key, from, to: a held version got another tag.</summary>
+    /// <summary>A pre-write was retagged. Contains the key and the old and new versions.</summary>
     internal const byte Rename = 3;
 
-    /// <summary>Key, version: fin.</summary>
+    /// <summary>A version was finalised. Contains the key and the version.</summary>
     internal const byte Finalize = 4;
 
-    /// <summary>Key, element: that of fin, restored.</summary>
+    /// <summary>A missing element of the finalised version was restored. Contains the key and the element.</summary>
     internal const byte Fill = 5;
 
-    /// <summary>Key, version: its tag was taken back by the writer.</summary>
+    /// <summary>A writer retracted its tag. Contains the key and the version.</summary>
     internal const byte Retract = 6;
 
-    /// <summary>Where the node stands: lives, incarnation, slots, crash vector. Absolute.</summary>
+    /// <summary>A full snapshot of the node's start count, incarnation, recovered slots and crash vector.</summary>
     internal const byte Identity = 7;
 
-    /// <summary>Node, incarnation, process: what is known of another node.</summary>
+    /// <summary>A crash vector entry. Contains a peer's index, incarnation and process.</summary>
     internal const byte Known = 8;
 
-    /// <summary>Slot: from here on the node votes there.</summary>
+    /// <summary>A slot was recovered, so the node votes in it. Contains the slot number.</summary>
     internal const byte SlotReady = 9;
 
     /// <summary>
-    /// Key, element: fin as it was when the log was written anew; without a blob the element is missing.
+    /// A checkpoint entry. Contains the key and the element of its finalised version. The blob is omitted if the
+    /// element is missing.
     /// </summary>
     internal const byte Fin = 10;
 
-    /// <summary>The operator gave everything up.</summary>
+    /// <summary>The operator reset the node, discarding all data.</summary>
     internal const byte Reset = 11;
 
-    /// <summary>Client, clock: that writer is fenced up to there.</summary>
+    /// <summary>A writer was fenced up to a timestamp. Contains the client ID and the timestamp.</summary>
     internal const byte Fence = 12;
 
     internal const int MaxHeadBytes = 2 + Limits.KeyBytes + 16 + 16;
 
-    /// <summary>Head of a record about one key and one or two versions.</summary>
+    /// <summary>Writes the head of a record that contains a key and one or two versions.</summary>
     internal static int WriteKey(Span<byte> destination, ReadOnlySpan<byte> key, EccVersion first,
         EccVersion second)
     {
@@ -60,7 +61,7 @@ internal static class ReplicaRecords
         return writer.Position;
     }
 
-    /// <summary>Head of a record with an element; the blob is the body.</summary>
+    /// <summary>Writes the head of a record that contains an element. The blob is the record's body.</summary>
     internal static int WriteElement(Span<byte> destination, ReadOnlySpan<byte> key, in EccElement element)
     {
         var writer = new WireWriter(destination);

@@ -4,9 +4,7 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>
-/// Carries out whole operations for thin clients (unary calls): this node acts as their client.
-/// </summary>
+/// <summary>Runs the ECC client protocol on behalf of thin clients, which make unary calls.</summary>
 internal sealed class Gateway : IOperationOwner
 {
     private static readonly byte[] s_noCompareAndSet = Encoding.UTF8.GetBytes(EccClientCore.NoCompareAndSet);
@@ -39,7 +37,7 @@ internal sealed class Gateway : IOperationOwner
         Requests++;
         if (request.Kind >= KvKind.CompareAndSet)
         {
-            // Requests for sessions are refused, too: writes under a tag of their own need none.
+            // Session requests are rejected too. Each write has a unique tag, so sessions are unnecessary.
             Refused++;
             Reply(from, new KvReply(
                 request.CorrelationId, KvStatus.Rejected, KvReply.NoLeader, s_noCompareAndSet, default));
@@ -54,8 +52,8 @@ internal sealed class Gateway : IOperationOwner
 
         if (_registration.IsLost)
         {
-            // Without an incarnation this node takes no part in operations, so its own refusal would be
-            // missing among the others'.
+            // An unregistered node does not send requests to itself, so the operation would never count this node's
+            // refusal. Refuse here instead.
             Refused++;
             Reply(from, new KvReply(request.CorrelationId, KvStatus.Busy, KvReply.NoLeader, s_lost, default));
             return;
@@ -101,7 +99,7 @@ internal sealed class Gateway : IOperationOwner
             _ => KvStatus.Unknown,
         };
 
-        // Busy without a text means: a limit is reached, try again.
+        // A Busy reply without text means that a limit was reached and the client should retry.
         var value = status == KvStatus.Busy && result.Reason is { } why and not OperationEngine.NoRoom
             ? Encoding.UTF8.GetBytes(why)
             : result.Value;
@@ -115,9 +113,8 @@ internal sealed class Gateway : IOperationOwner
     }
 
     /// <summary>
-    /// A scan's answer, cut where a client might not take it any more; the asker goes on behind the last key.
-    /// The first entry is taken however large it is, so that a scan always gets on: a message has room for
-    /// any one.
+    /// Sends a scan result, truncated to a size that any client accepts. The client continues after the last key. The
+    /// first entry is always included so that the scan makes progress; any single entry fits in a message.
     /// </summary>
     private void ReplyEntries(Endpoint to, ulong correlationId, IReadOnlyList<KvEntry> entries)
     {

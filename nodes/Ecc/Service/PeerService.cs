@@ -2,20 +2,18 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>
-/// Takes what nodes tell each other beside operations: digests, registrations, recoveries and fences.
-/// </summary>
+/// <summary>Dispatches the peer messages for digests, registration, rebuilds and fencing.</summary>
 internal sealed class PeerService(
     int self, Readiness readiness, OperationEngine engine, DigestExchange digests, OrphanSweep orphans,
     Registration registration, Rebuild rebuild, RebuildSource source, NodeLife life)
 {
-    /// <summary>Handles a message of a peer; false when it is none of these or malformed.</summary>
+    /// <summary>Handles a peer message. Returns false if it is malformed or of another type.</summary>
     internal bool TryHandle(Endpoint from, ReadOnlyMemory<byte> message)
     {
         switch (message.Span[0])
         {
             case EccTypes.Digest when EccDigest.TryRead(message, out var digest):
-                // A node that still recovers has nothing to compare; it is asked again.
+                // A recovering node ignores digests. The peer will retry.
                 if (readiness.IsReady)
                 {
                     digests.OnDigest(from, digest);

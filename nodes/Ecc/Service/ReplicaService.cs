@@ -5,7 +5,7 @@ using Testbed.Wire;
 
 namespace Testbed.Ecc;
 
-/// <summary>Answers the protocol's requests from a <see cref="Replica"/>.</summary>
+/// <summary>Serves ECC protocol requests from a <see cref="Replica"/>.</summary>
 internal sealed class ReplicaService
 {
     private const int LieEvery = 50;
@@ -49,10 +49,10 @@ internal sealed class ReplicaService
         _visitor = Visit;
     }
 
-    /// <summary>True when more nodes are empty than are tolerated: then requests are refused.</summary>
+    /// <summary>True if more than f nodes are empty, in which case requests are refused.</summary>
     internal bool IsLost => _registration.IsLost || _rebuild.IsLost;
 
-    /// <summary>Handles a request; false when it is none or malformed.</summary>
+    /// <summary>Handles a request. Returns false if the message is malformed or is not a request.</summary>
     internal bool TryHandle(Endpoint from, ReadOnlyMemory<byte> message)
     {
         switch (message.Span[0])
@@ -80,7 +80,7 @@ internal sealed class ReplicaService
         }
     }
 
-    /// <summary>What was asked of this node, and which of its elements it gave.</summary>
+    /// <summary>Reports the numbers of requests handled and elements served.</summary>
     internal void Report(IStatusSink sink)
     {
         sink.Counter("pre_writes", _preWrites);
@@ -95,8 +95,8 @@ internal sealed class ReplicaService
     }
 
     /// <summary>
-    /// E6: a node that is STARTING ignores what it would have to acknowledge. True when nothing is left to
-    /// do.
+    /// Returns true if the request must not be processed. A STARTING node must not acknowledge anything (invariant E6).
+    /// If the cluster is LOST, a node that cannot vote sends a refusal.
     /// </summary>
     private bool Ignores(Endpoint from, ulong operationId, bool votes)
     {
@@ -148,7 +148,9 @@ internal sealed class ReplicaService
     private EccVersion ShownFin(ReadOnlySpan<byte> key, ulong hash) =>
         Unfinalised(key, hash) is { IsNone: false } planted ? planted : _replica.FinOf(key);
 
-    /// <summary>What a planted bug shows in place of fin; none without it.</summary>
+    /// <summary>
+    /// Returns the unfinalised version that a planted bug reports as finalised, or None if the bug is not planted.
+    /// </summary>
     private EccVersion Unfinalised(ReadOnlySpan<byte> key, ulong hash)
     {
         if ((_options.Mutants & EccMutants.ReadersFinaliseUnfinalised) == 0)
@@ -197,7 +199,7 @@ internal sealed class ReplicaService
             Lie(key, hash);
         }
 
-        // At f nodes only: a value of which more elements decay would be lost.
+        // Corrupt elements on only f nodes. With more, the value would be lost.
         if (request.Version.IsNone && _options.TestRot && _options.Self.Index < _code.Tolerated
             && ++_reads % RotEvery == 0)
         {
@@ -232,8 +234,8 @@ internal sealed class ReplicaService
     }
 
     /// <summary>
-    /// E11: not if the node named as evidence has lost its memory since, and not for a writer that is fenced.
-    /// The reply then shows a lower fin, and the incarnations that are known here.
+    /// Returns false if the writer is fenced or the node named as evidence has since lost its state (invariant E11).
+    /// The reply then carries a lower finalised version and this node's crash vector.
     /// </summary>
     private bool MayFinalize(in EccFetch request)
     {
@@ -258,7 +260,7 @@ internal sealed class ReplicaService
     }
 
     /// <summary>
-    /// True when this node's element index is among the first "width" of the nodes that were asked.
+    /// Returns true if this node has one of the lowest <c>width</c> element indices among the queried nodes.
     /// </summary>
     private bool IsWanted(uint nodeMask, ulong hash, int width)
     {
@@ -279,8 +281,8 @@ internal sealed class ReplicaService
     }
 
     /// <summary>
-    /// Test switch: invents a version above fin with a value nobody wrote, consistent in itself, as a node
-    /// with broken memory or code would.
+    /// Test only: forges a newer version with valid checksums and a value that no client wrote, to simulate a faulty
+    /// node.
     /// </summary>
     private void Lie(ReadOnlySpan<byte> key, ulong hash)
     {

@@ -4,13 +4,13 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Per node the highest incarnation that this node knows of (Michael, Ports, Sharma, Szekeres, DISC 2017),
-/// and the last process that is known to have registered. The first goes out with every reply. Both only grow
-/// (E7).
+/// A crash vector (Michael, Ports, Sharma, Szekeres, DISC 2017). For each node, it stores the highest known incarnation
+/// and the last process known to have registered. Every reply carries the incarnations, so that the receiver can
+/// discard acks from nodes that have since lost their state. Entries never decrease (invariant E7).
 /// </summary>
 internal sealed class CrashVector
 {
-    /// <summary>The nonce of no process.</summary>
+    /// <summary>A nonce that matches no process. It marks an incarnation that several processes have claimed.</summary>
     internal const ulong Several = ulong.MaxValue;
 
     private readonly byte[] _known;
@@ -28,13 +28,17 @@ internal sealed class CrashVector
     /// <summary>Highest incarnation known of a node.</summary>
     internal uint this[int node] => BinaryPrimitives.ReadUInt32LittleEndian(_known.AsSpan(4 * node));
 
-    /// <summary>Rule CV: true for what was said by an incarnation that is known to be over.</summary>
+    /// <summary>
+    /// Returns true if the incarnation is known to be superseded, which invalidates its messages (rule CV).
+    /// </summary>
     internal bool IsVoid(int node, uint incarnation) => incarnation < this[node] && !_isIgnored;
 
-    /// <summary>Four bytes per node; empty while nobody ever restarted empty.</summary>
+    /// <summary>
+    /// The vector as sent in replies, four bytes per node. It is empty until some node has restarted without its data.
+    /// </summary>
     internal ReadOnlyMemory<byte> Wire => _anyRestarted ? _known : default;
 
-    /// <summary>Four bytes per node, always.</summary>
+    /// <summary>The full vector, four bytes per node, even if all entries are zero.</summary>
     internal ReadOnlyMemory<byte> Known => _known;
 
     /// <summary>
@@ -43,7 +47,7 @@ internal sealed class CrashVector
     /// </summary>
     internal EccProcess ProcessOf(int node) => _processes[node];
 
-    /// <summary>All of them, for a message.</summary>
+    /// <summary>The last registered process of every node, serialized for a message.</summary>
     internal byte[] Processes
     {
         get
@@ -59,7 +63,7 @@ internal sealed class CrashVector
         }
     }
 
-    /// <summary>Somebody knows of that incarnation of a node; true when it was new.</summary>
+    /// <summary>Records an incarnation of a node. Returns true if it is higher than the known one.</summary>
     internal bool Hear(int node, uint incarnation)
     {
         if (incarnation <= this[node])
@@ -73,8 +77,8 @@ internal sealed class CrashVector
     }
 
     /// <summary>
-    /// Somebody remembers that process of a node; true when this is news. Of two with the same incarnation
-    /// the first stays.
+    /// Records a registered process of a node, and returns true if anything changed. If two processes have the same
+    /// incarnation, the first is kept.
     /// </summary>
     internal bool Learn(int node, EccProcess process)
     {
@@ -90,8 +94,8 @@ internal sealed class CrashVector
     }
 
     /// <summary>
-    /// As <see cref="Learn"/>, but by hearsay: the peer may never have let that process in. If two processes
-    /// have the same incarnation, either may be the registered one, so this node vouches for neither.
+    /// Like <see cref="Learn"/>, but for a second-hand report of a process that may never have completed registration.
+    /// If two processes have the same incarnation, either could be the registered one, so neither is accepted.
     /// </summary>
     internal bool Adopt(int node, EccProcess process)
     {
@@ -108,14 +112,14 @@ internal sealed class CrashVector
         return true;
     }
 
-    /// <summary>A process asks to be remembered; true when that changed anything.</summary>
+    /// <summary>Handles a registration request. Returns true if the vector changed.</summary>
     internal bool Register(int node, in EccRegister register)
     {
         var process = register.Process;
         var last = _processes[node];
 
-        // An incarnation that this node only knows by hearsay belongs to another process, unless the one that
-        // asks acknowledges under it.
+        // An incarnation known only second-hand is assumed to belong to another process, unless the requester is
+        // already registered under it.
         var isFree = process.Incarnation > this[node] || (process.Incarnation == this[node]
             && (process.Incarnation == 0 || (register.HasMemory && process.Since == process.Incarnation)));
         return isFree && !last.CameAfter(process) && Learn(node, process);

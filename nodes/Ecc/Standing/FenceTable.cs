@@ -3,11 +3,11 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Writers that come too late. A fence is a client and a clock: the node finalises no version that the client
-/// made up to that clock, unless somebody else knows it as finalised. Fences are kept for good, one per
-/// client that left an orphan. When the table is full, the orphans of further clients stay.
+/// The table of fenced writers. A fence is a client ID and a timestamp. The node refuses to finalise that client's
+/// versions up to the timestamp, unless another node has already finalised them. Fences never expire, and there is one
+/// for each client that left an orphan. Once the table is full, orphans of other clients are not removed.
 /// </summary>
-/// <param name="log">Null at level memory, where nothing outlives the process.</param>
+/// <param name="log">The log, or null at durability level memory.</param>
 internal sealed class FenceTable(IReplicaLog? log)
 {
     private readonly SortedDictionary<uint, ulong> _fences = [];
@@ -15,7 +15,7 @@ internal sealed class FenceTable(IReplicaLog? log)
 
     internal int Count => _fences.Count;
 
-    /// <summary>All of them, as <see cref="EccFences"/>.</summary>
+    /// <summary>All fences, serialized as <see cref="EccFences"/>.</summary>
     internal ReadOnlyMemory<byte> Wire
     {
         get
@@ -35,16 +35,18 @@ internal sealed class FenceTable(IReplicaLog? log)
         }
     }
 
-    /// <summary>True when the writer of that version may no longer have it finalised.</summary>
+    /// <summary>Returns true if a fence prevents the writer from finalising this version.</summary>
     internal bool Stops(EccVersion version) => version.Rid == 0 && Holds(version.Client, version.Hlc);
 
-    /// <summary>True when the client is fenced up to that clock.</summary>
+    /// <summary>Returns true if the client is fenced up to this timestamp.</summary>
     internal bool Holds(uint client, ulong hlc) =>
         _fences.TryGetValue(client, out var fenced) && hlc <= fenced;
 
     internal bool HasRoomFor(uint client) => _fences.Count < EccFences.Max || _fences.ContainsKey(client);
 
-    /// <summary>Fences a client, for good; false when that is known, or there is no room.</summary>
+    /// <summary>
+    /// Adds or raises a client's fence and logs it. Returns false if the fence already exists or the table is full.
+    /// </summary>
     internal bool Raise(uint client, ulong hlc)
     {
         if (!Set(client, hlc))
@@ -74,14 +76,14 @@ internal sealed class FenceTable(IReplicaLog? log)
         return true;
     }
 
-    /// <summary>Applies a record of an earlier life.</summary>
+    /// <summary>Applies a fence record during log replay.</summary>
     internal void Recover(ReadOnlySpan<byte> record)
     {
         var (client, hlc) = EccFences.Read(record);
         Set(client, hlc);
     }
 
-    /// <summary>Writes a record of each fence, once more.</summary>
+    /// <summary>Logs all fences again for a checkpoint.</summary>
     internal void AppendAll()
     {
         for (var list = Wire.Span; !list.IsEmpty; list = list[EccFences.EntryBytes..])
@@ -90,7 +92,7 @@ internal sealed class FenceTable(IReplicaLog? log)
         }
     }
 
-    /// <summary>The cluster begins anew.</summary>
+    /// <summary>Removes all fences when the cluster is reset.</summary>
     internal void Clear()
     {
         _fences.Clear();

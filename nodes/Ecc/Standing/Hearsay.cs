@@ -3,12 +3,12 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// What messages tell of incarnations. Those of other nodes are remembered, and logged before anything rests
-/// on them; a later one of this very node means that somebody takes it for replaced.
+/// Processes the incarnations reported in messages. Incarnations of other nodes are recorded, and logged before
+/// anything depends on them. A newer incarnation of this node means that a peer considers it replaced.
 /// </summary>
 internal sealed class Hearsay(int self, CrashVector known, StandingLog log, Renewal renewal)
 {
-    /// <summary>Somebody knows of that incarnation of a node.</summary>
+    /// <summary>Processes a reported incarnation of a node.</summary>
     internal void Hear(int node, uint incarnation)
     {
         if (node == self)
@@ -22,8 +22,8 @@ internal sealed class Hearsay(int self, CrashVector known, StandingLog log, Rene
     }
 
     /// <summary>
-    /// Replies to this node's own operations tell of an incarnation. Only its own matters here: of the others
-    /// the operations know by themselves.
+    /// Processes an incarnation reported to this node's operation engine. Only this node's incarnation matters here,
+    /// because the engine tracks the others itself.
     /// </summary>
     internal void HearOfSelf(int node, uint incarnation)
     {
@@ -33,7 +33,7 @@ internal sealed class Hearsay(int self, CrashVector known, StandingLog log, Rene
         }
     }
 
-    /// <summary>All that the head of an answer tells.</summary>
+    /// <summary>Processes the whole crash vector in a reply header.</summary>
     internal void HearAll(in EccReplyHead head, int nodes)
     {
         for (var node = 0; node < Math.Min(head.KnownCount, nodes); node++)

@@ -3,19 +3,21 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// Decides how a node begins, at a start and after a reset: with the standing that its log gives, or without
-/// memory, and then it has to register.
+/// Determines a node's initial state at startup and after a reset. The node either resumes the state in its log, or
+/// starts empty and must register.
 /// </summary>
 internal sealed class NodeStanding(
     EccOptions options, StandingLog log, Readiness readiness, Registration registration, Renewal renewal)
 {
-    /// <summary>In seconds since 1970. Incarnations counted from there suffice until 2037.</summary>
+    /// <summary>The start of 2020 in Unix seconds. Incarnations derived from this epoch last until 2037.</summary>
     private const long Year2020 = 1_577_836_800;
 
-    /// <summary>All processes that go on with a node's first log are one to its peers.</summary>
+    /// <summary>
+    /// The nonce shared by all processes that use a node's original log, so that peers treat them as one process.
+    /// </summary>
     private const ulong FirstLogsNonce = 1;
 
-    /// <summary>The process starts, and its log has been replayed.</summary>
+    /// <summary>Sets the initial state after the log has been replayed.</summary>
     internal void Start(ulong random)
     {
         log.AppendLife();
@@ -28,18 +30,17 @@ internal sealed class NodeStanding(
         }
         else if (readiness.IsStarting)
         {
-            // No incarnation was ever taken: this log has been complete from the start, whichever process
-            // reads it.
+            // The node has never registered an incarnation, so this is its original log and contains its full history.
             readiness.Begin(0, FirstLogsNonce);
             readiness.AllReady();
         }
     }
 
-    /// <summary>The operator gave all data up: the node begins anew.</summary>
+    /// <summary>Starts a new registration after the operator has reset the node.</summary>
     internal void BeginAnew(long wallMicros)
     {
-        // If every node has lost its memory, nobody knows which incarnations there were (E7), not even those
-        // of an earlier reset. The clock gives one above them all.
+        // If all nodes have lost their state, no record of earlier incarnations remains, even from a previous reset.
+        // Derive the new one from the clock so that it exceeds them all (invariant E7).
         var seconds = (uint)Math.Clamp(
             (wallMicros / 1_000_000) - Year2020, 0, EccRegister.MaxIncarnations / 2);
         var incarnation = Math.Max(readiness.Incarnation + 1, seconds);

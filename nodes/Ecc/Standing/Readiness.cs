@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// What this node's replies are worth: its incarnation, and the slots whose votes count. A node with memory
-/// is READY; one without is STARTING, then RECOVERING, then READY slot by slot.
+/// Tracks this node's incarnation and the hash slots in which it may vote. A node that kept its data is READY. An empty
+/// node is STARTING, then RECOVERING, and becomes READY slot by slot.
 /// </summary>
 internal sealed class Readiness
 {
@@ -21,13 +21,16 @@ internal sealed class Readiness
 
     internal EccStanding Standing { get; private set; }
 
-    /// <summary>How often this node number began without its memory; tentative while STARTING.</summary>
+    /// <summary>
+    /// The incarnation number, which increases whenever the node starts without its data. It is tentative while
+    /// STARTING.
+    /// </summary>
     internal uint Incarnation { get; private set; }
 
-    /// <summary>Random, one per process.</summary>
+    /// <summary>A random number that identifies this process.</summary>
     internal ulong Nonce { get; private set; }
 
-    /// <summary>This process, as one that has no other incarnation in mind.</summary>
+    /// <summary>The identity of this process under its current incarnation, ignoring any pending renewal.</summary>
     internal EccProcess Process => new(Incarnation, Nonce, Incarnation);
 
     internal int ReadySlots { get; private set; }
@@ -36,7 +39,7 @@ internal sealed class Readiness
 
     internal bool IsReady => Standing == EccStanding.Ready;
 
-    /// <summary>True when a vote about a key with that hash counts.</summary>
+    /// <summary>Returns true if this node may vote on a key with this hash.</summary>
     internal bool Votes(ulong hash) => IsSlotReady(EccSlotScan.SlotOf(hash))
         || ((_mutants & EccMutants.RecoveringNodeVotes) != 0 && !IsStarting);
 
@@ -44,19 +47,17 @@ internal sealed class Readiness
 
     internal ReadOnlySpan<ulong> SlotBits => _ready;
 
-    /// <summary>
-    /// A request came for a key of a slot that does not vote yet: that slot is recovered next.
-    /// </summary>
+    /// <summary>Marks the key's slot as requested by a client, so that it is recovered next.</summary>
     internal void Request(ulong hash)
     {
         var slot = EccSlotScan.SlotOf(hash);
         _requested[slot >> 6] |= 1UL << (slot & 63);
     }
 
-    /// <summary>True when a request has come for a key of that slot since the node registered.</summary>
+    /// <summary>Returns true if a key in the slot has been requested since the node registered.</summary>
     internal bool IsRequested(int slot) => (_requested[slot >> 6] & (1UL << (slot & 63))) != 0;
 
-    /// <summary>The memory is empty: nothing is acknowledged from here on.</summary>
+    /// <summary>Enters the STARTING state, in which the node is empty and acknowledges nothing.</summary>
     internal void Begin(uint incarnation, ulong nonce)
     {
         Standing = EccStanding.Starting;
@@ -66,14 +67,14 @@ internal sealed class Readiness
         Retry(incarnation);
     }
 
-    /// <summary>Another process had that incarnation.</summary>
+    /// <summary>Changes the tentative incarnation, because the previous one was already taken.</summary>
     internal void Retry(uint incarnation)
     {
         Invariant.Holds(IsStarting, "E6 an incarnation is fixed once it acknowledges");
         Incarnation = incarnation;
     }
 
-    /// <summary>Q nodes know of the incarnation.</summary>
+    /// <summary>Enters the RECOVERING state once a quorum has recorded the incarnation.</summary>
     internal void Registered(uint incarnation, ulong nonce)
     {
         Incarnation = incarnation;
@@ -86,9 +87,7 @@ internal sealed class Readiness
         ReadySlots = 0;
     }
 
-    /// <summary>
-    /// Enough nodes know of a later incarnation of this same process, which keeps its memory.
-    /// </summary>
+    /// <summary>Switches to a higher incarnation that enough peers have recorded. The node keeps its data.</summary>
     internal void Renewed(uint incarnation)
     {
         Invariant.Holds(!IsStarting && incarnation > Incarnation, "E7 incarnations only grow");
@@ -96,7 +95,7 @@ internal sealed class Readiness
         _known.Learn(_self, Process);
     }
 
-    /// <summary>Everything that counts on this node about these keys is here.</summary>
+    /// <summary>Marks a slot as recovered. The node becomes READY once all slots are recovered.</summary>
     internal void SlotRecovered(int slot)
     {
         Invariant.Holds(!IsStarting, "E6 a node recovers after it has registered");
@@ -105,7 +104,7 @@ internal sealed class Readiness
         Standing = ReadySlots == Slots ? EccStanding.Ready : Standing;
     }
 
-    /// <summary>Slots recovered in an earlier life; the log has kept what they hold.</summary>
+    /// <summary>Restores the set of recovered slots from the log, which also contains their data.</summary>
     internal void Restore(ReadOnlySpan<ulong> slots)
     {
         slots.CopyTo(_ready);
@@ -118,7 +117,7 @@ internal sealed class Readiness
         Standing = ReadySlots == Slots ? EccStanding.Ready : Standing;
     }
 
-    /// <summary>There is nothing to recover: the cluster begins here, or the log is complete.</summary>
+    /// <summary>Marks all slots as ready, because the cluster is new or the log is complete.</summary>
     internal void AllReady()
     {
         Array.Fill(_ready, ulong.MaxValue);
@@ -126,14 +125,14 @@ internal sealed class Readiness
         Standing = EccStanding.Ready;
     }
 
-    /// <summary>The head of an acknowledgement about a key.</summary>
+    /// <summary>Returns the header for a reply about a single key.</summary>
     internal EccReplyHead HeadOf(ulong operationId, ulong hash, EccVersion fin) =>
         Head(operationId, Votes(hash), fin);
 
-    /// <summary>The head of an acknowledgement about many keys.</summary>
+    /// <summary>Returns the header for a scan reply, which is a vote only if all slots are ready.</summary>
     internal EccReplyHead HeadOfAll(ulong operationId) => Head(operationId, IsReady, EccVersion.None);
 
-    /// <summary>The head of an answer that acknowledges nothing.</summary>
+    /// <summary>Returns the header for a reply that is neither an ack nor a vote.</summary>
     internal EccReplyHead HeadOfNothing(ulong operationId) =>
         new(operationId, Incarnation, false, Shown, EccVersion.None);
 

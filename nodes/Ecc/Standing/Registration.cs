@@ -7,20 +7,22 @@ internal enum StandingChange
 {
     None,
 
-    /// <summary>Q READY nodes remember the incarnation; what they know of others is taken over.</summary>
+    /// <summary>
+    /// A quorum of READY nodes has recorded the incarnation, and this node has merged their crash vectors.
+    /// </summary>
     Registered,
 
-    /// <summary>All nodes were empty together: there is nothing to recover.</summary>
+    /// <summary>All nodes were new and formed a cluster, so there is nothing to recover.</summary>
     Founded,
 
-    /// <summary>A later incarnation was taken; the node stands where it stood.</summary>
+    /// <summary>The node took a higher incarnation and kept its state.</summary>
     Renewed,
 }
 
 /// <summary>
-/// A node without memory before it may acknowledge anything: it takes an incarnation that q READY nodes
-/// remember, or founds the cluster with nodes that are all as fresh as itself. Also the other side of that:
-/// what a node answers to one that registers.
+/// Implements both sides of the registration protocol. An empty node must not acknowledge anything until q READY nodes
+/// have recorded its new incarnation, so that every quorum learns that its old acks are invalid. Alternatively, if all
+/// nodes are new, they found the cluster together.
 /// </summary>
 internal sealed class Registration(
     EccCode code, EccOptions options, NodePort port, CrashVector known, Readiness readiness,
@@ -36,14 +38,13 @@ internal sealed class Registration(
     private long _askedAt;
 
     /// <summary>
-    /// True when the peers are asked to remember the incarnation. That begins only once enough of them can
-    /// let this node in: if the process is killed afterwards, what they remember makes the node's next
-    /// process look outdated (<see cref="Renewal"/>). Until then it asks with incarnation 0, which replaces
-    /// nobody.
+    /// True while the node asks its peers to record its incarnation. It does so only once enough peers can admit it,
+    /// because a claim left by a killed process makes the node's next process look outdated (<see cref="Renewal"/>).
+    /// Until then it polls with incarnation 0, which supersedes no process.
     /// </summary>
     private bool _claims;
 
-    /// <summary>A founder of the cluster has named this very process as another founder.</summary>
+    /// <summary>True if a founder of the cluster has listed this process as a founder too.</summary>
     private bool _isFounder;
     private long _hopelessSince = long.MaxValue;
 
@@ -52,9 +53,7 @@ internal sealed class Registration(
         internal long AtMicros;
         internal bool Heard;
 
-        /// <summary>
-        /// The incarnation under which the peer remembers this process; null where it does not.
-        /// </summary>
+        /// <summary>The incarnation that the peer has recorded for this process, or null if there is none.</summary>
         internal uint? Remembered;
         internal uint Incarnation;
         internal ulong Nonce;
@@ -62,18 +61,19 @@ internal sealed class Registration(
         internal bool Fresh;
     }
 
-    /// <summary>Peers may remember an incarnation that is not this node's yet.</summary>
+    /// <summary>True if peers may have recorded an incarnation whose registration is not yet complete.</summary>
     internal bool IsClaiming => _claims && readiness.IsStarting;
 
     /// <summary>
-    /// More than f nodes have been empty for a while: q of them will never be READY again by themselves.
+    /// True if more than f nodes have been empty for some time, so that a READY quorum cannot form without
+    /// intervention.
     /// </summary>
     internal bool IsLost => _isLost && readiness.IsStarting;
 
     private int Self => options.Self.Index;
 
     /// <summary>
-    /// Begins anew, with an incarnation not below the given one; a node that rejoins never founds.
+    /// Starts registering with an incarnation of at least <c>min</c>. A rejoining node never founds a cluster.
     /// </summary>
     internal void Begin(bool rejoins, uint min, ulong nonce)
     {
@@ -95,8 +95,7 @@ internal sealed class Registration(
             return;
         }
 
-        // Also when all is well: perhaps this is the only way to hear that somebody takes this node for
-        // replaced.
+        // Poll even when healthy. This may be the only way to learn that a peer considers this node replaced.
         _askedAt = now;
         _claims &= MayClaim(now);
         AskAll();
@@ -106,10 +105,12 @@ internal sealed class Registration(
         }
     }
 
-    /// <summary>The peer may take another process for this node.</summary>
+    /// <summary>Queries a newly connected peer, which may have recorded a different process for this node.</summary>
     internal void LinkUp(int node) => Ask(node);
 
-    /// <summary>Another process may be there next: a cluster is not founded with one that is gone.</summary>
+    /// <summary>
+    /// Discards the peer's reply. Its process may have died, and a dead process must not become a founder.
+    /// </summary>
     internal void LinkDown(int node) => _answers[node] = default;
 
     private void AskAll()
@@ -132,8 +133,8 @@ internal sealed class Registration(
         port.End(register.Write(port.Begin(node, EccRegister.Bytes)));
     }
 
-    /// <summary>"on Register": remembered before anything is answered.</summary>
-    /// <param name="isStuck">This node recovers and cannot go on: it is as good as empty.</param>
+    /// <summary>Handles a peer's registration request. The registration is recorded before the reply is sent.</summary>
+    /// <param name="isStuck">True if this node's rebuild has stalled, in which case it reports itself as empty.</param>
     internal void OnRegister(Endpoint from, in EccRegister register, bool isStuck)
     {
         if (known.Register(from.Id, register))
@@ -181,7 +182,7 @@ internal sealed class Registration(
             && (!_claims || reply.Asked.Incarnation == remembered);
         if (remembered > readiness.Incarnation || isRefusal)
         {
-            // Another process was here before, or an earlier attempt of this one is remembered.
+            // The peer has recorded another process of this node, or an earlier attempt by this process.
             readiness.Retry(remembered + (isOurs ? 0u : 1u));
             if (_claims)
             {
@@ -200,8 +201,7 @@ internal sealed class Registration(
     }
 
     /// <summary>
-    /// Q READY peers can let this node in, or all are fresh and can found the cluster with it, or it is a
-    /// founder.
+    /// Returns true if registration can succeed: q peers are READY, all peers are new, or this process is a founder.
     /// </summary>
     private bool MayClaim(long now)
     {
@@ -276,8 +276,8 @@ internal sealed class Registration(
         if (_isFounder && accepted >= Math.Min(code.Quorum, code.Nodes - 1) && !last.Founders.IsEmpty
             && last.FounderOf(Self) == readiness.Nonce)
         {
-            // Somebody saw all nodes fresh at once, this very process among them: it has missed nothing that
-            // it could have lost.
+            // A peer saw that all nodes, including this process, were new at the same time. This node therefore cannot
+            // have lost any data.
             return Found(last.Founders.Span);
         }
 
@@ -291,8 +291,8 @@ internal sealed class Registration(
         return !log.Rejoins && fresh == code.Nodes - 1 ? FoundFirst() : StandingChange.None;
     }
 
-    // Every completed fence is in the replies of q READY nodes that remember this process, so it holds before
-    // the first acknowledgement.
+    // Every completed fence appears in the replies of the q READY nodes that register this process, so it takes effect
+    // before this node's first ack.
     private void TakeFences(in EccRegisterReply reply)
     {
         var list = (options.Mutants & EccMutants.FencesForgotten) != 0 ? default : reply.Fences.Span;
@@ -303,7 +303,7 @@ internal sealed class Registration(
         }
     }
 
-    // Only what the others said themselves counts: hearsay may be about an earlier process of that node.
+    // Uses only each peer's own reply, because second-hand information may describe an earlier process.
     private StandingChange FoundFirst()
     {
         var founders = new byte[8 * code.Nodes];
@@ -337,8 +337,8 @@ internal sealed class Registration(
         {
             if (answer.Heard && now - answer.AtMicros < AnswerLastsMicros)
             {
-                // Recovering nodes are not counted as empty: they may complete each other, and say so when
-                // they cannot.
+                // Recovering nodes do not count as empty. They may still recover from each other, and report STARTING
+                // if they cannot.
                 empty += answer.Standing == EccStanding.Starting ? 1 : 0;
                 founding &= answer.Fresh;
             }

@@ -4,28 +4,25 @@ namespace Testbed.Ecc;
 
 internal enum RenewalStep
 {
-    /// <summary>More answers are needed.</summary>
+    /// <summary>More replies are needed.</summary>
     Wait,
 
-    /// <summary>The peers must be asked for another incarnation.</summary>
+    /// <summary>The node must ask its peers to record a higher incarnation.</summary>
     Ask,
 
-    /// <summary>The node has a later incarnation.</summary>
+    /// <summary>The node has switched to the higher incarnation.</summary>
     Renewed,
 }
 
 /// <summary>
-/// Handles a registered node that a peer believes was replaced: the peer knows of a later incarnation, and by
-/// rule CV all who hear of that ignore this node. Either another process has taken its place, or an earlier
-/// process was killed while it tried to register. In the first case q nodes remember the other process. So if
-/// q - 1 others know of no later process, it is the second case, and this node takes an incarnation above all
-/// that are known and keeps everything it holds.
+/// Handles a registered node that a peer considers replaced. The peer knows a newer incarnation, so under the crash
+/// vector rule everyone who learns of it ignores this node. Either another process really replaced the node, or an
+/// earlier process was killed while registering. A real replacement is recorded on q nodes. So if q - 1 peers know of
+/// no newer process, this node takes an incarnation above all known ones and keeps its data.
 /// </summary>
-/// <remarks>
-/// The peers are first asked under the node's present incarnation, which changes nothing, so that a process
-/// that was replaced makes no other void. Together with this node, q - 1 others are a quorum, so every
-/// process that registers here later hears of the new incarnation.
-/// </remarks>
+/// <remarks>The node first queries its peers under its current incarnation. This has no side effects, so a replaced
+/// process cannot invalidate its successor. This node and q - 1 peers form a quorum, so any process that registers
+/// later learns of the new incarnation.</remarks>
 internal sealed class Renewal(EccCode code, int self, Readiness readiness, CrashVector known)
 {
     private const long AnswerLastsMicros = 1_000_000;
@@ -39,16 +36,16 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
         internal bool Heard;
         internal uint Incarnation;
 
-        /// <summary>The peer has its memory, and knows of no process that came after this one.</summary>
+        /// <summary>True if the peer is registered and knows of no successor to this process.</summary>
         internal bool IsForUs;
 
         /// <summary>
-        /// The incarnation under which it remembers this process, where it knows of none above.
+        /// The incarnation that the peer has recorded for this process, or 0 if it has none or knows a higher one.
         /// </summary>
         internal uint Remembered;
     }
 
-    /// <summary>This node is void to somebody, and asks its peers.</summary>
+    /// <summary>True if a newer incarnation of this node has been reported and renewal is in progress.</summary>
     internal bool IsAsking => _later > readiness.Incarnation && !readiness.IsStarting;
 
     internal EccRegister Message => new(
@@ -57,12 +54,14 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
     /// <summary>Monotonic microseconds.</summary>
     internal long Now { get; set; }
 
-    /// <summary>How often a peer took this node for replaced, and it took a later incarnation.</summary>
+    /// <summary>
+    /// The number of times this node took a higher incarnation because a peer considered it replaced.
+    /// </summary>
     internal long Renewals { get; private set; }
 
     /// <summary>
-    /// More than f others are empty, void or know of a process that came after this one: it stays void, and
-    /// is as good as empty to those who recover.
+    /// True if renewal cannot succeed, because more than f peers are empty, are superseded or know of a successor to
+    /// this process. Recovering peers then treat this node as empty.
     /// </summary>
     internal bool IsRefused
     {
@@ -89,7 +88,7 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
         Array.Clear(_answers);
     }
 
-    /// <summary>Somebody knows of that incarnation of this node.</summary>
+    /// <summary>Records a reported incarnation of this node.</summary>
     internal void HeardOf(uint incarnation)
     {
         if (incarnation <= readiness.Incarnation || incarnation + 1 >= EccRegister.MaxIncarnations)
@@ -99,7 +98,7 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
 
         if (incarnation > Math.Max(_later, _wanted))
         {
-            // Somebody else may be taking this node's place just now: all are asked once more.
+            // Another process may be replacing this node right now, so query all peers again.
             Clear();
         }
 
@@ -107,7 +106,8 @@ internal sealed class Renewal(EccCode code, int self, Readiness readiness, Crash
     }
 
     /// <summary>
-    /// A peer says what it knows of this node, and what it knows of others has been learnt.
+    /// Processes a peer's view of this node and returns the next step. The caller must first merge the peer's entries
+    /// for the other nodes.
     /// </summary>
     internal RenewalStep Take(int node, in EccRegisterReply reply)
     {

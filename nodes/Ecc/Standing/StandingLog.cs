@@ -3,27 +3,26 @@ using Testbed.Wire;
 namespace Testbed.Ecc;
 
 /// <summary>
-/// The records that say where a node stands: its lives, its incarnation, the slots it votes in, and what it
-/// knows of other nodes' incarnations.
+/// Writes and replays the log records for a node's start count, incarnation, recovered slots and crash vector.
 /// </summary>
-/// <param name="log">Null at level memory, where nothing outlives the process.</param>
+/// <param name="log">The log, or null at durability level memory.</param>
 internal sealed class StandingLog(
     EccCode code, IReplicaLog? log, CrashVector known, Readiness readiness)
 {
-    /// <summary>How often a process has started with this log.</summary>
+    /// <summary>The number of times a process has started with this log.</summary>
     internal ulong Lives { get; private set; }
 
-    /// <summary>The log says which incarnation this node has, or that it was about to take one.</summary>
+    /// <summary>True if the log records the node's incarnation or the start of a registration.</summary>
     internal bool HasIdentity { get; private set; }
 
-    /// <summary>The log ends before this node had an incarnation, or with a reset.</summary>
+    /// <summary>True if the log ends during registration or with a reset.</summary>
     internal bool MustRegister { get; private set; }
 
-    /// <summary>An earlier life lost its memory: this node never founds a cluster.</summary>
+    /// <summary>True if the node has lost its data before, in which case it never founds a cluster.</summary>
     internal bool Rejoins { get; set; }
 
     /// <summary>
-    /// Applies a record of an earlier life; false when it is not about the node's standing.
+    /// Applies a record during log replay. Returns false if this class does not handle the record type.
     /// </summary>
     internal bool TryRecover(byte type, ReadOnlyMemory<byte> payload)
     {
@@ -40,8 +39,7 @@ internal sealed class StandingLog(
                 RecoverKnown(Math.Min(reader.U8(), code.Nodes - 1), ref reader);
                 return true;
             case ReplicaRecords.SlotReady:
-                // If the log begins after the registration, the identity record further on names this slot
-                // too.
+                // If the registration record has been compacted away, a later identity record includes this slot.
                 if (!readiness.IsStarting)
                 {
                     readiness.SlotRecovered(payload.Span[0]);
@@ -101,13 +99,13 @@ internal sealed class StandingLog(
 
     internal void AppendLife() => log?.Append(ReplicaRecords.Life, default, default);
 
-    /// <summary>All data are given up; what stands before this record counts no more.</summary>
+    /// <summary>Logs a reset, which discards the data in all earlier records.</summary>
     internal void AppendReset() => log?.Append(ReplicaRecords.Reset, default, default);
 
-    /// <summary>From now on the node votes in that slot.</summary>
+    /// <summary>Logs that a slot has been recovered.</summary>
     internal void AppendSlot(int slot) => log?.Append(ReplicaRecords.SlotReady, [(byte)slot], default);
 
-    /// <summary>What is known of one node, once more.</summary>
+    /// <summary>Logs the current crash vector entry of one node.</summary>
     internal void AppendKnown(int node)
     {
         if (log is not null)
@@ -120,7 +118,7 @@ internal sealed class StandingLog(
         }
     }
 
-    /// <summary>All of it, once more.</summary>
+    /// <summary>Logs a full snapshot of the node's identity, recovered slots and crash vector.</summary>
     internal void AppendIdentity()
     {
         if (log is null)
