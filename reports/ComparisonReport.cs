@@ -70,7 +70,7 @@ public static class ComparisonReport
         bool isSweep = SweepReport.Sizes(baseline, candidate).Count > 0;
         if (isSweep && rules?.FailOn.Count > 0)
         {
-            return Refuse("not compared: a change that fails needs runs of one size of values, and these have "
+            return Refuse("not compared: --fail-on needs runs with a single value size, but these have "
                 + "several");
         }
 
@@ -143,12 +143,12 @@ public static class ComparisonReport
     /// <summary>Says why runs are not compared.</summary>
     internal static ComparisonResult RefuseFor(Comparability comparability) =>
         Refuse("not compared: " + string.Join("; ", comparability.Refusals)
-            + ". That would distort the results. Use --force to compare all the same.");
+            + ". That would distort the results. Use --force to compare anyway.");
 
     private static ComparisonResult? Twice(RunData[] baseline, RunData[] candidate) =>
         baseline.Concat(candidate).GroupBy(r => r.Manifest.RunId)
             .FirstOrDefault(runs => runs.Count() > 1) is { } run
-            ? Refuse($"not compared: {run.Key} was given more than once; a run counts once") : null;
+            ? Refuse($"not compared: {run.Key} was given more than once; list each run once") : null;
 
     private static ComparisonResult Refuse(string why) => new(why);
 }

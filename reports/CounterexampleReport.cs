@@ -34,7 +34,7 @@ public static class CounterexampleReport
     {
         int keys = counterexamples.DistinctBy(one => one.Violation.Key).Count();
         string answer = counterexamples.Count == 0 ? "There is no counterexample to draw."
-            : $"No order of the operations explains the answers on {Units.Count(keys, "key")} below.";
+            : $"No order of the operations explains the responses on the {Units.Count(keys, "key")} below.";
         return HtmlWriter.Write(new Document("Counterexamples", answer)
         {
             Subtitle = title, Word = verdict.Headline(), Look = Standing.LookOf(verdict),

@@ -27,20 +27,20 @@ public static class TrendReport
         List<TrendRow> rows = Read(file);
         if (rows.Any(r => r.Run == row.Run))
         {
-            return $"not added: {row.Run} is in {file} already";
+            return $"not added: {row.Run} is already in {file}";
         }
 
         if (TrendSetup.Conflict([row.Setup, .. rows.Select(r => r.Setup)]) is var (added, other))
         {
             throw new ResultsException(
-                $"{file} follows runs of '{other}', and {row.Run} is one of '{added}': keep it in "
-                + "another file, see --file");
+                $"{file} tracks runs with '{other}', but {row.Run} has '{added}'; choose "
+                + "another file with --file");
         }
 
         if (CsvRows.Columns(file).FirstOrDefault(c => !IsKnown(c)) is { } column)
         {
             throw new ResultsException(
-                $"{file} has a column '{column}', which would be lost: keep it in another file");
+                $"{file} has a column '{column}', which would be lost; move it to another file");
         }
 
         int place = rows.FindLastIndex(r => !(TimeOf(r) > TimeOf(row))) + 1;
@@ -55,13 +55,13 @@ public static class TrendReport
         List<TrendRow> rows = Read(file);
         if (rows.Count == 0)
         {
-            throw new ResultsException($"there is no trend in {file}; begin one with: harness trend add");
+            throw new ResultsException($"there is no trend in {file}; start one with: harness trend add");
         }
 
         if (TrendSetup.Conflict(rows.Select(r => r.Setup)) is var (one, other))
         {
             throw new ResultsException(
-                $"{file} has runs of '{one}' and of '{other}': keep them in files of their own");
+                $"{file} mixes runs with '{one}' and '{other}'; keep them in separate files");
         }
 
         string setup = TrendSetup.Fullest(rows.Select(r => r.Setup));
@@ -77,9 +77,9 @@ public static class TrendReport
         string answer = table.RowCount == 0
             ? $"no change in {Units.Count(rows.Count, "run")} of '{setup}'"
                 + (rows.Count < ChangePoints.Enough
-                    ? $"; fewer than {ChangePoints.Enough} can hide even a clear one" : "")
-            : $"{Units.Count(table.RowCount, "change")} in {Units.Count(rows.Count, "run")} of '{setup}', each from the run in its "
-                + "row on";
+                    ? $"; with fewer than {ChangePoints.Enough} runs, even a clear change can be missed" : "")
+            : $"{Units.Count(table.RowCount, "change")} in {Units.Count(rows.Count, "run")} of '{setup}', each starting at the "
+                + "run shown";
         return PlainWriter.Write(new Document("Trend", answer) { Blocks = [table] }, TableLayout.Unlimited);
     }
 

@@ -94,7 +94,7 @@ internal static class AnomalyCharts
         long outside = all - rows.Sum(count);
         return new Panel
         {
-            Title = title + (outside == 0 ? "" : $" ({Units.Count(outside)} of {Units.Count(all)} before or after this)"),
+            Title = title + (outside == 0 ? "" : $" ({Units.Count(outside)} of {Units.Count(all)} outside this range)"),
             X = frame.X, Y = AxisScales.FromZero($"per {nanos / 1_000_000} ms", largest, minStep: 1), Height = 80,
             Marks = marks, Legend = [.. Legend(rows, LegendShape.Box)],
         };

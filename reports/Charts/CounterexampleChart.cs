@@ -37,7 +37,7 @@ internal sealed class CounterexampleChart
         double max = Time(example.Operations.Max(o => o.CompleteNanos));
         double margin = Math.Max(1e-6, (max - min) * 0.03);
         axis = AxisScales.Linear(CountsEvents ? "events" : example.Texts?.Faults is null ? "seconds"
-            : "seconds since the measured time began", min - margin, max + margin, 8);
+            : "seconds since measurement began", min - margin, max + margin, 8);
         AssignRows();
     }
 
@@ -48,8 +48,8 @@ internal sealed class CounterexampleChart
     public Chart Build(string name)
     {
         string key = HistoryTexts.Printable(HistoryTexts.Key(example.Texts, example.Violation.Key));
-        string subtitle = $"{Units.Count(Witness.Count, "operation")} that no order explains, in strong colours; "
-            + $"{Units.Count(others.Length)} others of this key at the time, pale"
+        string subtitle = $"{Units.Count(Witness.Count, "operation")} with no valid order, highlighted; "
+            + $"{Units.Count(others.Length)} others on this key, faded"
             + (example.Omitted == 0 ? "" : $"; {Units.Count(example.Omitted)} more not shown");
         return new Chart(name, $"Key {key}: {example.Violation.KindText}", subtitle,
         [

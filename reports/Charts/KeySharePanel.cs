@@ -5,7 +5,7 @@ namespace Testbed.Reports;
 /// <summary>The share of a sharded store's keys that was unavailable, second by second.</summary>
 internal static class KeySharePanel
 {
-    private const string Name = "of the keys asked for in a second";
+    private const string Name = "share of keys requested each second";
 
     public static Panel Of(KeyAvailability keys, ReportClock clock, TimeFrame frame) => new()
     {

@@ -31,7 +31,7 @@ internal static class MachinePanel
             : [new LegendEntry(TimeFrame.Disturbed, Tone.Muted, LegendShape.Box)];
         yield return new Panel
         {
-            Title = "CPUs of the machine" + (rows.All(row => row.OtherCpus is null) ? " (other programs not measured)" : ""),
+            Title = "Machine CPU usage" + (rows.All(row => row.OtherCpus is null) ? " (other programs not measured)" : ""),
             X = frame.X, Y = AxisScales.FromZero("CPUs", all), Height = 80,
             Marks = [.. frame.Background(), .. lines],
             Legend = [.. lines.Select(line => new LegendEntry(line.Name!, line.Tone)), .. shading],

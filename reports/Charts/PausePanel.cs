@@ -31,7 +31,7 @@ internal static class PausePanel
 
         yield return new Panel
         {
-            Title = "Pauses of the harness: this part of the latency is not the store's",
+            Title = "Harness pauses: latency not caused by the store",
             X = frame.X, Y = AxisScales.FromZero("ms", rows.Max(row => row.LongestNs) / 1e6), Height = 60,
             Marks = marks, Legend = [new LegendEntry(Name, Tone.Ink, LegendShape.Box)],
         };

@@ -51,7 +51,7 @@ internal static class ResourcesChart
             parts.Add($"largest working set {Units.Bytes(largest)}");
         }
 
-        return parts.Count == 0 ? "What the nodes used" : string.Join(", ", parts);
+        return parts.Count == 0 ? "Node resource usage" : string.Join(", ", parts);
     }
 
     private static IReadOnlyList<NodeSamples> Group(Findings findings, TimeFrame frame) =>

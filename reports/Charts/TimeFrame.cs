@@ -33,7 +33,7 @@ internal sealed class TimeFrame
         double end = shown.Length == 0 ? Last(findings) : shown.Max(p => p.End);
         // A warm-up longer than the measured time would squeeze what counts.
         double from = Math.Max(start, -0.25 * Math.Max(end, 1));
-        X = AxisScales.Linear("seconds since the measured time began", from,
+        X = AxisScales.Linear("seconds since measurement began", from,
             Math.Max(until ?? end, from + 1), 12) with { Reading = Reading.Time };
     }
 

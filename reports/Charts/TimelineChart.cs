@@ -64,14 +64,14 @@ internal static class TimelineChart
             : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
         if (findings.Deepest is not DownSpan down)
         {
-            return rate + (findings.Faults.Count == 0 ? "; no fault was applied" : "; no node was taken away") + disturbed;
+            return rate + (findings.Faults.Count == 0 ? "; no fault was applied" : "; no node was taken down") + disturbed;
         }
 
         string nodes = down.Nodes == 1 ? $"one node {Downtime.Word(findings.Faults)}"
             : $"{down.Nodes} nodes {Downtime.Word(findings.Faults)}";
         string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
         return stalls.Length == 0 ? $"{rate}, {nodes} for a while{disturbed}"
-            : $"{rate}; {nodes} for a while; longest stall from the first fault on: {stalls}{disturbed}";
+            : $"{rate}; {nodes} for a while; longest stall after the first fault: {stalls}{disturbed}";
     }
 
     private static Panel Goodput(

@@ -29,10 +29,10 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
             r.Manifest.Nodes.ToString(CultureInfo.InvariantCulture));
         Differ(cautions, all, "tolerance", r => r.Manifest.Tolerance.ToString(CultureInfo.InvariantCulture));
         Differ(cautions, all, "cluster", r => r.Manifest.Cluster);
-        Differ(cautions, [.. all.Where(r => r.Manifest.CodecKernel is not null)], "kernel of the code", r =>
+        Differ(cautions, [.. all.Where(r => r.Manifest.CodecKernel is not null)], "codec kernel", r =>
             r.Manifest.CodecKernel!);
         Differ(cautions, all, "commit", r => r.Manifest.Commit + (r.Manifest.Dirty ? " (dirty)" : ""));
-        Differ(cautions, own, "source of the nodes", r => r.Manifest.NodeSource);
+        Differ(cautions, own, "node source", r => r.Manifest.NodeSource);
         foreach (IGrouping<string, RunData> store in all.GroupBy(r => r.Manifest.Strategy))
         {
             Differ(cautions, [.. store], $"program of {store.First().Manifest.SystemFacts.Title}", r =>

@@ -14,7 +14,7 @@ internal static class CompareText
             (unanswered.Length == 0 ? ""
                 : $"; too many operations failed for {string.Join(", ", unanswered)}")
             + Rules(model)
-            + (spoiled == 0 ? "" : $"; {spoiled} of {model.Runs.Count()} runs not good, see the cautions");
+            + (spoiled == 0 ? "" : $"; {spoiled} of {model.Runs.Count()} runs had problems, see the cautions");
         return Finding(model) + (clauses.Length == 0 && model.Pairs >= PairedComparison.MinPairs ? "." : clauses);
     }
 
@@ -47,7 +47,7 @@ internal static class CompareText
                 ?? MetricVerdict.Inconclusive;
             return $"{who}, no verdict"
                 + (facts.Length == 0 ? "" : ": " + facts)
-                + (stored == MetricVerdict.Inconclusive ? "" : $"; stored bytes, which are counted: {Word(stored)}");
+                + (stored == MetricVerdict.Inconclusive ? "" : $"; stored bytes (an exact count): {Word(stored)}");
         }
 
         return PlainAnswer.Of(model);
@@ -60,7 +60,7 @@ internal static class CompareText
             ? $"; {words}: {string.Join(", ", model.Fails.Where(wanted).Select(f => f.Rule))}" : null;
         return Those("FAILED", f => f.State == FailState.Failed)
             ?? Those("not decided", f => f.State == FailState.Open)
-            ?? Those("held only by the mean", f => f.HoldsOnlyByMean) ?? "";
+            ?? Those("held only on average", f => f.HoldsOnlyByMean) ?? "";
     }
 
     /// <summary>The ratios people ask for first.</summary>
@@ -79,8 +79,8 @@ internal static class CompareText
 
     public static IEnumerable<string> Notes(ComparisonModel model) =>
     [
-        $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; below 1 the candidate has less."
-            + (model.Rules.HasBudget ? "" : " lower in 2/3: it has less in 2 of 3 pairs."),
+        $"ratio = {model.CandidateLabel} / {model.BaselineLabel}; below 1, the candidate is lower."
+            + (model.Rules.HasBudget ? "" : " lower in 2/3: it is lower in 2 of 3 pairs."),
         model.IntervalNote, .. Doubts.Of(model), .. ColumnNotes(model), .. Cautions([model]),
     ];
 
@@ -94,8 +94,8 @@ internal static class CompareText
         if (model.Rules.HasBudget && model.Outcomes.Any(outcome => model.OperationsLacking(outcome) is not null))
         {
             yield return "ops needed: about this many more operations per side would bring the interval within "
-                + $"{Units.WholePercent(Metrics.SteadyPrecision)} of the ratio, that of a p99 within "
-                + $"{Units.WholePercent(Metrics.TailPrecision)}; give a longer --budget.";
+                + $"{Units.WholePercent(Metrics.SteadyPrecision)} of the ratio, or within "
+                + $"{Units.WholePercent(Metrics.TailPrecision)} for a p99; use a longer --budget.";
         }
     }
 

@@ -32,23 +32,23 @@ internal static class ComparisonDocument
                 Metrics(model, isFirst[true]) with { In = Media.Page },
                 new Paragraphs([.. CompareText.Notes(model)], ParagraphStyle.Notes),
                 Section.Appendix(
-                    $"{isFirst[false].Count()} more metrics, none of them decided",
+                    $"{isFirst[false].Count()} more metrics, all inconclusive",
                     Metrics(model, isFirst[false])),
                 .. ComparisonCharts.All(model).Select(chart => new ChartBlock(chart)),
                 Provenance.Runs(model.Sides),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
                 [
-                    "The run on a fresh cluster is the sample, never the operation: thousands of operations of one "
-                        + "run are one value.",
-                    "Pairs share a seed and stand next to each other in time, so that slow drifts of the machine "
-                        + "cancel. Charts over time and of bytes show one pair.",
-                    "Better, worse and equivalent are said only when the data carry it; everything else is "
-                        + "inconclusive, never a silent pass.",
-                    "An interval speaks for its metric alone. p allows for all metrics that are looked at: a change "
-                        + $"is statistically significant where p is at most {Units.Three(model.Rules.Level)}.",
-                    "These metrics decide: CPU per operation of nodes and client together, that of the nodes, goodput, "
-                        + "and p50 and p99 of the most frequent reads and writes. The others tell more about them.",
+                    "The unit of sampling is a run on a fresh cluster, not an operation: each "
+                    + "run contributes one value per metric.",
+                    "The runs of a pair share a seed and are adjacent in time, so slow drift of the machine "
+                    + "cancels out. The timeline and byte charts show one pair.",
+                    "A metric is better, worse or equivalent only if the data support that verdict; otherwise it is "
+                    + "inconclusive, never a silent pass.",
+                    "Each interval applies to one metric. p is adjusted for multiple comparisons: a change "
+                    + $"is statistically significant if p is at most {Units.Three(model.Rules.Level)}.",
+                    "The primary metrics are total CPU per operation (nodes and client), node CPU per operation, goodput, "
+                    + "and p50 and p99 of the most frequent reads and writes. The others add detail.",
                     .. Provenance.Terms(model.Runs),
                 ]),
                 Provenance.Of(model.Baseline[0].Run.Manifest, "Provenance of the baseline's first run"),

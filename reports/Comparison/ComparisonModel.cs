@@ -142,17 +142,17 @@ internal sealed class ComparisonModel
 
     public string IntervalNote => Pairs switch
     {
-        <= 1 => $"one pair: no interval. Run more pairs ({HowToGet(4)}) for a verdict on what is timed; "
-            + "stored bytes are counted, and pairs that agree decide.",
+        <= 1 => $"one pair: no interval. Run more pairs ({HowToGet(4)}) for a verdict on timings; "
+            + "stored bytes are exact and get a verdict if all pairs agree.",
         < PairedComparison.MinPairs =>
-            $"{Pairs} pairs: the range of their ratios stands in place of an interval. A verdict on what "
-            + $"is timed takes {PairedComparison.MinPairs} pairs, better 4 ({HowToGet(4)}); stored "
-            + "bytes are counted, and pairs that agree decide.",
+            $"{Pairs} pairs: the range of their ratios is shown instead of an interval. A verdict on "
+            + $"timings needs {PairedComparison.MinPairs} pairs, preferably 4 ({HowToGet(4)}); stored "
+            + "bytes are exact and get a verdict if all pairs agree.",
         _ => $"{Pairs} pairs: mean ratio with its 95 % interval. Changes below "
-            + $"{Units.Percent(Rules.MinimumEffect)} do not matter. "
+            + $"{Units.Percent(Rules.MinimumEffect)} are treated as negligible. "
             + (Rules.IsJudgedOnce ? "Tails are pooled over the rounds."
-                : "You may add pairs and look again as often as you like; verdicts allow for it.")
-            + (Outcomes.All(o => o.Change == o.RawChange) ? "" : " Outliers of CPU time are winsorised."),
+                : "Verdicts remain valid however often you add pairs and check again.")
+            + (Outcomes.All(o => o.Change == o.RawChange) ? "" : " CPU time outliers are winsorised."),
     };
 
     public string NoiseNote => Pairs < 2

@@ -21,18 +21,18 @@ internal static class Doubts
     {
         if (outcome.Metric.IsCounted)
         {
-            return "What is counted is decided when all pairs say the same, and these do not.";
+            return "An exact count gets a verdict only if all pairs agree, and these do not.";
         }
 
         double matters = model.Rules.MinimumEffect;
         if (Math.Abs(outcome.Change.Mean) < Math.Log(1 + matters))
         {
-            return $"It is open whether the change reaches the {Units.Percent(matters)} that matter.";
+            return $"The change may be below the minimum effect of {Units.Percent(matters)}.";
         }
 
         string few = $"{outcome.Pairs} pairs are too few to "
-            + (outcome.IsCertain ? "tell the change from what runs of one side differ by (noise)"
-                : "rule out chance, for among many metrics some intervals exclude 1 by chance alone");
+            + (outcome.IsCertain ? "distinguish the change from run-to-run noise"
+                : "rule out chance: with many metrics, some intervals exclude 1 by chance alone");
         return few + (outcome.PairsNeeded is null || outcome.Pairs != model.Pairs ? "."
             : $"; {model.PairsNeeded} would be enough ({model.HowToGet(model.PairsNeeded)}).");
     }

@@ -30,13 +30,13 @@ internal static class Expectations
         int slowest = Math.Min(m.Nodes - m.DataElements, (m.Nodes - 1) / 2) + m.DataElements;
         string reads = raft.Manifest.Options.GetValueOrDefault("reads") == "lease"
             ? "one with both" : "one with ECC, two with Raft";
-        yield return $"expected of latency: a put takes two rounds of messages with both, but "
-            + $"ECC's waits for {slowest} of "
-            + $"{m.Nodes} nodes and Raft's for {(raft.Manifest.Nodes / 2) + 1} of {raft.Manifest.Nodes}; a get takes {reads}.";
+        yield return $"expected latency: a put takes two rounds of messages with both, but "
+            + $"ECC waits for {slowest} of "
+            + $"{m.Nodes} nodes and Raft for {(raft.Manifest.Nodes / 2) + 1} of {raft.Manifest.Nodes}; a get takes {reads}.";
         if (runs.Any(r => r.Faults.Count > 0))
         {
-            yield return "expected of faults: Raft answers nothing from the loss of a leader until "
-                + "there is another, ECC has no "
+            yield return "expected under faults: after losing its leader, Raft is unavailable until "
+                + "it elects another; ECC has no "
                 + "leader to lose.";
         }
     }

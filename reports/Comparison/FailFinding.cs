@@ -25,18 +25,18 @@ internal sealed record FailFinding(FailRule Rule, FailState State, string Senten
         string change = CompareText.Change(outcome);
         if (outcome.Ratio is not null && outcome.RawChange != outcome.Change)
         {
-            change += $" ({Units.Times(Math.Exp(outcome.RawChange.Mean))} with its outliers)";
+            change += $" ({Units.Times(Math.Exp(outcome.RawChange.Mean))} including outliers)";
         }
 
         if (rule.HoldsOnlyByMean(outcome))
         {
-            string sentence = $"{rule} holds only by its mean: {change}, but a change beyond the rule is not ruled out";
+            string sentence = $"{rule} holds only on average: {change}, but a change beyond the limit is not ruled out";
             return new FailFinding(rule, state, sentence) { HoldsOnlyByMean = true };
         }
 
         if (state == FailState.Open && !outcome.HasNoAnswer)
         {
-            change += $", which may be chance; {(outcome.PairsNeeded is null ? "more" : pairsNeeded)} pairs would tell";
+            change += $", which may be chance; {(outcome.PairsNeeded is null ? "more" : pairsNeeded)} pairs are needed";
         }
 
         return Of(rule, state, change) with { WantsPairs = state == FailState.Open };
@@ -44,7 +44,7 @@ internal sealed record FailFinding(FailRule Rule, FailState State, string Senten
 
     public static FailFinding Of(FailRule rule, SoakOutcome outcome)
     {
-        string limit = outcome.Limit is null ? "" : $"; with its floor, the limit is {outcome.Check.Format(outcome.Limit)}";
+        string limit = outcome.Limit is null ? "" : $"; the effective limit is {outcome.Check.Format(outcome.Limit)}";
         FailState state = outcome is { State: { } judged, IsTooNoisy: false } ? judged : FailState.Open;
         return Of(rule, state, outcome.Sentence + limit) with
         {

@@ -49,7 +49,7 @@ internal static class PlainAnswer
         Add("better in", o => o.Verdict == MetricVerdict.Better);
         Add("worse in", o => o.Verdict == MetricVerdict.Worse);
         Add("possibly different in", o => o.PairsNeeded is not null);
-        return clauses.Count == 0 ? "No difference is shown in goodput, p50 or p99"
+        return clauses.Count == 0 ? "No difference was detected in goodput, p50 or p99"
             : $"{(Cpu(model) is null ? model.CandidateLabel : "It")} is {string.Join("; ", clauses)}";
 
         void Add(string how, Func<MetricOutcome, bool> wanted)
