@@ -6,7 +6,7 @@ public sealed record ComparisonResult
 {
     private readonly Document? document;
 
-    /// <summary>The runs may not be compared; nothing was written.</summary>
+    /// <summary>Creates the result for runs that cannot be compared. No files are written.</summary>
     internal ComparisonResult(string refusal) => Line = refusal;
 
     /// <summary>Writes the page, its charts, and the text as <c>name.txt</c>.</summary>
@@ -17,28 +17,28 @@ public sealed record ComparisonResult
         Files = [.. document.WritePage(directory, painter), Document.WriteFile(directory, name + ".txt", Text)];
     }
 
-    /// <summary>The runs were not compared, and the text says why.</summary>
+    /// <summary>True if the runs were not compared. <c>Text</c> then gives the reason.</summary>
     public bool Refused => document is null;
 
-    /// <summary>The answer in one line, however long.</summary>
+    /// <summary>The conclusion as a single unwrapped line.</summary>
     public string Line { get; }
 
-    /// <summary>As the file has it.</summary>
+    /// <summary>The plain-text report as written to the file.</summary>
     public string Text => TextFor(100);
 
     public IReadOnlyList<string> Files { get; init; } = [];
 
     public IReadOnlyList<Summary> Runs { get; init; } = [];
 
-    /// <summary>What became of the rules that make a comparison fail, in their order.</summary>
+    /// <summary>The outcome of each <c>--fail-on</c> rule, in order.</summary>
     public IReadOnlyList<FailState> Fails { get; init; } = [];
 
-    /// <summary>Null: there is no shorter form.</summary>
+    /// <summary>The short version of the report, or null if there is none.</summary>
     internal Document? Short { get; init; }
 
     public string TextFor(int width) => document is null ? Line + "\n" : PlainWriter.Write(document, width);
 
-    /// <summary>What fits a screen.</summary>
+    /// <summary>Renders the short version of the report, which fits on one screen.</summary>
     public string ShortTextFor(int width) => Short is null ? TextFor(width) : PlainWriter.Write(Short, width);
 }
 
@@ -46,15 +46,17 @@ public sealed record ComparisonResult
 public static class ComparisonReport
 {
     /// <summary>
-    /// Compares directories pair by pair: the first baseline with the first candidate, and so on. Runs that
-    /// differ in durability, node build or workload are refused unless forced; a forced comparison says so
-    /// in every output. Runs of the same several sizes of values on both sides become a sweep. A run counts
-    /// once, by whichever path or copy it is given.
+    /// Compares run directories in pairs: the first baseline with the first candidate, and so on. Runs that differ in
+    /// durability, node build or workload are refused unless forced, and every output notes a forced comparison. If
+    /// both sides cover the same two or more value sizes, the result is a sweep. Duplicate runs are refused, even under
+    /// different paths.
     /// </summary>
-    /// <param name="force">Compares what differs, too.</param>
-    /// <param name="judge">Holds a finished run against limits of today; null: it stays as it was.</param>
-    /// <param name="rules">How strict; of a sweep each size has its own verdicts, and nothing fails.</param>
-    /// <param name="painter">Draws the PNG files; null: there are none.</param>
+    /// <param name="force">Whether to compare runs with incompatible settings.</param>
+    /// <param name="judge">Applies the current thresholds to a finished run. If null, summaries are used
+    /// unchanged.</param>
+    /// <param name="rules">The decision rules. A sweep has separate verdicts for each size and allows no fail
+    /// rules.</param>
+    /// <param name="painter">Renders the PNG files, or null to skip them.</param>
     public static ComparisonResult Write(
         IReadOnlyList<string> baselineDirectories, IReadOnlyList<string> candidateDirectories, string outDirectory,
         bool force, Func<Summary, Summary>? judge = null, ComparisonRules? rules = null,
@@ -88,8 +90,8 @@ public static class ComparisonReport
         }
     }
 
-    /// <summary>Why runs would not be compared, as text that ends its line; null: they would be.</summary>
-    /// <param name="force">Compares what differs, too.</param>
+    /// <summary>Returns the newline-terminated reason why the runs cannot be compared, or null if they can.</summary>
+    /// <param name="force">Whether to allow runs with incompatible settings.</param>
     public static string? Refusal(
         IReadOnlyList<string> baselineDirectories, IReadOnlyList<string> candidateDirectories, bool force)
     {
@@ -133,14 +135,14 @@ public static class ComparisonReport
         };
     }
 
-    /// <summary>True for a metric that a rule may name.</summary>
+    /// <summary>Returns true if the rule refers to a known metric or soak check.</summary>
     public static bool HasMetric(FailRule rule) =>
         Metrics.Names.Contains(rule.Metric) || SoakChecks.Find(rule) is not null;
 
-    /// <summary>The metrics that decide, as rules call them.</summary>
+    /// <summary>The names of the primary metrics, as used in rules.</summary>
     public static IReadOnlyList<string> MetricNames => Metrics.Deciding;
 
-    /// <summary>Says why runs are not compared.</summary>
+    /// <summary>Creates a result that explains why the runs are not comparable.</summary>
     internal static ComparisonResult RefuseFor(Comparability comparability) =>
         Refuse("not compared: " + string.Join("; ", comparability.Refusals)
             + ". That would distort the results. Use --force to compare anyway.");

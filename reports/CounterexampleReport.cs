@@ -3,12 +3,13 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Draws counterexamples as timelines: one page, no script, nothing loaded from anywhere.</summary>
+/// <summary>Draws counterexamples as timelines on a self-contained HTML page.</summary>
 public static class CounterexampleReport
 {
-    /// <summary>Writes the page; creates its directory when that is missing.</summary>
-    /// <param name="counterexamples">What to draw; empty makes a page that says so.</param>
-    /// <param name="isolation">Of transactions: their anomalies are drawn instead.</param>
+    /// <summary>Writes the page, creating its directory if necessary.</summary>
+    /// <param name="counterexamples">The counterexamples to draw. If there are none, the page says so.</param>
+    /// <param name="isolation">The isolation result for a transactional history. If set, its anomalies are drawn
+    /// instead.</param>
     public static void Write(
         string title, VerdictKind verdict, IReadOnlyList<Counterexample> counterexamples, string path,
         IsolationFinding? isolation = null)

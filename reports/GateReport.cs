@@ -5,12 +5,12 @@ namespace Testbed.Reports;
 
 public static class GateReport
 {
-    /// <summary>The answer in one line, however long.</summary>
+    /// <summary>Returns the gate's conclusion as a single unwrapped line.</summary>
     public static string Headline(GateFindings gate) => TableLayout.Printable(GateDocument.Sentence(gate));
 
     /// <summary>
-    /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, where there were runs, the page that
-    /// compares them. Returns the text for a screen with so many columns.
+    /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, if there were runs, the comparison page. Returns
+    /// the text report for the given terminal width.
     /// </summary>
     public static string Write(GateFindings gate, string directory, int width, ChartPainter? painter = null)
     {

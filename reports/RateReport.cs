@@ -2,14 +2,14 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Writes what a search for the highest rate found.</summary>
+/// <summary>Writes the results of a search for the highest sustainable rate.</summary>
 public static class RateReport
 {
     public static string Headline(RateFindings search) => RateDocument.Headline(search);
 
     /// <summary>
-    /// Writes <c>find-rate.csv</c>, <c>find-rate.txt</c>, <c>find-rate.png</c> and <c>index.html</c>. Returns
-    /// the text for a screen with so many columns.
+    /// Writes <c>find-rate.csv</c>, <c>find-rate.txt</c>, <c>find-rate.png</c> and <c>index.html</c>. Returns the text
+    /// report for the given terminal width.
     /// </summary>
     public static string Write(RateFindings search, string directory, int width, ChartPainter? painter = null)
     {

@@ -10,8 +10,8 @@ public static class RunReport
         Write(RunData.Load(runDirectory), Path.Combine(runDirectory, "report"), painter);
 
     /// <summary>
-    /// Writes the report of data that is in memory into a directory; throws <see cref="ResultsException"/> when
-    /// that cannot be written.
+    /// Writes the report for an already loaded run. Throws <see cref="ResultsException"/> if the directory cannot be
+    /// written.
     /// </summary>
     public static IReadOnlyList<string> Write(RunData run, string outDirectory, ChartPainter? painter = null) =>
         ResultsException.Guard(outDirectory, () => RunDocument.Of(run).WritePage(outDirectory, painter));

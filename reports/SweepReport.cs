@@ -2,14 +2,14 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Compares sides over the values of options: all together, and each pair in a directory below.</summary>
+/// <summary>Reports a parameter sweep: an overview, plus a subdirectory for each pairwise comparison.</summary>
 public static class SweepReport
 {
     /// <summary>
-    /// Writes the report of runs that were made for a plan; two sides alone get a plain comparison. Null: no
-    /// two runs can be compared.
+    /// Writes the report for a plan's runs. Two sides without axes get a plain comparison. Returns null if there are no
+    /// runs to compare.
     /// </summary>
-    /// <param name="painter">Draws the PNG files; null: there are none.</param>
+    /// <param name="painter">Renders the PNG files, or null to skip them.</param>
     public static ComparisonResult? Write(
         SweepPlan plan, IReadOnlyList<SweepRun> runs, string outDirectory, ComparisonRules rules,
         ChartPainter? painter = null)
@@ -21,8 +21,8 @@ public static class SweepReport
     }
 
     /// <summary>
-    /// The sizes of finished runs, ascending; empty when they are no sweep: both sides must have the same sizes,
-    /// two or more.
+    /// Returns the runs' value sizes in ascending order. The list is empty unless both sides cover the same two or more
+    /// sizes.
     /// </summary>
     internal static IReadOnlyList<int> Sizes(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
     {
@@ -35,7 +35,9 @@ public static class SweepReport
             [.. runs.Select(r => BytePrediction.ValueBytes(r.Manifest)).Distinct().Order()];
     }
 
-    /// <summary>Writes the sweep of finished runs of several sizes. Refused like a comparison.</summary>
+    /// <summary>
+    /// Writes a sweep over the value sizes of finished runs. Incomparable runs are refused unless forced.
+    /// </summary>
     internal static ComparisonResult OfSizes(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, string outDirectory, bool force,
         ChartPainter? painter = null) =>
@@ -62,7 +64,7 @@ public static class SweepReport
         string csv = Path.Combine(outDirectory, "sweep.csv");
         CsvRows.Write(csv, SweepDocument.Rows(model));
 
-        // Drawing takes about a second for each pair, and their pages have the charts anyway.
+        // Rendering PNGs takes about a second per pair, and the HTML pages contain the charts anyway.
         ChartPainter? ofPairs =
             model.Plan is { Axes: [] } or { Sides.Count: 2, Axes: [{ Sizes.Count: > 0 }] } ? painter : null;
         return result with

@@ -4,15 +4,15 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// A file that follows the metrics of runs over commits, for people and for Apache Otava, and the changes in
-/// it.
+/// Maintains a CSV file that tracks metrics across commits, and detects change points in it. Apache Otava can also read
+/// the file.
 /// </summary>
 public static class TrendReport
 {
     /// <summary>
-    /// Adds a run at its place in time. Returns one line that says what was done; a run that is not good, or
-    /// there already, is left out. Throws <see cref="ResultsException"/> for a run of another kind than those
-    /// in the file, and where a column of somebody else would be lost.
+    /// Inserts a run in chronological order and returns a status line. Unsuccessful and duplicate runs are skipped.
+    /// Throws <see cref="ResultsException"/> if the run's setup differs from the file's, or if rewriting the file would
+    /// drop an unknown column.
     /// </summary>
     public static string Add(string file, string runDirectory, string? commit = null)
     {
@@ -84,8 +84,8 @@ public static class TrendReport
     }
 
     /// <summary>
-    /// The rows of a file in the order of time, however a spreadsheet sorted them; as they stand where it
-    /// wrote times in a form of its own.
+    /// Reads the rows in chronological order, in case a spreadsheet has re-sorted them. Keeps the file order if any
+    /// timestamp has an unrecognized format.
     /// </summary>
     private static List<TrendRow> Read(string file)
     {
@@ -93,7 +93,10 @@ public static class TrendReport
         return rows.TrueForAll(r => TimeOf(r) is not null) ? [.. rows.OrderBy(r => TimeOf(r))] : rows;
     }
 
-    /// <summary>Null unless it begins with the year: in other forms day and month look alike.</summary>
+    /// <summary>
+    /// Parses a row's timestamp. Returns null unless it begins with the year, because day and month are ambiguous in
+    /// other formats.
+    /// </summary>
     private static DateTimeOffset? TimeOf(TrendRow row) =>
         row.Time is [_, _, _, _, '-', ..] && DateTimeOffset.TryParse(
             row.Time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
@@ -107,7 +110,7 @@ public static class TrendReport
     {
         Manifest m = findings.Run.Manifest;
 
-        // A latency without an answer is at least the timeout; an empty cell would hide it.
+        // Record an infinite latency as the timeout, its lower bound. An empty cell would hide the problem.
         double timeoutMicros = long.TryParse(
             m.Options.GetValueOrDefault("timeout_ns"), CultureInfo.InvariantCulture, out long nanos)
                 ? nanos / 1e3 : 1e6;
@@ -121,7 +124,9 @@ public static class TrendReport
             values.GetValueOrDefault("write-p50"), values.GetValueOrDefault("write-p99"));
     }
 
-    /// <summary>The store's commit, or else its version; empty rather than the harness's commit.</summary>
+    /// <summary>
+    /// Returns the store's commit, or else its version. An external store never falls back to the harness's commit.
+    /// </summary>
     private static string CommitOf(Manifest m) =>
         m.KnownNodeSource ?? (m.SystemFacts.HidesStored ? m.StoreCommit ?? RunWords.Version(m) ?? "" : m.Commit);
 

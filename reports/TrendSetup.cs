@@ -4,13 +4,13 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// The cell <c>setup</c> of a trend: what must be the same for the metrics of two runs to be one series.
-/// Store, cluster and rate come first; details of the load follow behind a semicolon. Version 0.1.0 wrote no
-/// details, so its rows match any.
+/// Builds and compares a trend's <c>setup</c> column, which lists the settings that all runs in a series must share.
+/// Store, cluster and rate come first, followed by a semicolon and the load details. Version 0.1.0 wrote no details, so
+/// its rows match any details.
 /// </summary>
 internal static class TrendSetup
 {
-    // Each with the value at which it is left out, so that a key can be added without breaking a series.
+    // Default values are omitted from the setup, so that adding a key does not break existing series.
     private static readonly (string Key, string Default)[] Properties =
     [
         ("recordcount", ""), ("valuesize", ""), ("valuesizedistribution", "constant"), ("minvaluesize", "32"),
@@ -43,7 +43,7 @@ internal static class TrendSetup
     }
 
     /// <summary>
-    /// What tells the first two setups apart that do not belong to one series; null: all of them do.
+    /// Returns the differences between the first two incompatible setups, or null if all are compatible.
     /// </summary>
     public static (string One, string Other)? Conflict(IEnumerable<string> setups)
     {
@@ -54,11 +54,13 @@ internal static class TrendSetup
         return other is null ? null : (Only(one, other), Only(other, one));
     }
 
-    /// <summary>The first setup with details, if one has them.</summary>
+    /// <summary>Returns the first setup that includes details, or else the first setup.</summary>
     public static string Fullest(IEnumerable<string> setups) =>
         setups.OrderByDescending(setup => setup.Contains(';', StringComparison.Ordinal)).First().Trim();
 
-    /// <summary>The first part if that differs, else the details that the other lacks.</summary>
+    /// <summary>
+    /// Returns the part before the semicolon if it differs, or else the details that the other setup lacks.
+    /// </summary>
     private static string Only(string setup, string other) =>
         setup.Split(';')[0] is var head && head != other.Split(';')[0] ? head
         : string.Join(' ', setup.Split(' ').Except(other.Split(' ')).DefaultIfEmpty("defaults"));
@@ -70,7 +72,7 @@ internal static class TrendSetup
         where value.Length > 0 && value != key.Default
         select $"{key.Key}={value}";
 
-    /// <summary>Random faults differ from seed to seed, and are one setup all the same.</summary>
+    /// <summary>Describes a run's faults. Random faults vary by seed, so only their chaos level is used.</summary>
     private static string Faults(RunData run) =>
         run.Manifest.Spec?.GetValueOrDefault("chaos") is [var level] && level != "none" ? level
         : run.Summary.Faults.Count == 0 ? "none"

@@ -51,7 +51,7 @@ internal static class AnomalyCharts
         return [new Chart("staleness", title, RunWords.Line(findings.Run.Manifest), [ages, Shares(summary)])];
     }
 
-    /// <summary>The largest shares by phase and node, or by phase alone where nodes are not known.</summary>
+    /// <summary>Charts the highest shares of stale reads by phase and node, or by phase if nodes are unknown.</summary>
     private static Panel Shares(Summary summary)
     {
         StalenessRow[] rows =
@@ -107,7 +107,7 @@ internal static class AnomalyCharts
     private static IEnumerable<LegendEntry> Legend(IEnumerable<AnomalyRow> rows, LegendShape shape) =>
         rows.Select(row => row.Node).Distinct().Order(StringComparer.Ordinal).Select(n => Of(n) with { Shape = shape });
 
-    /// <summary>A node has the colour that it has among the resources.</summary>
+    /// <summary>Returns a node's legend entry, in the same colour as in the resources chart.</summary>
     private static LegendEntry Of(string node) => byte.TryParse(node.TrimStart('n'), out byte number)
         ? new LegendEntry(node, Palette.Of(number)) : new LegendEntry("any node", Tone.Vermilion);
 }

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Testbed.Reports;
 
-/// <summary>Makes axes whose limits and ticks a reader can take in at a glance.</summary>
+/// <summary>Builds chart axes with readable limits and ticks.</summary>
 internal static class AxisScales
 {
     /// <summary>
-    /// A linear axis from zero to a little above the largest value, about five round ticks, none closer than
-    /// the least step.
+    /// Builds a linear axis from zero to just above the largest value, with about five round ticks at least
+    /// <c>minStep</c> apart.
     /// </summary>
     public static Axis FromZero(string label, double largest, double minStep = 0)
     {
@@ -15,9 +15,7 @@ internal static class AxisScales
         return Linear(label, 0, top, minStep: minStep);
     }
 
-    /// <summary>
-    /// A linear axis with round ticks inside the limits given, none closer than the least step.
-    /// </summary>
+    /// <summary>Builds a linear axis with round ticks at least <c>minStep</c> apart.</summary>
     public static Axis Linear(string label, double min, double max, int wanted = 5, double minStep = 0)
     {
         if (!(max > min))
@@ -56,7 +54,7 @@ internal static class AxisScales
 
     public static Axis LogBetween(string label, double min, double max, Func<double, string> format)
     {
-        // Decades alone leave a narrow axis without labels; then 2 and 5 (or every digit) are labelled too.
+        // A narrow axis may contain no power of ten, so the narrower it is, the more multiples get labels.
         double span = max - min;
         int[] labelled = span > 2.8 ? [1] : span > 2 ? [1, 3] : span > 0.9 ? [1, 2, 5]
             : [1, 2, 3, 4, 5, 6, 8];
@@ -84,17 +82,14 @@ internal static class AxisScales
             }
         }
 
-        // The way to write its ticks says what an axis measures.
+        // The tick formatter identifies a latency axis.
         return new Axis(label, min, max, ticks)
         {
             Minor = minor, Reading = format == Units.LatencyTick ? Reading.Latency : Reading.Log,
         };
     }
 
-    /// <summary>
-    /// The percentile axis of latency spectra: coordinate -log10(1 - p), so that each nine takes the same
-    /// room.
-    /// </summary>
+    /// <summary>Builds a percentile axis with coordinate -log10(1 - p), which spaces 90, 99 and 99.9 evenly.</summary>
     public static Axis Percentile(double max)
     {
         double threshold = Math.Clamp(max, 1.1, 6.2);

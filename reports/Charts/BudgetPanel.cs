@@ -2,15 +2,13 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// How many nodes may still fail over time: before clients notice, and before data are lost.
-/// </summary>
+/// <summary>Charts how many more nodes could fail before an outage, and before data loss, over time.</summary>
 internal static class BudgetPanel
 {
     private const string Outage = "before clients notice";
     private const string Loss = "before data are lost";
 
-    /// <summary>The panel; null for a run of which nobody knows it.</summary>
+    /// <summary>Builds the panel. Returns null if the run recorded no fault budget.</summary>
     public static Panel? Of(Findings findings, TimeFrame frame)
     {
         (double Seconds, BudgetRow Row)[] rows =
@@ -37,7 +35,7 @@ internal static class BudgetPanel
             [
                 .. frame.Background(),
 
-                // Mostly they are the same: the one in front leaves the other to be seen.
+                // The lines usually coincide, so the one behind is wider to keep both visible.
                 Steps(loss, Tone.Purple) with { Width = 5, Opacity = 0.5, Name = Loss },
                 Steps(outage, Tone.Blue) with { Width = 1.6, Name = Outage },
             ],
@@ -47,7 +45,7 @@ internal static class BudgetPanel
             ],
         };
 
-        // What a sample shows holds until the next one: there is no half a node.
+        // Draw steps instead of slopes, because node counts are integers.
         LineMark Steps(double[] nodes, Tone tone) => new(
             [.. rows.SelectMany((row, i) => i == 0 ? [row.Seconds] : new[] { row.Seconds, row.Seconds })],
             [.. nodes.SelectMany((now, i) => i == 0 ? [now] : new[] { nodes[i - 1], now })], tone);

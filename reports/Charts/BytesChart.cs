@@ -12,7 +12,7 @@ internal static class BytesChart
         "bytes", [(findings.Run.Manifest.SystemFacts.Title, findings.Run)],
         RunWords.Line(findings.Run.Manifest));
 
-    /// <summary>The chart of several runs side by side; none where no store reports its bytes.</summary>
+    /// <summary>Charts several runs side by side. Returns no chart if no store reports its stored bytes.</summary>
     public static IEnumerable<Chart> Build(
         string name, IReadOnlyList<(string Label, RunData Run)> runs, string subtitle) =>
         runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? []

@@ -1,16 +1,16 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// A chart as data: what to draw, in axis coordinates, before anyone draws it. The PNG and the SVG in the
-/// page come from the same chart, so they cannot tell two stories.
+/// A renderer-independent description of a chart, in axis coordinates. Both the PNG and the SVG are drawn from it, so
+/// they always agree.
 /// </summary>
-/// <param name="Name">File name without extension.</param>
-/// <param name="Panels">In reading order.</param>
-/// <param name="Columns">Panels side by side.</param>
+/// <param name="Name">The file name without extension.</param>
+/// <param name="Panels">The panels, in reading order.</param>
+/// <param name="Columns">The number of panels per row.</param>
 internal sealed record Chart(
     string Name, string Title, string Subtitle, IReadOnlyList<Panel> Panels, int Columns = 1)
 {
-    /// <summary>Width in CSS pixels; PNGs have twice as many.</summary>
+    /// <summary>The width in CSS pixels. PNGs are rendered at twice this size.</summary>
     public const int Width = 1080;
 }
 
@@ -25,20 +25,20 @@ internal sealed record Panel
     /// <summary>Height of the plotting area in CSS pixels.</summary>
     public int Height { get; init; } = 150;
 
-    /// <summary>Back to front.</summary>
+    /// <summary>The marks, in drawing order from back to front.</summary>
     public IReadOnlyList<Mark> Marks { get; init; } = [];
 
     /// <summary>Legend, drawn above the plotting area so that it never covers data.</summary>
     public IReadOnlyList<LegendEntry> Legend { get; init; } = [];
 
-    /// <summary>Said instead of drawing when there is nothing to draw.</summary>
+    /// <summary>The message shown instead of the plot when there is no data.</summary>
     public string? Empty { get; init; }
 
-    /// <summary>Names that stand in a strip above the plotting area.</summary>
+    /// <summary>The labels shown in the strip above the plotting area.</summary>
     public IEnumerable<TextMark> NamesAbove =>
         Empty is null ? Marks.OfType<TextMark>().Where(t => t.IsAbove) : [];
 
-    /// <summary>Width of the room left of the axis; ratio charts have long names there.</summary>
+    /// <summary>The width of the left margin. Ratio charts widen it for long metric names.</summary>
     public int LeftPadding { get; init; } = 78;
 }
 
@@ -57,9 +57,7 @@ internal enum LegendShape
     Dot,
 }
 
-/// <summary>
-/// An axis; values of marks are already in its coordinates (log axes: decimal logarithms).
-/// </summary>
+/// <summary>A chart axis. Marks use its coordinates, which are base-10 logarithms on a log axis.</summary>
 internal sealed record Axis(string Label, double Min, double Max, IReadOnlyList<Tick> Ticks)
 {
     /// <summary>Positions of unlabelled ticks.</summary>
@@ -70,12 +68,12 @@ internal sealed record Axis(string Label, double Min, double Max, IReadOnlyList<
     public Reading Reading { get; init; }
 }
 
-/// <summary>What the coordinates of an axis mean.</summary>
+/// <summary>Specifies how to interpret an axis's coordinates.</summary>
 internal enum Reading
 {
     Plain,
 
-    /// <summary>Seconds on the report's clock; panels over time are looked into together.</summary>
+    /// <summary>Seconds of report time. Panels with a time axis are inspected together.</summary>
     Time,
 
     /// <summary>Decimal logarithm of the value.</summary>
@@ -93,23 +91,23 @@ internal enum Reading
 
 internal readonly record struct Tick(double Position, string Label);
 
-/// <summary>Something drawn in a panel.</summary>
+/// <summary>A graphical element in a panel.</summary>
 internal abstract record Mark(Tone Tone)
 {
-    /// <summary>0 to 1.</summary>
+    /// <summary>The opacity, from 0 to 1.</summary>
     public double Opacity { get; init; } = 1;
 
-    /// <summary>Said when the pointer rests on it, in the page only; boxes have it.</summary>
+    /// <summary>The tooltip text. Used only for boxes in the HTML page.</summary>
     public string? Hint { get; init; }
 
     /// <summary>
-    /// The legend entry that it belongs to, of any panel. Without it a line belongs to the only entry in its
-    /// colour.
+    /// The label of the mark's legend entry, which may be in any panel. If null, a line is matched to the only entry of
+    /// the same colour.
     /// </summary>
     public string? Name { get; init; }
 }
 
-/// <summary>A line through points; NaN breaks it.</summary>
+/// <summary>A line through points. A NaN value leaves a gap.</summary>
 internal sealed record LineMark(IReadOnlyList<double> Xs, IReadOnlyList<double> Ys, Tone Tone) : Mark(Tone)
 {
     /// <summary>Stroke width in CSS pixels.</summary>
@@ -117,14 +115,14 @@ internal sealed record LineMark(IReadOnlyList<double> Xs, IReadOnlyList<double> 
 
     public bool Dashed { get; init; }
 
-    /// <summary>Radius of a dot at every point, in CSS pixels; 0: none.</summary>
+    /// <summary>The radius of the dot at each point in CSS pixels, or 0 for no dots.</summary>
     public double DotRadius { get; init; }
 }
 
 /// <summary>A filled rectangle; infinite ends reach the axis limits.</summary>
 internal sealed record BoxMark(double X1, double X2, double Y1, double Y2, Tone Tone) : Mark(Tone)
 {
-    /// <summary>What a bar stands for; null when the box is no bar.</summary>
+    /// <summary>The value that a bar represents, or null if the box is not a bar.</summary>
     public double? Value { get; init; }
 }
 
@@ -142,22 +140,22 @@ internal sealed record WhiskerMark(double Low, double Middle, double High, doubl
 /// <summary>A short text. An infinite Y means the strip above the plotting area.</summary>
 internal sealed record TextMark(double X, double Y, string Text, Tone Tone, Anchor Anchor) : Mark(Tone)
 {
-    /// <summary>It stands above the plotting area, where it covers no data.</summary>
+    /// <summary>True if the text is drawn above the plotting area, where it covers no data.</summary>
     public bool IsAbove => double.IsPositiveInfinity(Y);
 
-    /// <summary>End of the stretch of time that it names, from X on; null: it names none.</summary>
+    /// <summary>The end of the labelled interval that starts at X, or null if the text labels no interval.</summary>
     public double? Until { get; init; }
 
-    /// <summary>Said only while the stretch that it names has room for it.</summary>
+    /// <summary>True if the text is shown only when it fits inside its interval.</summary>
     public bool NeedsRoom { get; init; }
 
-    /// <summary>In CSS pixels.</summary>
+    /// <summary>The font size in CSS pixels.</summary>
     public double Size { get; init; } = 11;
 
     public bool Bold { get; init; }
 }
 
-/// <summary>Which point of a text its position means.</summary>
+/// <summary>Specifies which point of a text is placed at its coordinates.</summary>
 internal enum Anchor
 {
     /// <summary>Left edge, vertically centred.</summary>
@@ -166,6 +164,6 @@ internal enum Anchor
     /// <summary>Right edge, vertically centred.</summary>
     Right,
 
-    /// <summary>Bottom centre: the text stands above the point.</summary>
+    /// <summary>Bottom centre, so that the text appears above the point.</summary>
     Above,
 }

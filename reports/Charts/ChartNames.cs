@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Words and colours that several charts share.</summary>
+/// <summary>Labels and colours shared by several charts.</summary>
 internal static class ChartNames
 {
     public static Tone PhaseTone(string phase) => phase switch
@@ -15,12 +15,12 @@ internal static class ChartNames
         _ => Tone.Ink,
     };
 
-    /// <summary>A sentence without the title that it begins with: it stands below that.</summary>
+    /// <summary>Removes the title from the start of a sentence that is displayed below that title.</summary>
     public static string Below(string title, string sentence) => Sentence(
         sentence.StartsWith(title + ", ", StringComparison.OrdinalIgnoreCase)
             ? sentence[(title.Length + 2)..] : sentence);
 
-    /// <summary>Upper case first letter.</summary>
+    /// <summary>Capitalizes the first letter.</summary>
     public static string Sentence(string text) =>
         text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 

@@ -1,14 +1,16 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws charts as PNG files. That takes native libraries, so the program that wants such files brings one;
-/// pages have their charts without it.
+/// Renders charts as PNG files. This needs native libraries, so the calling program supplies the implementation. HTML
+/// pages use SVG and need no painter.
 /// </summary>
 public abstract class ChartPainter
 {
     internal abstract byte[] Png(Chart chart);
 
-    /// <summary>Writes each chart as <c>name.png</c> where there is a painter; returns the paths.</summary>
+    /// <summary>
+    /// Writes each chart as <c>name.png</c> and returns the paths. Writes no files if the painter is null.
+    /// </summary>
     internal static List<string> Write(ChartPainter? painter, IEnumerable<Chart> charts, string directory)
     {
         Directory.CreateDirectory(directory);

@@ -6,20 +6,21 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// A counterexample in time: one row per process, an interval per operation, the wrong answer marked.
+/// Draws a counterexample as a timeline, with a row per process, a bar per operation, and the offending operation
+/// highlighted.
 /// </summary>
 internal sealed class CounterexampleChart
 {
-    /// <summary>Rows of processes of their own; the others share rows below.</summary>
+    /// <summary>The maximum number of processes with a dedicated row. The rest share the rows below.</summary>
     private const int MaxOwnRows = 24;
     private const int MaxSharedRows = 24;
     private const int RowHeight = 22;
     private const double Half = 0.34;
 
-    /// <summary>Least width of an interval, as a share of the axis: it must be seen.</summary>
+    /// <summary>The minimum width of a bar as a fraction of the axis, so that it stays visible.</summary>
     private const double MinShare = 0.0025;
 
-    /// <summary>Width of a character of a label, as a share of the axis; generous.</summary>
+    /// <summary>An upper estimate of the width of one label character, as a fraction of the axis.</summary>
     private const double LabelShare = 0.0068;
 
     private readonly Counterexample example;
@@ -95,7 +96,7 @@ internal sealed class CounterexampleChart
 
     private double Time(long nanos) => (nanos - (example.Texts?.OriginNanos ?? 0)) / (CountsEvents ? 1 : 1e9);
 
-    /// <summary>Middle of a row; the first is on top.</summary>
+    /// <summary>Returns the Y coordinate of a row's centre. Row 0 is at the top.</summary>
     private double Y(int row) => rows.Count - row - 0.5;
 
     private (double From, double To) Span(HistoryOperation o)
@@ -105,7 +106,7 @@ internal sealed class CounterexampleChart
         return (from - more, to + more);
     }
 
-    /// <summary>Shaded as in the charts of the run.</summary>
+    /// <summary>Shades the fault intervals in the same style as the run's charts.</summary>
     private IEnumerable<Mark> Faults() => (example.Texts?.Faults ?? [])
         .Select(f => (f.Name, From: Math.Max(Time(f.From), axis.Min), To: Math.Min(Time(f.To), axis.Max)))
         .Where(fault => fault.From < fault.To).SelectMany(fault => new Mark[]
@@ -122,7 +123,7 @@ internal sealed class CounterexampleChart
             : o.Kind switch { HistoryKind.Read => Tone.Blue, HistoryKind.Delete => Tone.Purple, _ => Tone.Orange };
         if (o.Outcome == Outcome.Unknown)
         {
-            // It may take effect at any time from its invocation on.
+            // An operation with an unknown outcome may take effect at any time after its invocation.
             yield return new LineMark([from, axis.Max], [y, y], Tone.Muted) { Dashed = true, Opacity = opacity };
         }
 
@@ -151,12 +152,12 @@ internal sealed class CounterexampleChart
 
     private void AssignRows()
     {
-        // Each operation of the counterexample has a row, so that labels never meet; then other processes.
+        // Give each counterexample operation its own row so that labels never overlap. Other processes follow.
         HistoryOperation[] own = [.. Witness, .. others.ExceptBy(Witness.Select(Process), Process)
             .Take(Math.Max(0, MaxOwnRows - Witness.Count))];
         rows.AddRange(own.Select(Process));
 
-        // Everybody else's in as few rows as hold them side by side; too many at once lie on each other.
+        // Pack the remaining operations into as few rows as possible. They overlap once the row limit is reached.
         List<double> ends = [];
         foreach (HistoryOperation o in example.Operations)
         {

@@ -1,14 +1,14 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Thins a long line to what a screen can show and keeps every extreme, so that no short outage is hidden.
+/// Downsamples a long line to screen resolution. Extremes are kept so that short outages stay visible.
 /// </summary>
 internal static class Decimation
 {
     private const int MaxPointsOfLine = 900;
     private const int MaxPointsOfChart = 4_400;
 
-    /// <summary>Points of one line in the page, so that a chart of many lines stays small, too.</summary>
+    /// <summary>Returns the point limit per line, which shrinks as lines are added to keep the page small.</summary>
     public static int PointsPerLine(Chart chart)
     {
         int lines = chart.Panels.Sum(p => p.Marks.OfType<LineMark>().Count());
@@ -16,7 +16,8 @@ internal static class Decimation
     }
 
     /// <summary>
-    /// At most about <paramref name="threshold"/> points: per bucket the smallest and the largest, in order.
+    /// Reduces a line to about <paramref name="threshold"/> points by keeping the minimum and maximum of each bucket,
+    /// in order.
     /// </summary>
     public static (IReadOnlyList<double> Xs, IReadOnlyList<double> Ys) MinMax(
         IReadOnlyList<double> xs, IReadOnlyList<double> ys, int threshold)

@@ -27,9 +27,7 @@ internal static class LatencySpectrumChart
             panels, 2);
     }
 
-    /// <summary>
-    /// Phases to draw: those of the measured time; all of it when the run has no phases with metrics.
-    /// </summary>
+    /// <summary>Returns the measured phases that have latencies, or the whole measurement if none do.</summary>
     private static IReadOnlyList<string> PhasesToDraw(Findings findings)
     {
         string[] phases =
@@ -90,8 +88,8 @@ internal static class LatencySpectrumChart
     }
 
     /// <summary>
-    /// Coordinates of a spectrum. With n samples nothing is known beyond percentile 1 - 1/n: the curve ends
-    /// there, and the maximum stands at that point.
+    /// Computes the coordinates of a percentile curve. With n samples nothing is known beyond percentile 1 - 1/n, so
+    /// the curve ends there with the maximum.
     /// </summary>
     internal static (double[] Xs, double[] Ys) Curve(IReadOnlyList<LatencyRow> points)
     {

@@ -1,11 +1,11 @@
 namespace Testbed.Reports;
 
-/// <summary>What the legends of a chart call its marks: so the page tells and switches them.</summary>
+/// <summary>Maps a chart's marks to legend entries, so that the page can label and toggle them.</summary>
 internal sealed class LegendNames
 {
     private readonly List<string> labels;
 
-    /// <summary>The names of a chart; a legend speaks for all of its panels.</summary>
+    /// <summary>Collects the chart's legend labels. Each entry applies to all panels.</summary>
     public LegendNames(Chart chart)
     {
         labels = [.. chart.Panels.SelectMany(p => p.Legend).Select(e => e.Label)
@@ -14,7 +14,7 @@ internal sealed class LegendNames
 
     public int Of(LegendEntry entry) => labels.IndexOf(entry.Label);
 
-    /// <summary>Number of the entry that a panel's mark belongs to; null: no legend speaks of it.</summary>
+    /// <summary>Returns the index of a mark's legend entry, or null if it has none.</summary>
     public int? Of(Mark mark, Panel panel)
     {
         string? name = mark.Name ?? (mark is LineMark ? OnlyOneOf(mark.Tone, panel) : null);

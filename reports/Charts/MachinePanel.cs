@@ -2,10 +2,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Who had the machine's CPUs over time: the run, other programs, or the host.</summary>
+/// <summary>Charts the CPU used by the run, used by other programs, and stolen by the host over time.</summary>
 internal static class MachinePanel
 {
-    /// <summary>None for a run of which nobody knows it.</summary>
+    /// <summary>Builds the panel. Returns no panel if the run has no CPU samples.</summary>
     public static IEnumerable<Panel> Of(Findings findings, TimeFrame frame)
     {
         double Seconds(CpuRow row) => findings.Clock.Seconds(row.TNs - (row.WindowNs / 2));

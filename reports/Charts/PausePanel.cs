@@ -2,14 +2,14 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The pauses of the harness, below the latency whose spikes they may explain.</summary>
+/// <summary>Charts pauses in the harness, which may explain spikes in the latency panel above.</summary>
 internal static class PausePanel
 {
-    /// <summary>A longer run shows the longest pause of neighbouring windows.</summary>
+    /// <summary>The maximum number of bars. Longer runs merge adjacent windows and show the longest pause.</summary>
     private const int MaxBars = 400;
     private const string Name = "sent late by";
 
-    /// <summary>No panel for a run without pauses.</summary>
+    /// <summary>Builds the panel. Returns no panel if the run had no pauses.</summary>
     public static IEnumerable<Panel> Of(Findings findings, TimeFrame frame)
     {
         PauseRow[] rows = [.. findings.Run.Pauses.Where(row =>

@@ -5,16 +5,19 @@ namespace Testbed.Reports;
 /// <summary>CPU, memory, network, disk and stored bytes of each node over time.</summary>
 internal static class ResourcesChart
 {
-    /// <summary>A longer silence than this between samples is a gap, not a slope.</summary>
+    /// <summary>Missing values are interpolated only between samples that are closer together than this.</summary>
     private const double GapSeconds = 1.5;
 
-    /// <summary>While no fault changes the cluster, samples are more than two seconds apart.</summary>
+    /// <summary>
+    /// The longest sample interval that yields a rate. Samples are over two seconds apart while no fault is changing
+    /// the cluster.
+    /// </summary>
     private const double MaxSampleSeconds = 4;
 
-    /// <summary>The last sample of the measured time is taken just after it.</summary>
+    /// <summary>Allows for the last sample, which is taken just after measurement ends.</summary>
     private const double LastSampleLagSeconds = 0.2;
 
-    /// <summary>The legend's word for all nodes together.</summary>
+    /// <summary>The legend label for the sum over all nodes.</summary>
     private const string All = "all";
 
     public static Chart Build(Findings findings)
@@ -29,7 +32,7 @@ internal static class ResourcesChart
             .Where(f => f.Source == MetricSource.Host || !findings.Run.Manifest.SystemFacts.HidesStored)
             .Select(f => Over(f, frame, nodes))];
 
-        // What no node told, such as a metric that came with a later release, is left out beside others.
+        // Omit metrics that no node reported, such as ones added in a later release, unless all panels are empty.
         Panel[] known = [.. panels.Where(p => p.Empty is null)];
         panels = [lane, .. known.Length > 0 ? known : panels];
         return new Chart(
@@ -106,7 +109,7 @@ internal static class ResourcesChart
     }
 
     /// <summary>
-    /// All nodes together: samples are taken of all at one time; a node that is down adds nothing.
+    /// Sums the lines of all nodes, which are sampled at the same times. A node that is down adds nothing.
     /// </summary>
     private static (double[] Xs, double[] Ys) Sum((double[] Xs, double[] Ys)[] lines)
     {
@@ -118,7 +121,7 @@ internal static class ResourcesChart
 
     private sealed record NodeSamples(string Node, IReadOnlyList<(double Seconds, NodeRow Row)> Rows)
     {
-        /// <summary>A value as it is; NaN while the node is down.</summary>
+        /// <summary>Returns a gauge's values, with NaN while the node is down.</summary>
         public (double[] Xs, double[] Ys) Level(Func<NodeRow, double?> value) =>
             ([.. Rows.Select(r => r.Seconds)], Bridged(value));
 
@@ -140,8 +143,8 @@ internal static class ResourcesChart
         }
 
         /// <summary>
-        /// A node that was busy may leave a probe unanswered; what it would have said lies between the
-        /// answers before and after. Without that the sum of all nodes would show a dip that never was.
+        /// Interpolates samples that a busy node failed to report. Otherwise the sum over all nodes would show a
+        /// spurious dip.
         /// </summary>
         private double[] Bridged(Func<NodeRow, double?> value)
         {

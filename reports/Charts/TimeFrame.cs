@@ -2,9 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// What panels over time share: the axis, the shading of faults, the boundaries of phases.
-/// </summary>
+/// <summary>The time axis, fault shading and phase boundaries shared by all timeline panels.</summary>
 internal sealed class TimeFrame
 {
     /// <summary>Maximum fault rows drawn; more would be taller than the data.</summary>
@@ -12,26 +10,25 @@ internal sealed class TimeFrame
 
     public const string Disturbed = "disturbed";
 
-    /// <summary>Maximum phases with lines between them; more lines would hide the spikes of a long run.</summary>
+    /// <summary>Phase boundaries are omitted above this many phases, because the lines would hide spikes.</summary>
     private const int MaxRuledPhases = 50;
 
-    /// <summary>Maximum faults whose shadings lie on each other; more make one shape, which keeps pages small.
-    /// </summary>
+    /// <summary>Above this many faults, overlapping shaded areas are merged to keep the page small.</summary>
     private const int MaxApart = 20;
 
-    /// <summary>Longest list of names over the beginnings of faults, in characters.</summary>
+    /// <summary>The maximum length of a combined fault label, in characters.</summary>
     private const int MaxNames = 34;
 
     private readonly Findings findings;
 
-    /// <summary>The frame of a run; from its first window or phase to its last.</summary>
+    /// <summary>Creates a frame that spans the run's phases, or its windows if it has no phases.</summary>
     public TimeFrame(Findings findings, double? until = null)
     {
         this.findings = findings;
         ReportPhase[] shown = [.. findings.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name))];
         double start = shown.Length == 0 ? First(findings) : shown.Min(p => p.Start);
         double end = shown.Length == 0 ? Last(findings) : shown.Max(p => p.End);
-        // A warm-up longer than the measured time would squeeze what counts.
+        // Clip a long warm-up so that it does not squeeze the measurement period.
         double from = Math.Max(start, -0.25 * Math.Max(end, 1));
         X = AxisScales.Linear("seconds since measurement began", from,
             Math.Max(until ?? end, from + 1), 12) with { Reading = Reading.Time };
@@ -40,7 +37,7 @@ internal sealed class TimeFrame
     public Axis X { get; }
 
     /// <summary>
-    /// Shading of disturbances and faults, names above it, and lines at phase boundaries, to lie behind data.
+    /// Returns the marks drawn behind the data: disturbance and fault shading, fault labels and phase boundaries.
     /// </summary>
     public IReadOnlyList<Mark> Background()
     {
@@ -70,7 +67,7 @@ internal sealed class TimeFrame
         return marks;
     }
 
-    /// <summary>A panel that names phases and faults: one row each.</summary>
+    /// <summary>Builds a panel with one row for the phase names and one row per fault.</summary>
     public Panel Lane()
     {
         FaultSpan[] faults = [.. findings.Faults.Take(MaxFaultRows)];
@@ -103,7 +100,9 @@ internal sealed class TimeFrame
         };
     }
 
-    /// <summary>The times of faults. Of many faults, those less than a pixel apart are joined.</summary>
+    /// <summary>
+    /// Returns the intervals to shade. If there are many faults, intervals less than a pixel apart are merged.
+    /// </summary>
     private List<(double Start, double End)> Shaded()
     {
         double pixel = (X.Max - X.Min) / Chart.Width;
@@ -135,8 +134,8 @@ internal sealed class TimeFrame
     }
 
     /// <summary>
-    /// Names of faults over their beginnings. Those that begin too close together for names of their own
-    /// share one; where that grows long, it counts the rest.
+    /// Labels each fault at its start. Faults that start close together share a label, which ends with "and N more" if
+    /// it gets too long.
     /// </summary>
     private IEnumerable<TextMark> Names()
     {
@@ -163,11 +162,11 @@ internal sealed class TimeFrame
             label.More == 0 ? label.Names : $"{label.Names} and {label.More} more";
     }
 
-    /// <summary>Behind its place, or before it where the axis ends too soon.</summary>
+    /// <summary>Places a label to the right of its position, or to the left if it would run off the axis.</summary>
     private Anchor Side(double start, string text) =>
         start + Seconds(text) > X.Max ? Anchor.Right : Anchor.Left;
 
-    /// <summary>Seconds that a small text is wide.</summary>
+    /// <summary>Estimates the width of a label in seconds on the time axis.</summary>
     private double Seconds(string text) =>
         ((text.Length * 6.2) + 6) * (X.Max - X.Min) / (Chart.Width - 100);
 

@@ -5,7 +5,7 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class TimelineChart
 {
-    /// <summary>Windows in the moving mean that is drawn over the single windows: one second.</summary>
+    /// <summary>The number of windows in the one-second moving average.</summary>
     private const int MeanWindows = 10;
 
     /// <summary>Maximum bars of the failure panel; a longer run sums neighbouring windows.</summary>
@@ -112,7 +112,9 @@ internal static class TimelineChart
         return new Panel { Title = title, X = frame.X, Y = y, Height = 120, Marks = marks, Legend = legend };
     }
 
-    /// <summary>A red strip at the bottom where operations were wanted and none succeeded.</summary>
+    /// <summary>
+    /// Adds a red strip where operations were scheduled and none succeeded. Returns true if any was added.
+    /// </summary>
     private static bool AddOutages(List<Mark> marks, WindowSeries series, Axis x, Axis y)
     {
         bool any = false;
@@ -223,8 +225,8 @@ internal static class TimelineChart
     }
 
     /// <summary>
-    /// Goodput as a mean over one second that never reaches across the start or end of a fault or of an
-    /// outage: a mean that did would show a dip before the fault that caused it.
+    /// Computes a one-second moving average of goodput that never crosses the start or end of a fault or outage.
+    /// Otherwise a dip would appear before the fault that caused it.
     /// </summary>
     internal static double[] GoodputMean(WindowSeries series, Findings findings)
     {
@@ -245,7 +247,7 @@ internal static class TimelineChart
     private static bool Stopped(WindowSeries series, int index) =>
         series.All[index] > 0 && series.Answered[index] == 0;
 
-    /// <summary>Mean over one second, centred, of values of the same segment.</summary>
+    /// <summary>Computes a centred one-second moving average within each segment.</summary>
     private static double[] MovingMean(double[] values, int[] segments)
     {
         double[] mean = new double[values.Length];

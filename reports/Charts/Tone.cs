@@ -1,8 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>
-/// Colours by role. The hues are those of Okabe and Ito, told apart with any kind of colour vision.
-/// </summary>
+/// <summary>Chart colours, from the colour-blind-safe palette of Okabe and Ito.</summary>
 internal enum Tone
 {
     Ink,
@@ -27,7 +25,7 @@ internal enum Tone
     Yellow,
 }
 
-/// <summary>Tones as RGB, and the order series take them in.</summary>
+/// <summary>Maps tones to RGB values and assigns tones to data series.</summary>
 internal static class Palette
 {
     public static readonly IReadOnlyList<Tone> Series =
@@ -46,7 +44,7 @@ internal static class Palette
         _ => "#f0e442",
     };
 
-    /// <summary>#rrggbb on a dark ground: the same hues, lighter where contrast needs it.</summary>
+    /// <summary>Returns the #rrggbb colour for a dark background, lightened where needed for contrast.</summary>
     public static string Dark(Tone tone) => tone switch
     {
         Tone.Ink => "#e6eaee",

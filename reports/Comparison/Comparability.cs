@@ -5,13 +5,14 @@ namespace Testbed.Reports;
 
 /// <summary>Whether two sets of runs may be compared.</summary>
 /// <param name="Refusals">Differences that make any comparison misleading; refused unless forced.</param>
-/// <param name="Cautions">Differences a reader must know.</param>
+/// <param name="Cautions">Differences that only produce a warning.</param>
 internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyList<string> Cautions)
 {
     /// <summary>
-    /// Judges all runs together: a difference inside one side is as bad as one between the sides.
+    /// Checks all runs together, because a difference within a side matters as much as one between sides.
     /// </summary>
-    /// <param name="areChosen">The runs were made to be compared: options differ because somebody said so.</param>
+    /// <param name="areChosen">True if the runs were made for this comparison, so that differing options are
+    /// intentional.</param>
     public static Comparability Of(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate, bool areChosen = false)
     {

@@ -4,7 +4,7 @@ namespace Testbed.Reports;
 
 internal static class CompareText
 {
-    /// <summary>Who against whom, what changed, and the rules that the exit code is about.</summary>
+    /// <summary>Builds the headline: the two sides, the changes, and the rules that determine the exit code.</summary>
     public static string Headline(ComparisonModel model)
     {
         int spoiled = model.Runs.Count(r => r.Standing.Look != Look.Good);
@@ -18,11 +18,11 @@ internal static class CompareText
         return Finding(model) + (clauses.Length == 0 && model.Pairs >= PairedComparison.MinPairs ? "." : clauses);
     }
 
-    /// <summary>A metric's name where others follow after commas.</summary>
+    /// <summary>Returns a metric's label without commas, for use in a comma-separated list.</summary>
     public static string NameOf(MetricOutcome outcome) =>
         outcome.Metric.Label.Replace(",", "", StringComparison.Ordinal);
 
-    /// <summary>What became of a metric, in words that stand in a sentence.</summary>
+    /// <summary>Returns a clause that describes how a metric changed.</summary>
     public static string Change(MetricOutcome outcome)
     {
         static string Runs(IReadOnlyList<double?> side) =>
@@ -53,7 +53,9 @@ internal static class CompareText
         return PlainAnswer.Of(model);
     }
 
-    /// <summary>The rules that the exit code is about.</summary>
+    /// <summary>
+    /// Lists the rules that failed, are undecided, or hold only on average, whichever is most severe.
+    /// </summary>
     private static string Rules(ComparisonModel model)
     {
         string? Those(string words, Func<FailFinding, bool> wanted) => model.Fails.Any(wanted)
@@ -63,7 +65,7 @@ internal static class CompareText
             ?? Those("held only on average", f => f.HoldsOnlyByMean) ?? "";
     }
 
-    /// <summary>The ratios people ask for first.</summary>
+    /// <summary>Lists the key ratios: stored bytes, CPU and p99 latency.</summary>
     public static string Facts(ComparisonModel model)
     {
         (string Key, string Name)[] wanted =
@@ -99,12 +101,12 @@ internal static class CompareText
         }
     }
 
-    /// <summary>What a reader of some comparisons must know, each thing once.</summary>
+    /// <summary>Returns the method notes and warnings for the comparisons, without duplicates.</summary>
     public static IEnumerable<string> Cautions(IReadOnlyList<ComparisonModel> models) =>
         models.SelectMany(model => model.Rules.Method.Concat(model.Rules.Cautions))
             .Concat(models.SelectMany(Expectations.Of)).Concat(Unequal(models)).Distinct();
 
-    /// <summary>How the sides differ in what should be equal, and which of their figures are incomplete.</summary>
+    /// <summary>Returns warnings about mismatched settings and incomplete resource metrics.</summary>
     public static IEnumerable<string> Unequal(IReadOnlyList<ComparisonModel> models) =>
         models.SelectMany(m => m.Comparability.Refusals).Select(why => $"FORCED although {why}.")
             .Concat(models.SelectMany(m => m.Comparability.Cautions).Select(why => $"caution: {why}"))

@@ -19,7 +19,7 @@ internal static class ComparisonCharts
     {
         MetricOutcome[] drawn = [.. model.Outcomes.Where(o => o.Ratio is not null)];
 
-        // Only the ratios of the main metrics set the scale. Whatever lies beyond it is cut off at the edge.
+        // Only the main metrics set the scale. Other values are clipped at the edge.
         double reach = model.FirstSight.Select(o => Math.Abs(Math.Log10(o.Ratio ?? 1)) + 0.15).Append(0.35).Max();
         double Place(double value) => Math.Clamp(Math.Log10(value), -reach, reach);
         List<Mark> marks =
@@ -67,7 +67,7 @@ internal static class ComparisonCharts
     }
 
     /// <summary>
-    /// Percentile spectra of the whole measured time: every run thin, the median of the runs thick.
+    /// Charts latency percentiles for the whole measurement, with a thin line per run and a thick line for the median.
     /// </summary>
     public static Chart Latency(ComparisonModel model)
     {
@@ -114,7 +114,7 @@ internal static class ComparisonCharts
             Subtitle(model), panels, 2);
     }
 
-    /// <summary>One pair over time on one clock: goodput, p99, not ok.</summary>
+    /// <summary>Charts the goodput and p99 latency of one pair on a shared time axis.</summary>
     public static Chart Timeline(ComparisonModel model)
     {
         Findings baseline = model.Example.Baseline;
@@ -133,7 +133,7 @@ internal static class ComparisonCharts
         return new Chart("compare-timeline", GapFinding(model), subtitle, panels);
     }
 
-    /// <summary>Stored and sent bytes side by side; first pair.</summary>
+    /// <summary>Charts the stored and sent bytes of the first pair side by side.</summary>
     public static IEnumerable<Chart> Bytes(ComparisonModel model) => BytesChart.Build(
         "compare-bytes", [(model.BaselineLabel, model.Baseline[0].Run),
             (model.CandidateLabel, model.Candidate[0].Run)],
@@ -176,7 +176,7 @@ internal static class ComparisonCharts
     }
 
     /// <summary>
-    /// Pointwise median over runs on the points that all of them have: runs are the sample.
+    /// Computes the pointwise median across runs, over the range that all curves cover. Each run is one sample.
     /// </summary>
     private static (double[] Xs, double[] Ys) MedianCurve(List<(double[] Xs, double[] Ys)> curves)
     {

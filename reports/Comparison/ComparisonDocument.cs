@@ -5,7 +5,9 @@ namespace Testbed.Reports;
 /// <summary>The report of a comparison of two sides.</summary>
 internal static class ComparisonDocument
 {
-    /// <summary>An interval around 1 whose ends are further apart is not worth its digits.</summary>
+    /// <summary>
+    /// An interval that contains 1 is shown as "too wide" if its ends differ by more than this factor.
+    /// </summary>
     private const double MaxIntervalRatio = 100;
 
     public static Document Of(ComparisonModel model)
@@ -66,7 +68,7 @@ internal static class ComparisonDocument
             pair.Item.Candidate.Run.Manifest.RunId,
             Units.Finite(metric.Value(pair.Item.Baseline)), Units.Finite(metric.Value(pair.Item.Candidate)));
 
-    /// <summary>What both sides ran under.</summary>
+    /// <summary>Describes the workload and cluster settings of the comparison.</summary>
     public static string Setting(ComparisonModel model)
     {
         Manifest m = model.Baseline[0].Run.Manifest;
@@ -84,7 +86,7 @@ internal static class ComparisonDocument
 
     private static string IntervalText(ComparisonModel model, MetricOutcome outcome)
     {
-        // The range of two ratios must not stand in a column of intervals.
+        // With too few pairs there is only a range, which must not appear as a confidence interval.
         if (outcome.RatioInterval is not Interval i || outcome.Pairs < Math.Min(model.Pairs, PairedComparison.MinPairs))
         {
             return "";

@@ -2,15 +2,14 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// Everything a comparison's text, charts and page state; computed once so that they agree.
-/// </summary>
+/// <summary>The results of a comparison. They are computed once so that text, charts and HTML agree.</summary>
 internal sealed class ComparisonModel
 {
     private readonly ILookup<RoundKind, RunPair> pairs;
     private readonly IReadOnlyList<MetricOutcome> withMixtures;
 
-    /// <param name="labels">Of sides that were made to be compared; null: the runs tell.</param>
+    /// <param name="labels">The names of the sides in a planned comparison, or null to derive them from the
+    /// runs.</param>
     public ComparisonModel(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate,
         ComparisonRules rules, (string Baseline, string Candidate)? labels = null)
     {
@@ -36,7 +35,9 @@ internal sealed class ComparisonModel
         Fails = [.. rules.FailOn.Select(Judge)];
     }
 
-    /// <summary>The runs of the main rounds, as are <see cref="Candidate"/> and <see cref="Pairs"/>.</summary>
+    /// <summary>
+    /// The baseline runs. Like <see cref="Candidate"/> and <see cref="Pairs"/>, this covers only the main rounds.
+    /// </summary>
     public IReadOnlyList<Findings> Baseline { get; }
 
     public IReadOnlyList<Findings> Candidate { get; }
@@ -47,7 +48,7 @@ internal sealed class ComparisonModel
 
     public int Pairs { get; }
 
-    /// <summary>What the baseline is called: its strategy when that tells the two apart.</summary>
+    /// <summary>The baseline's display name. Defaults to the store's title if the sides use different stores.</summary>
     public string BaselineLabel { get; }
 
     public string CandidateLabel { get; }
@@ -61,11 +62,12 @@ internal sealed class ComparisonModel
     public IReadOnlyList<MetricOutcome> Outcomes { get; }
 
     /// <summary>
-    /// Pairs that would decide every metric that looks changed and is inconclusive; null where none is.
+    /// The number of pairs needed to decide every inconclusive metric that appears to have changed, or null if there is
+    /// no such metric.
     /// </summary>
     public int? PairsNeeded => Outcomes.Where(o => MetricOf(o).Round == RoundKind.Main).Max(o => o.PairsNeeded);
 
-    /// <summary>Those that decide, and what is counted: what a reader should see first.</summary>
+    /// <summary>The outcomes shown first: primary metrics and exact counts.</summary>
     public IReadOnlyList<MetricOutcome> FirstSight =>
         [.. Outcomes.Where(o => o.Metric.IsPrimary || o.Metric.IsCounted)];
 
@@ -76,10 +78,10 @@ internal sealed class ComparisonModel
 
     public IEnumerable<RunPair> Soaks => pairs[RoundKind.Soak];
 
-    /// <summary>Every pair has a start. The other checks take the soak rounds.</summary>
+    /// <summary>Judges a soak check. The startup check uses all pairs, and the others use the soak rounds.</summary>
     public SoakOutcome Judge(SoakCheck check, double margin)
     {
-        // Where the user chose the runs, these stand in for soak rounds.
+        // If the user supplied the runs, they substitute for soak rounds.
         IEnumerable<RunPair> soaks = Rules.HasBudget || Soaks.Any() ? Soaks
             : pairs[RoundKind.Main].Where(pair => !pair.IsSliced);
         return new SoakOutcome(check, margin, check.Topic == SoakTopic.Start ? pairs.SelectMany(kind => kind) : soaks);
@@ -89,15 +91,15 @@ internal sealed class ComparisonModel
 
     public MetricOutcome? Find(string key) => Outcomes.FirstOrDefault(outcome => outcome.Metric.Key == key);
 
-    /// <summary>The pair that charts over time show: the first with kills, or else the first.</summary>
+    /// <summary>The pair shown in timelines: the first kill round, or else the first main round.</summary>
     public RunPair Example => pairs[RoundKind.Kill].Concat(pairs[RoundKind.Main]).First();
 
     public IEnumerable<RunPair> PairsOf(Metric metric) =>
         pairs[metric.Round].Where(pair => metric.KillsLeader is null || pair.KillsLeader == metric.KillsLeader);
 
     /// <summary>
-    /// How many more operations a side needs, in rounds like these, until the metric has its precision. Null: it has
-    /// it, asks for none, or has no interval.
+    /// Estimates how many more operations per side the metric needs to reach its target precision. Returns null if it
+    /// has reached the target, has no target, or has no interval.
     /// </summary>
     public long? OperationsLacking(MetricOutcome outcome)
     {
@@ -112,12 +114,15 @@ internal sealed class ComparisonModel
         return (long)Math.Ceiling(lacking * perRun / 100) * 100;
     }
 
-    /// <summary>How to get more pairs: <c>--repeat</c> would replace rounds by whole runs.</summary>
+    /// <summary>
+    /// Suggests how to get more pairs. With a budget, <c>--repeat</c> is unsuitable because it would replace rounds
+    /// with whole runs.
+    /// </summary>
     public string HowToGet(int? count) => Rules.HasBudget ? "a longer --budget" : $"compare --repeat {count}";
 
     /// <summary>
-    /// Word and look of the page's banner. A comparison is no news by itself, good or bad, so one that was
-    /// made has no colour: its rows have.
+    /// The text and style of the page's banner. A completed comparison is neither good nor bad, so its banner is
+    /// neutral and only the rows are coloured.
     /// </summary>
     public (string Word, Look? Look) Banner =>
         Spoiled([this], Runs)
@@ -126,7 +131,7 @@ internal sealed class ComparisonModel
                 || Outcomes.All(o => o.Verdict == MetricVerdict.Inconclusive) ? ("INCONCLUSIVE", Look.Open)
             : ("COMPARED", null));
 
-    /// <summary>The banner of runs that should not be compared, or not be trusted; else null.</summary>
+    /// <summary>Returns the banner for incomparable or unreliable runs, or null if there are none.</summary>
     public static (string Word, Look? Look)? Spoiled(IEnumerable<ComparisonModel> models, IEnumerable<Findings> runs)
     {
         Look[] looks = [.. runs.Select(r => r.Standing.Look)];
@@ -159,7 +164,7 @@ internal sealed class ComparisonModel
         ? "noise floor: unknown, it needs two runs of the same configuration."
         : "noise floor: any two runs of the noisier side differ by less than this ratio in 95 % of cases.";
 
-    /// <summary>Runs that somebody picked from other rounds alone are compared like any runs.</summary>
+    /// <summary>Groups runs by kind of round. If there is no main round, all runs are treated as main rounds.</summary>
     private static ILookup<RoundKind, Findings> ByRound(IReadOnlyList<RunData> runs)
     {
         bool hasMain = runs.Any(run => run.Manifest.Round == RoundKind.Main);
@@ -184,7 +189,10 @@ internal sealed class ComparisonModel
         };
     }
 
-    /// <summary>Null: it is no tail, or a run lacks its histogram or failed too often to have the percentile.</summary>
+    /// <summary>
+    /// Pools a tail percentile across runs. Returns null if the metric is not a tail, there are too few pairs, or a run
+    /// has no histogram or too many failures.
+    /// </summary>
     private static PooledTail? Pool(Metric metric, RunPair[] own)
     {
         if (metric is not { IsTail: true, Latency: { } latency })

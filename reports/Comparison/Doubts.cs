@@ -1,14 +1,14 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Why metrics are inconclusive although the interval beside them excludes 1: their rows do not show it.
+/// Explains why a metric is inconclusive although its interval excludes 1, which the table does not show.
 /// </summary>
 internal static class Doubts
 {
-    /// <summary>So many metrics are named; the others can be seen in the table.</summary>
+    /// <summary>The maximum number of metrics named in one sentence.</summary>
     private const int MaxNames = 3;
 
-    /// <summary>A sentence for each reason; none where rows explain themselves.</summary>
+    /// <summary>Returns one sentence per distinct reason.</summary>
     public static IEnumerable<string> Of(ComparisonModel model) =>
         model.Pairs < PairedComparison.MinPairs ? []
             : model.Outcomes.Where(o => o.Verdict == MetricVerdict.Inconclusive && o.ExcludesOne)

@@ -3,12 +3,12 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// What the design lets one expect where it gives no metric: said in words beside a comparison of the two
-/// strategies, so that a reader sees what agrees with it and what does not.
+/// Describes the qualitative differences expected from the designs of Raft and ECC, so that readers can check the
+/// results against them.
 /// </summary>
 internal static class Expectations
 {
-    /// <summary>The sentences; none unless one side is Raft and the other ECC.</summary>
+    /// <summary>Returns each system's notes, followed by the expectations if Raft is compared with ECC.</summary>
     public static IEnumerable<string> Of(ComparisonModel model)
     {
         foreach (string note in model.Runs.Select(f => f.Run.Manifest.SystemFacts.Notes)

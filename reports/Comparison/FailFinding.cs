@@ -1,19 +1,19 @@
 namespace Testbed.Reports;
 
-/// <summary>What became of a rule.</summary>
+/// <summary>The outcome of a <c>--fail-on</c> rule.</summary>
 internal sealed record FailFinding(FailRule Rule, FailState State, string Sentence)
 {
-    /// <summary>It is open, and further main rounds can decide it.</summary>
+    /// <summary>True if the rule is undecided and more main rounds could decide it.</summary>
     public bool WantsPairs { get; private init; }
 
-    /// <summary>It holds, but its interval leaves room for breaking it.</summary>
+    /// <summary>True if the mean satisfies the rule but the interval does not rule out a violation.</summary>
     public bool HoldsOnlyByMean { get; private init; }
 
-    /// <summary>Null: its metric is no check of soak rounds.</summary>
+    /// <summary>The outcome of the soak check, or null if the rule does not refer to one.</summary>
     public SoakOutcome? Soak { get; private init; }
 
-    /// <param name="outcome">Null: the runs do not have the rule's metric.</param>
-    /// <param name="pairsNeeded">Pairs that would decide all metrics that look changed.</param>
+    /// <param name="outcome">The outcome of the rule's metric, or null if the runs lack that metric.</param>
+    /// <param name="pairsNeeded">The number of pairs needed to decide all metrics that appear to have changed.</param>
     public static FailFinding Of(FailRule rule, MetricOutcome? outcome, int? pairsNeeded)
     {
         if (outcome is null)

@@ -3,47 +3,52 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A metric two runs are compared by.</summary>
+/// <summary>A metric used to compare runs.</summary>
 internal sealed record Metric(
     string Key, string Label, Direction Direction, Func<Findings, double?> Value,
     Func<double?, string> Format)
 {
-    /// <summary>Counted, not timed, see <see cref="PairedMetric.IsCounted"/>.</summary>
+    /// <summary>True for an exact count, as opposed to a timing. See <see cref="PairedMetric.IsCounted"/>.</summary>
     public bool IsCounted { get; init; }
 
-    /// <summary>Distorted by busy moments, see <see cref="PairedMetric.HasOutliers"/>.</summary>
+    /// <summary>True if load spikes can cause outliers. See <see cref="PairedMetric.HasOutliers"/>.</summary>
     public bool HasOutliers { get; init; }
 
     public string Name { get; init; } = FailRule.NameOf(Key);
 
-    /// <summary>Its part of the false alarms, see <see cref="PairedMetric.Stake"/>.</summary>
+    /// <summary>The metric's weight when alpha is divided. See <see cref="PairedMetric.Stake"/>.</summary>
     public double Stake { get; init; } = 1;
 
-    /// <summary>One of the few that decide, see <see cref="PairedMetric.IsPrimary"/>.</summary>
+    /// <summary>True for a primary metric. See <see cref="PairedMetric.IsPrimary"/>.</summary>
     public bool IsPrimary { get; init; }
 
-    /// <summary>It tells what faults did.</summary>
+    /// <summary>True if the metric measures the impact of faults.</summary>
     public bool IsOfFaults { get; init; }
 
-    /// <summary>Null: it is no percentile of latency.</summary>
+    /// <summary>The operation and percentile, or null if this is not a latency metric.</summary>
     public OperationLatency? Latency { get; init; }
 
-    /// <summary>It is a percentile above the median, of a phase that has a histogram.</summary>
+    /// <summary>True for a percentile above the median in a phase that has a histogram.</summary>
     public bool IsTail => Latency?.Point.PerMille > LatencyPoint.P50.PerMille && !IsOfFaults;
 
-    /// <summary>The same stall at a single fault; null: it is no stall.</summary>
+    /// <summary>Gets the stall caused by a single fault. Null if this is not a stall metric.</summary>
     public Func<FaultMetrics, long?>? StallNanos { get; init; }
 
-    /// <summary>The half-width of its interval, as a share, at which a comparison has measured it enough.</summary>
+    /// <summary>The target precision, as the relative half-width of the confidence interval.</summary>
     public double? Precision { get; init; }
 
-    /// <summary>The rounds that measure it.</summary>
+    /// <summary>The kind of round that measures this metric.</summary>
     public RoundKind Round { get; init; }
 
-    /// <summary>Only pairs count whose kills hit the leader, or spared it; null: all pairs.</summary>
+    /// <summary>
+    /// Selects pairs in which the leader was killed (true) or was not (false). Null selects all pairs.
+    /// </summary>
     public bool? KillsLeader { get; init; }
 
-    /// <summary>It mixes states or kinds of kill that tables show apart; only files and rules have it.</summary>
+    /// <summary>
+    /// True if the metric combines phases or kinds of kill that tables show separately. Such metrics are used only in
+    /// files and rules.
+    /// </summary>
     public bool IsMixture { get; init; }
 }
 
@@ -53,12 +58,14 @@ internal sealed record OperationLatency(string Operation, LatencyPoint Point)
 }
 
 /// <summary>
-/// The metrics compared. First the few that decide, the steadiest first; then what is counted; then cost,
-/// latency and outages in full.
+/// The catalog of comparison metrics. Primary metrics are listed first, from least to most noisy, followed by exact
+/// counts and then detailed cost, latency and outage metrics.
 /// </summary>
 internal static class Metrics
 {
-    /// <summary>Nodes and client: one design does in its client what another does in its nodes.</summary>
+    /// <summary>
+    /// Node plus client CPU, because one design may do work in the client that another does in the nodes.
+    /// </summary>
     public const string TotalCpu = "total_cpu_us_per_op";
 
     public const string NodeCpu = "cpu_us_per_op";
@@ -69,15 +76,15 @@ internal static class Metrics
     public const string StoredPayload = "stored_payload_per_logical";
     public const string StoredTotal = "stored_total_per_logical";
 
-    /// <summary>The precision of CPU time, goodput and medians.</summary>
+    /// <summary>The target precision for CPU time, goodput and medians.</summary>
     public const double SteadyPrecision = 0.05;
 
     public const double TailPrecision = 0.2;
 
-    /// <summary>It decides nothing, but always stands beside the nodes' CPU time.</summary>
+    /// <summary>Client CPU. It is not a primary metric, but is always shown next to node CPU.</summary>
     public const string GeneratorCpu = "generator_cpu_us_per_op";
 
-    /// <summary>The nodes' CPU time is the steadiest: about half of the allowed false alarms are its.</summary>
+    /// <summary>Node CPU is the least noisy metric, so this weight gives it about half of alpha.</summary>
     private const double StakeOfCpu = 5;
 
     public static IReadOnlyList<string> Deciding { get; } =
@@ -122,7 +129,7 @@ internal static class Metrics
     public static IReadOnlyList<string> OfProcesses { get; } =
         [TotalCpu, NodeCpu, GeneratorCpu, Memory, NodeMetric.Rss.SummaryName];
 
-    /// <summary>What rules may call metrics.</summary>
+    /// <summary>The metric names that rules accept.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Deciding, .. All.Select(m => m.Name)];
 
     /// <summary>The metrics for which at least one run has a value.</summary>
@@ -152,18 +159,18 @@ internal static class Metrics
         };
     }
 
-    /// <summary>Null where a part is not known.</summary>
+    /// <summary>Returns node plus client CPU per operation, or null if either is unknown.</summary>
     private static double? TotalCpuMicros(Findings run) =>
         run.Run.Summary.Bytes.CpuMicrosPerOperation + run.Run.Summary.Instrument?.CpuMicrosPerOperation;
 
-    /// <summary>The sum of each node's largest resident set. Null where that of a node is not known.</summary>
+    /// <summary>Returns the sum of each node's peak RSS, or null if any is unknown.</summary>
     private static double? NodesRssBytes(Findings run)
     {
         IReadOnlyList<NodeTotals> nodes = run.Run.Summary.Nodes;
         return nodes.Count > 0 && nodes.All(node => node.MaxRssBytes > 0) ? nodes.Sum(node => node.MaxRssBytes) : null;
     }
 
-    /// <summary>The reads, or writes, that a workload has most of; null without any.</summary>
+    /// <summary>Returns the most frequent operation type that matches the filter, or null if none does.</summary>
     private static string? Main(IReadOnlyList<Findings> runs, Func<string, bool> wanted) =>
         runs.SelectMany(r => r.Total).Where(o => wanted(o.Operation))
             .GroupBy(o => OperationWords.Key(o.Operation)).MaxBy(g => g.Sum(o => o.Offered))?.Key;

@@ -1,13 +1,13 @@
 namespace Testbed.Reports;
 
-/// <summary>What a comparison with enough pairs has found, in two or three sentences.</summary>
+/// <summary>Summarizes a comparison in two or three sentences, once it has enough pairs for a verdict.</summary>
 internal static class PlainAnswer
 {
-    /// <summary>Without the last full stop, so that clauses can follow.</summary>
+    /// <summary>Returns the summary without a final period, so that the caller can append clauses.</summary>
     public static string Of(ComparisonModel model) =>
         string.Join(". ", new[] { Cpu(model), Changes(model), Stalls(model) }.OfType<string>());
 
-    /// <summary>Such as <c>a, b and c</c>.</summary>
+    /// <summary>Joins items as in <c>a, b and c</c>.</summary>
     public static string List(IReadOnlyList<string> items) =>
         items.Count < 2 ? string.Concat(items) : $"{string.Join(", ", items.SkipLast(1))} and {items[^1]}";
 
