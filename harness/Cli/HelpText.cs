@@ -37,7 +37,7 @@ internal static class HelpText
             var lacked = string.Join(
                 ", ", theirs.Except(command.Options.Where(o => !o.Hidden).Select(o => o.Name)));
             text.Append("\nOptions:\n  ").AppendJoin("\n  ", Wrap(
-                $"those of {Path(other)}{(lacked.Length > 0 ? ", except " : "")}{lacked}", width - Gap))
+                $"same as {Path(other)}{(lacked.Length > 0 ? ", except " : "")}{lacked}", width - Gap))
                     .Append('\n');
         }
 

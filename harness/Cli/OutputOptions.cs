@@ -9,7 +9,7 @@ internal static class OutputOptions
     public static void Check(RunSpec spec)
     {
         UsageException.ThrowIf(spec.Get(Flags.Json) && spec.Get(Flags.Markdown),
-            "--json and --markdown exclude each other: there is one standard output", Flags.Json, Flags.Markdown);
+            "--json and --markdown cannot be combined: both write to standard output", Flags.Json, Flags.Markdown);
         if (spec.Get(Flags.JUnit) is { } path)
         {
             UsageException.ThrowIf(Directory.Exists(path),

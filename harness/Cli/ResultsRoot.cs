@@ -33,7 +33,7 @@ internal static class ResultsRoot
         }
 
         var why = File.Exists(there) ? "is a file"
-            : !OperatingSystem.IsWindows() && Access(there, MayWriteAndEnter) != 0 ? "may not be written"
+            : !OperatingSystem.IsWindows() && Access(there, MayWriteAndEnter) != 0 ? "is not writable"
             : null;
         if (why is not null)
         {

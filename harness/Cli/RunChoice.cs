@@ -32,7 +32,7 @@ internal static class RunChoice
         if (text == RunDirectory.LatestName)
         {
             return RunDirectory.Latest(root)?.FullPath
-                ?? throw new UsageException($"there is no run in {root}; make one with: harness run");
+                ?? throw new UsageException($"there is no run in {root}; start one with: harness run");
         }
 
         var runs = RunDirectory.List(root);
@@ -46,7 +46,7 @@ internal static class RunChoice
         if (labelled.Count > 1)
         {
             context.Error.WriteLine($"{labelled.Count} runs are labelled {TableLayout.Printable(text)}; "
-                + "this is the newest: " + labelled[0].RunId);
+                + "using the newest: " + labelled[0].RunId);
         }
 
         return labelled.FirstOrDefault()?.FullPath;

@@ -39,16 +39,16 @@ internal sealed class KubeOwners(string directory)
         List<string> reasons = [];
         if (others.Count < clusters.Count)
         {
-            reasons.Add($"{clusters.Count - others.Count} in use by a harness here");
+            reasons.Add($"{clusters.Count - others.Count} in use by a local harness");
         }
 
         if (others.Count > 0)
         {
-            reasons.Add($"{others.Count} made elsewhere ({machines}), whose harness cannot be seen from here");
+            reasons.Add($"{others.Count} created elsewhere ({machines}) and possibly still in use");
         }
 
         return reasons.Count == 0 ? null
-            : $"clusters left alone: {string.Join("; ", reasons)}. --all removes them in any case";
+            : $"clusters left alone: {string.Join("; ", reasons)}. --all removes them anyway";
     }
 
     private static string OwnerOf(V1ObjectMeta part) =>

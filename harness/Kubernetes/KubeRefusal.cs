@@ -14,10 +14,10 @@ internal static class KubeRefusal
         "; docs/guides/kubernetes.md has the Role that is needed, and harness doctor --cluster kubernetes checks it";
 
     private const string LimitRange =
-        "; choose --node-cpus, --node-memory and --node-disk by the LimitRange of the namespace, or leave them out";
+        "; set --node-cpus, --node-memory and --node-disk within the LimitRange of the namespace, or leave them out";
 
     private const string Admission =
-        "; take a namespace that admits Pods of the level restricted with a user of their own (--namespace): "
+        "; choose a --namespace that admits Pods that meet the restricted level and set their own user; see "
         + "docs/guides/kubernetes.md";
 
     /// <summary>The same of whatever a call ended with besides its result.</summary>
@@ -37,8 +37,8 @@ internal static class KubeRefusal
                 HttpOperationException { Response: { } refusal } => Of(refusal.StatusCode, refusal.Content ?? ""),
                 KubernetesException { Status.Message: { Length: > 0 } said } => Said(status, Line(said)),
                 OperationCanceledException or TimeoutException => "the API server did not answer in time",
-                JsonException => "the API server's answer cannot be read: " + Line(e.Message),
-                _ => "the API server cannot be asked: " + Line(Root(e).Message),
+                JsonException => "cannot parse the API server's response: " + Line(e.Message),
+                _ => "the request to the API server failed: " + Line(Root(e).Message),
             },
             status)
         {

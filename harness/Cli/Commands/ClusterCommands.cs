@@ -86,7 +86,7 @@ internal static class ClusterCommands
         var keep = new Flag<bool>(
             "--keep", Forms.Switch, "Keeps data and logs; 'cluster up' resumes from them. Not with durability memory.");
         return new CliCommand(
-            "down", "Ends the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
+            "down", "Stops the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
             .With([keep, ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
             {
                 await using var host = await KeptHost.LockAsync(ClusterTarget.StatePath(spec), cancel)
@@ -99,18 +99,18 @@ internal static class ClusterCommands
 
                 var ended = spec.Get(keep) && state.IsVolatile
                     ? throw new NodeControlException(
-                        "at level memory nothing can be kept, and so nothing was ended; leave --keep out, and start "
-                        + "with --durability os another time")
+                        "data cannot be kept with durability memory, so the cluster was not stopped; leave out --keep, and start "
+                        + "with --durability os next time")
                     : await host.DownAsync(spec.Get(keep), cancel).ConfigureAwait(false);
-                return context.Say($"{ended} of {state.Members.Count} nodes ended, " + (spec.Get(keep)
-                    ? $"data kept in {state.DirectoryPath}; to go on: harness cluster up" : "data removed"));
+                return context.Say($"{ended} of {state.Members.Count} nodes stopped, " + (spec.Get(keep)
+                    ? $"data kept in {state.DirectoryPath}; to resume: harness cluster up" : "data removed"));
             });
     }
 
     private static CliCommand Add(CliContext context) => new CliCommand(
         "add",
-        "Starts one more node, which votes once it has caught up. It starts empty, and reuses the lowest removed "
-        + "number and its address, if any." + Members,
+        "Adds a node, which votes once it has caught up. It starts empty, and reuses the number and address of the "
+        + "lowest-numbered removed node, if any." + Members,
         "harness cluster add").With([ClusterTarget.State]).Does(context, (spec, _, cancel) =>
             NodeCommands.ChangeAsync(
                 context, spec, cluster => cluster.AddAsync(context.Out.WriteLine, cancel), cancel));
@@ -137,7 +137,7 @@ internal static class ClusterCommands
                 }
 
                 UsageException.ThrowIf(
-                    !spec.Get(yes), "cluster reset gives up all data of the cluster; add --yes if that is meant");
+                    !spec.Get(yes), "cluster reset discards all data in the cluster; add --yes to confirm");
                 return context.Say(await ClusterReset.RunAsync(addresses, certificates, cancel).ConfigureAwait(false));
             });
     }
@@ -147,7 +147,7 @@ internal static class ClusterCommands
         var (state, (_, statuses)) = (cluster.State, await cluster.LookAsync(cancel).ConfigureAwait(false));
         var table = new ScreenTable(
             "node", "address", "pid", "state", "role", "leader", "term", "commit", "applied", "lag", "keys", "bytes",
-            "caught up", "standing", "slots ready", "bytes rebuilt", "bytes read for it", "rebuild");
+            "caught up", "recovery", "slots ready", "bytes rebuilt", "bytes fetched", "rebuild");
         var leader = NodeStatus.Leader(statuses);
         foreach (var (i, member) in state.Members.Index())
         {
@@ -177,9 +177,9 @@ internal static class ClusterCommands
         if (statuses.Any(s => s?.Rebuild is { IsLost: true }))
         {
             context.Out.WriteLine(
-                "LOST: more nodes are empty than the cluster survives, and it refuses requests. "
-                + "It goes on when nodes that remember come back;");
-            context.Out.WriteLine("to give the data up and begin anew: " + (state.System.CanReset
+                "LOST: more nodes are empty than the cluster tolerates, so it refuses requests. "
+                + "It recovers if nodes that still have their data come back;");
+            context.Out.WriteLine("to discard the data and start over: " + (state.System.CanReset
                 ? "harness cluster reset --yes" : "harness cluster down, then harness cluster up"));
         }
     }

@@ -48,7 +48,7 @@ internal static class CompareCommand
                 _ when makesRuns => throw new UsageException("give either two runs or --strategies, not both"),
                 [var baseline, var candidate] => CompareOptions.Of(
                     Runs(baseline, context), Runs(candidate, context), spec, context.ForRuns(parse)),
-                _ => throw new UsageException("compare needs two runs, or --strategies raft,ecc to make them now"),
+                _ => throw new UsageException("compare needs two runs, or --strategies raft,ecc to run them now"),
             };
             return context.MakeAsync(
                 options.Run, () => DryRun.ShowAsync(options, context, cancel),

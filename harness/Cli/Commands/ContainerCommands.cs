@@ -16,12 +16,12 @@ internal static class ContainerCommands
     {
         var all = Values.Flag(
             "--all", "Also removes clusters whose harness is still alive, or runs on another machine.");
-        var images = Values.Flag("--images", "Also removes the images of nodes that no container uses.");
+        var images = Values.Flag("--images", "Also removes node images that no container uses.");
         var kube = new KubeOptions();
         return new CliCommand(
             "prune",
-            "Removes containers, networks and volumes that a harness left in the Docker "
-                + "engine when it was killed; or Pods, Services and volumes that it left on Kubernetes.",
+            "Removes the Docker containers, networks and volumes, or the Kubernetes Pods, Services and volumes, "
+            + "that a killed harness left behind.",
             "harness cluster prune",
             "harness cluster prune --all --images",
             "harness cluster prune --cluster kubernetes").With(all, images)
@@ -48,17 +48,17 @@ internal static class ContainerCommands
 
                 return removed.Left == 0 ? ExitCodes.Ok : throw new EngineException(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{removed.Left} parts were not removed by the engine; try once more"));
+                    $"the engine failed to remove {removed.Left} objects; try again"));
             });
     }
 
     public static CliCommand Image(CliContext context)
     {
         var program = NodeProgramOption();
-        var tag = Values.Text("--tag", "NAME", "A further name for the image, such as testbed-node:local.");
+        var tag = Values.Text("--tag", "NAME", "Additional name for the image, such as testbed-node:local.");
         return new CliCommand(
             "image",
-            "Builds the node image and loads it into the Docker engine, without builder or registry.",
+            "Builds the node image and loads it into the Docker engine. Needs no builder or registry.",
             "harness cluster image --tag testbed-node:local").With(program, tag).Does((parse, cancel) =>
                 MakeAsync(
                     context, parse.GetValue(program), ProgramFiles.Of, parse.GetValue(tag), NodeImage.Repository,
@@ -67,7 +67,7 @@ internal static class ContainerCommands
 
     internal static Option<string?> NodeProgramOption() => Values.Text(
         "--node-program", "PATH",
-        "Node program to put in, such as a Native AOT build. [default: TESTBED_NODE_PROGRAM, or the "
+        "Node program to include, such as a Native AOT build. [default: TESTBED_NODE_PROGRAM, or the "
             + "one next to the harness]");
 
     /// <summary>
@@ -86,8 +86,8 @@ internal static class ContainerCommands
             var image = await NodeImage.EnsureAsync(engine, filesWith(path), repository, cancel).ConfigureAwait(false);
             await (tag is null ? Task.CompletedTask : image.TagAsync(engine, tag)).ConfigureAwait(false);
             var how = image.LoadedIn is { } took
-                ? string.Create(CultureInfo.InvariantCulture, $"made and loaded in {took.TotalSeconds:F1} s")
-                : "was there already";
+                ? string.Create(CultureInfo.InvariantCulture, $"built and loaded in {took.TotalSeconds:F1} s")
+                : "already exists";
             context.Out.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"{image.Name} ({image.Bytes / 1e6:F1} MB, {image.Build}) {how}"));
             return ExitCodes.Ok;

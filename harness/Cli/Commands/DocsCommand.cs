@@ -29,9 +29,9 @@ internal static class DocsCommand
 
             TESTBED_RATE=500 harness run --options nightly.options
 
-        An options file has one option a line (`rate=500` or `rate: 500`, `#` for comments), or is one JSON object. The command
-        line overrides [environment variables](environment.md), which override the file. A value also overrides those that
-        contradict it. Thresholds, `--fail-on`, `--allow` and workload properties add up. `--dry-run` and `manifest.json` say
+        An options file has one option per line (`rate=500` or `rate: 500`, `#` for comments), or is one JSON object. The command
+        line overrides [environment variables](environment.md), which override the file. A value also overrides conflicting
+        options from those sources. Thresholds, `--fail-on`, `--allow` and workload properties accumulate. `--dry-run` and `manifest.json` say
         where each value came from. With an external store, every option takes effect or is refused.
         """;
 
@@ -115,7 +115,7 @@ internal static class DocsCommand
             ## Support matrix
 
             Each cell names the kinds of cluster in which the fault works on Linux. An attached cluster needs
-            [commands of yours](../guides/running-clusters.md). Faults on the
+            [your own commands](../guides/running-clusters.md). Faults on the
             links of an external store in Docker need `{reach}` or `{peers}` in its [description](description.md).
 
             """;
@@ -134,8 +134,8 @@ internal static class DocsCommand
             yield return Row([feature.What, .. HostOs.All.Select(os => os.Has(feature) ? "yes" : "no"), feature.Otherwise]);
         }
 
-        yield return "\n## What each fault does\n\nA fault without its evidence makes the run VOID.\n";
-        yield return "| fault | effect | means | evidence | healing and its evidence |\n|---|---|---|---|---|";
+        yield return "\n## What each fault does\n\nA run is VOID if there is no evidence that a fault took effect.\n";
+        yield return "| fault | effect | mechanism | evidence | healing and its evidence |\n|---|---|---|---|---|";
         foreach (var kind in FaultKinds.All)
         {
             yield return Row([$"`{kind}`", kind.Does, kind.Means, kind.Evidence, kind.Undo]);

@@ -22,8 +22,8 @@ internal static class DoctorCommand
 
     public static CliCommand Create(CliContext context) => new CliCommand(
         "doctor",
-        "Checks whether this machine can carry out runs, and says what to do if not. With --system it tries that "
-            + "store step by step, and says which faults and workloads it supports.",
+        "Checks whether this machine is ready for runs, and suggests fixes. With --system it tests that "
+        + "store step by step, and lists the faults and workloads it supports.",
         "harness doctor", "harness doctor --system etcd --nodes 3", "harness doctor --cluster kubernetes")
         .With(
         [
@@ -38,7 +38,7 @@ internal static class DoctorCommand
             }
 
             UsageException.ThrowIf(
-                Array.Exists(OfStore, spec.Has), $"{Array.Find(OfStore, spec.Has)?.Name} is about a store; add --system");
+                Array.Exists(OfStore, spec.Has), $"{Array.Find(OfStore, spec.Has)?.Name} applies to a store; add --system");
             var root = ResultsRoot.Resolve(spec.Get(Flags.Results), context);
             Diagnosis[] findings = spec.Get(Flags.Cluster) == ClusterKind.Kubernetes ?
             [
@@ -70,7 +70,7 @@ internal static class DoctorCommand
 
     private static Diagnosis Cores() => Environment.ProcessorCount >= 2
         ? new(Severity.Ok, Invariant($"{Environment.ProcessorCount} cores"))
-        : new(Severity.Warn, "1 core: load generator and nodes disturb each other; read latencies with care");
+        : new(Severity.Warn, "1 core: the load generator and the nodes compete for it, so latencies are unreliable");
 
     private static Diagnosis Memory()
     {
@@ -99,7 +99,7 @@ internal static class DoctorCommand
             var ports = Ports.Choose(5);
             return ports.All(Ports.IsFree)
                 ? new(Severity.Ok, "loopback ports can be bound")
-                : new(Severity.Warn, "a loopback port was taken while looking; runs try three times");
+                : new(Severity.Warn, "another process took a loopback port during the check; runs try three times");
         }
         catch (System.Net.Sockets.SocketException e)
         {
@@ -125,11 +125,11 @@ internal static class DoctorCommand
         var missing = OsFeature.All.Except(os.Features).ToList();
         foreach (var feature in missing)
         {
-            yield return new(Severity.Warn, $"not on {os.Name}: {feature.What} ({feature.Otherwise})");
+            yield return new(Severity.Warn, $"unavailable on {os.Name}: {feature.What} ({feature.Otherwise})");
         }
 
         yield return missing.Count == 0
-            ? new(Severity.Ok, $"{os.Name} rules out no fault or measurement")
+            ? new(Severity.Ok, $"{os.Name} supports all faults and measurements")
             : new(Severity.Info, $"for these, {HostOs.Remedy}");
     }
 
@@ -170,9 +170,9 @@ internal static class DoctorCommand
             using var engine = await Engine.ConnectAsync(cancel).ConfigureAwait(false);
             var orphans = await Removal.OrphansAsync(engine, cancel).ConfigureAwait(false);
             return orphans.Count == 0
-                ? new(Severity.Ok, $"{engine.Name}: clusters of containers are possible (--cluster docker)")
+                ? new(Severity.Ok, $"{engine.Name}: nodes can run in containers (--cluster docker)")
                 : new(Severity.Warn, Invariant(
-                    $"{engine.Name} holds {orphans.Count} clusters of dead runs: harness cluster prune"));
+                    $"{engine.Name} has {orphans.Count} orphaned clusters; remove them with: harness cluster prune"));
         }
         catch (EngineException e)
         {

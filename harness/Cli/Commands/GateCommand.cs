@@ -12,8 +12,8 @@ internal static class GateCommand
     {
         var command = new CliCommand(
             "gate",
-            "Says whether one build of a store is slower than another, or needs more memory, disk or time to recover. "
-                + "It runs both until that is clear. Exit code 1 means a regression.",
+            "Tests whether one build of a store is slower than another, or needs more memory, disk or recovery time. "
+            + "Runs both until the result is conclusive. Exit code 1 means a regression.",
             "harness gate --system mystore.json --baseline git:origin/main",
             "harness gate --system etcd --nodes 3 --baseline old/etcd --candidate new/etcd",
             "harness gate --baseline git:origin/main",
@@ -24,8 +24,8 @@ internal static class GateCommand
             Flags.Records, Flags.ValueSize, Flags.Rate,
             Flags.Duration with
             {
-                Help = "Measured time of each round at the fixed rate. If it is given, each of them kills nodes.",
-                DefaultText = "2s; 6s with thresholds, or where the builds cannot take turns in slices",
+                Help = "Measured time of each fixed-rate round. If set, every such round kills nodes.",
+                DefaultText = "2s; 6s with thresholds, or if the builds cannot alternate in time slices",
             },
             Flags.Warmup with
             {

@@ -10,13 +10,13 @@ internal static class ImageCommand
     {
         var program = ContainerCommands.NodeProgramOption();
         var tag = Values.Text(
-            "--tag", "NAME", $"What to call it. [default: {ContainerLayout.HarnessImage}]");
+            "--tag", "NAME", $"Name of the image. [default: {ContainerLayout.HarnessImage}]");
         var file = Values.Text(
-            "--file", "PATH", "Writes it into an archive instead, for docker load, kind or ctr; needs no engine.");
+            "--file", "PATH", "Writes the image to an archive instead, for docker load, kind or ctr; needs no engine.");
         return new CliCommand(
             "image",
-            "Builds a container image of this harness with its nodes, and loads it into the Docker engine, "
-                + "without builder or registry.",
+            "Builds a container image of this harness with its nodes, and loads it into the Docker engine. "
+            + "Needs no builder or registry.",
             "harness image", "harness image --file testbed.tar").With(program, tag, file).Does(async (parse, cancel) =>
             {
                 var name = parse.GetValue(tag) ?? ContainerLayout.HarnessImage;

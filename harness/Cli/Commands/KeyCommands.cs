@@ -19,9 +19,9 @@ internal static class KeyCommands
     public static CliCommand Get(CliContext context)
     {
         var key = KeyArgument();
-        var raw = Values.Flag("--raw", "Writes the value's bytes as they are, for a file or a pipe.");
+        var raw = Values.Flag("--raw", "Writes the value's raw bytes, for a file or a pipe.");
         var command = new CliCommand(
-            "get", "Reads one key, linearizable; exit code 1 when it is absent.",
+            "get", "Reads one key (a linearizable read); exit code 1 if it is absent.",
             "harness get greeting", "harness get picture --raw > cat.png",
             "harness get greeting --nodes 127.0.0.1:9000").With(key).With(raw);
         return Does(command, context, async (parse, client, timeout) =>
@@ -47,7 +47,7 @@ internal static class KeyCommands
         };
         var file = Values.Text("--file", "FILE", "Takes the value from a file.");
         var ifAbsent = Values.Flag(
-            "--if-absent", "Only if the key is absent; exit code 1 when it is not. Not with ECC.");
+            "--if-absent", "Writes only if the key is absent; exit code 1 otherwise. Not supported by ECC.");
         var command = new CliCommand(
             "set", "Writes one key.", "harness set greeting hello", "harness set picture --file cat.png",
             "harness set greeting hello --if-absent").With(key, value).With(file).With(ifAbsent);
@@ -65,11 +65,11 @@ internal static class KeyCommands
     {
         var key = KeyArgument();
         var expected = new Argument<string>(
-            "expected") { HelpName = "EXPECTED", Description = "The value it must hold, as text." };
+            "expected") { HelpName = "EXPECTED", Description = "The value that the key must hold, as text." };
         var value = new Argument<string>("value") { HelpName = "VALUE", Description = "The value as text." };
         var command = new CliCommand(
             "cas",
-            "Writes one key if it holds a value (compare-and-set); exit code 1 when it does not. Not with ECC.",
+            "Writes one key if it holds the expected value (compare-and-set); exit code 1 otherwise. Not supported by ECC.",
             "harness cas greeting hello goodbye").With(key, expected, value);
         return Does(command, context, async (parse, client, timeout) =>
         {
@@ -100,7 +100,7 @@ internal static class KeyCommands
             Arity = ArgumentArity.ZeroOrOne,
         };
         var limit = Values.Number("--limit", "Maximum number of keys to show. [default: 10]", 1, MaxScan);
-        var keysOnly = Values.Flag("--keys-only", "Shows no values.");
+        var keysOnly = Values.Flag("--keys-only", "Omits the values.");
         var command = new CliCommand(
             "scan", "Shows keys in byte order with their values.", "harness scan user --limit 5").With(start)
             .With(limit, keysOnly);
@@ -155,7 +155,7 @@ internal static class KeyCommands
     {
         var key = Encoding.UTF8.GetBytes(parse.GetRequiredValue(argument));
         return key.Length is > 0 and <= MaxKeyBytes
-            ? key : throw new UsageException("a key has 1 to 1024 bytes");
+            ? key : throw new UsageException("a key must be 1 to 1024 bytes long");
     }
 
     private static byte[] Value(string? value, string? file, CliContext context)
@@ -172,7 +172,7 @@ internal static class KeyCommands
             var bytes = path is null ? Encoding.UTF8.GetBytes(value ?? "")
                 : new FileInfo(path).Length <= MaxValueBytes ? File.ReadAllBytes(path) : null;
             return bytes is { Length: <= MaxValueBytes }
-                ? bytes : throw new UsageException("a value has at most 16 MiB");
+                ? bytes : throw new UsageException("a value must be at most 16 MiB");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -201,7 +201,7 @@ internal static class KeyCommands
         context.Error.WriteLine(result.Outcome switch
         {
             Outcome.PreconditionFailed => what == "set"
-                ? "not set: the key is there already" : "not set: the key does not hold the expected value",
+                ? "not set: the key already exists" : "not set: the key does not hold the expected value",
             Outcome.NotFound => "not found",
             Outcome.Unknown => $"unknown: the {what} may or may not have taken effect ({why})",
             _ => $"failed: the {what} had no effect ({why})",

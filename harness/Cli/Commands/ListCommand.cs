@@ -23,7 +23,7 @@ internal static class ListCommand
                 if (runs.Count == 0)
                 {
                     context.Error.WriteLine(
-                        $"no runs in {root}; make one with: harness run --workload b --kill 2");
+                        $"no runs in {root}; start one with: harness run --workload b --kill 2");
                     return ExitCodes.Ok;
                 }
 

@@ -9,26 +9,26 @@ namespace Testbed.Harness.Cli.Commands;
 /// <summary><c>node start|stop|kill|restart</c>: one node of the cluster that is up.</summary>
 internal static class NodeCommands
 {
-    private const string Refusal = " Refused, with exit code 4, where that would lose data.";
+    private const string Refusal = " Refused, with exit code 4, if that would lose data.";
 
-    private static readonly Flag<bool> Force = new("--force", Forms.Switch, "Does it even if data are lost.");
+    private static readonly Flag<bool> Force = new("--force", Forms.Switch, "Proceeds even if data would be lost.");
 
     public static CliCommand Create(CliContext context) => new CliCommand(
-        "node", "Acts on one node of the cluster that is up.", "harness node kill 2",
+        "node", "Acts on one node of the running cluster.", "harness node kill 2",
         "harness node start 2").With(
         Make(context, "node", "start",
-            "Starts a node that is down, on its former address and data; returns once it has caught up.",
+            "Starts a stopped node with its previous address and data; returns once it has caught up.",
             (cluster, node, cancel) => cluster.StartAsync(node, cancel), canForce: false),
-        Make(context, "node", "stop", "Ends a node in an orderly way (SIGTERM)." + Refusal,
+        Make(context, "node", "stop", "Stops a node gracefully (SIGTERM)." + Refusal,
             (cluster, node, cancel) =>
             {
                 context.Os.Require(OsFeature.OrderlyStop);
                 return cluster.EndAsync(node, orderly: true, cancel);
             }),
-        Make(context, "node", "kill", "Ends a node at once (SIGKILL)." + Refusal,
+        Make(context, "node", "kill", "Kills a node (SIGKILL)." + Refusal,
             (cluster, node, cancel) => cluster.EndAsync(node, orderly: false, cancel)),
         Make(context, "node", "restart",
-            "Kills a node if it runs, and starts it again; returns once it has caught up." + Refusal,
+            "Kills a node if it is running, and restarts it; returns once it has caught up." + Refusal,
             (cluster, node, cancel) => cluster.RestartAsync(node, cancel)));
 
     /// <summary>A command below <paramref name="parent"/> that acts on the node whose number is given.</summary>
@@ -42,10 +42,10 @@ internal static class NodeCommands
             {
                 var text = parse.GetRequiredValue(node);
                 UsageException.ThrowIf(!FaultText.TryTarget(text, out var target) || target.Kind != TargetKind.Node,
-                    $"'{text}' is not the number of a node, such as 2");
+                    $"'{text}' is not a node number, such as 2");
                 return ChangeAsync(context, spec, cluster => cluster.State.Members.Count is var count
                     && target.Index < count ? act(cluster, target.Index, cancel)
-                    : throw new UsageException($"there is no node {target.Index}; the cluster has 0 to {count - 1}"),
+                    : throw new UsageException($"there is no node {target.Index}; the cluster has nodes 0 to {count - 1}"),
                     cancel);
             });
     }

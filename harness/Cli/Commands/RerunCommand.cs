@@ -15,7 +15,7 @@ internal static class RerunCommand
         var command = new CliCommand(
             "rerun",
             "Repeats a run with its recorded seed, faults, store description and thresholds; options given here "
-            + "override its own.",
+            + "override the recorded ones.",
             "harness rerun latest", "harness rerun latest --rate 5000")
         {
             OptionsAsOf = "run",

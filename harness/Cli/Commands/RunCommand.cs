@@ -13,7 +13,7 @@ internal static class RunCommand
         var command = new CliCommand(
             "run",
             "Starts a cluster, loads it, drives a workload, injects faults, checks the history, "
-                + "and leaves a run directory.",
+                + "and writes a run directory.",
             "harness run --strategy ecc --workload b --kill 2",
             "harness run --strategy raft --workload a --rate 5000 --kill 1 --kill-role leader --duration 60s",
             "harness run --workload a --rate max --clients 256 --duration 20s --max-read-p99 5ms",

@@ -25,7 +25,7 @@ internal static class StoreDoctor
         List("faults", faults, context.Out);
         if (run.Nodes > 0)
         {
-            context.Out.WriteLine($"  {run.ClusterName} tolerates {run.Tolerance} away at once; more need --allow-outage");
+            context.Out.WriteLine($"  {run.ClusterName} tolerates {run.Tolerance} down at a time; for more, add --allow-outage");
         }
 
         List("workloads", Abilities.Workloads(run, [.. trial.Limits.Operations.Keys]), context.Out);

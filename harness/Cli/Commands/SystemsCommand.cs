@@ -14,7 +14,7 @@ internal static class SystemsCommand
     {
         var command = new CliCommand(
             "systems",
-            "Shows the stores that can be put under test, what each promises, and how to install those that are "
+            "Lists the stores that can be tested, what each promises, and how to install those that are "
                 + "missing.",
             "harness systems");
         command.With(Show(context));
@@ -58,7 +58,7 @@ internal static class SystemsCommand
                     : ExternalSystems.TextOf(wanted) ?? ExternalSystems.ExampleOf(wanted);
                 context.Out.Write(text ?? throw new UsageException(
                     KnownSystems.Names.Contains(wanted)
-                        ? $"{wanted} is part of this program and needs no file; files there are for "
+                        ? $"{wanted} is built in and has no description file; files exist for "
                             + string.Join(", ", files)
                         : $"there is no file for '{wanted}', only for {string.Join(", ", files)}"
                             + Suggestions.Hint(wanted, files)));
@@ -67,7 +67,7 @@ internal static class SystemsCommand
     }
 
     private static async Task<string> StandingAsync(SystemDescription system, CancellationToken cancel) =>
-        system.UsesBundledNode ? "with this program"
+        system.UsesBundledNode ? "built in"
         : system.Missing is { } missing ? "no: " + missing
         : await system.VersionAsync(cancel).ConfigureAwait(false) is { Length: > 0 } version ? version : "yes";
 }

@@ -9,7 +9,7 @@ internal static class TrendCommand
     private const string DefaultFile = "trend.csv";
 
     public static CliCommand Create(CliContext context) => new CliCommand(
-        "trend", "Tracks the metrics of runs across commits in a file that Apache Otava reads, too.",
+        "trend", "Tracks the metrics of runs across commits, in a file that Apache Otava can also read.",
         "harness trend add", "harness trend check").With(Add(context), Check(context));
 
     private static CliCommand Add(CliContext context)
@@ -39,7 +39,7 @@ internal static class TrendCommand
     {
         var file = FileOption();
         return new CliCommand(
-            "check", "Shows change points: where metrics changed and stayed changed. It never fails a build.", "harness trend check")
+            "check", "Shows change points, which are lasting shifts in a metric. Never fails a build.", "harness trend check")
             .With(file).Does((parse, _) =>
             {
                 context.Out.Write(TrendReport.Check(PathOf(parse, file, context)));
@@ -48,7 +48,7 @@ internal static class TrendCommand
     }
 
     private static Option<string?> FileOption() =>
-        Values.Text("--file", "FILE", $"The file. [default: {DefaultFile}]");
+        Values.Text("--file", "FILE", $"The trend file. [default: {DefaultFile}]");
 
     private static string PathOf(ParseResult parse, Option<string?> file, CliContext context) =>
         Path.GetFullPath(parse.GetValue(file) ?? DefaultFile, context.DirectoryPath);

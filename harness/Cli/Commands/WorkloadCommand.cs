@@ -38,7 +38,7 @@ internal static class WorkloadCommand
 
             return ExitCodes.Ok;
         });
-        return new CliCommand("workload", "Looks at workloads.",
+        return new CliCommand("workload", "Inspects workloads.",
             "harness workload dump --workload b --count 20 --seed 1").With(dump);
     }
 }

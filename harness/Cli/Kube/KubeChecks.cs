@@ -48,10 +48,10 @@ internal static class KubeChecks
             return
             [
                 new Found(true, api.Name),
-                new Found(true, "you may do there all that a run needs"),
-                orphans.Count == 0 ? new Found(true, "no run that has ended left anything behind")
+                new Found(true, "you have all the permissions that a run needs"),
+                orphans.Count == 0 ? new Found(true, "no leftovers from earlier runs")
                     : new Found(false, FormattableString.Invariant(
-                        $"it holds {orphans.Count} clusters of dead runs: harness cluster prune --cluster kubernetes"),
+                        $"{orphans.Count} orphaned clusters; remove them with: harness cluster prune --cluster kubernetes"),
                         IsFatal: false),
             ];
         }

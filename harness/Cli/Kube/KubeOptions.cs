@@ -13,7 +13,7 @@ internal sealed class KubeOptions
     private readonly Option<string?> _namespace = Values.Text("--namespace", "NAME", Flags.Namespace.Describe());
 
     public Option<string> Cluster { get; } = Values.Word(
-        "--cluster", ClusterKind.Docker.Name(), "Where clusters are looked for.", ClusterKind.Docker.Name(),
+        "--cluster", ClusterKind.Docker.Name(), "Where to look for clusters.", ClusterKind.Docker.Name(),
         ClusterKind.Kubernetes.Name());
 
     public Option[] OfPlace => [_context, _namespace];

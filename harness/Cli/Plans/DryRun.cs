@@ -37,13 +37,13 @@ internal static class DryRun
             .. PlanText.Of(main),
             .. plan.Kinds.Prepend(RoundKind.Trial).Select(kind => ("rounds", Round(plan.Shape(options.Run, kind, 0)))),
             ("directory", Path.Combine(options.Run.ResultsRoot, "gate-TIME")),
-            ("takes", $"until the answer is clear, or --budget {DurationText.Format(options.BudgetNanos)} is spent"),
+            ("takes", $"until the result is conclusive, or --budget {DurationText.Format(options.BudgetNanos)} is spent"),
         ]);
         return await JudgeAsync(main, context, cancel).ConfigureAwait(false);
 
         static string Round(RunOptions run) => $"{run.Round.ToString().ToLowerInvariant()}: "
             + (run.Precondition > 0 ? $"up to {Units.Count(run.Precondition, "operation")} at full speed, then " : "")
-            + $"{Units.Seconds(run.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.DurationNanos / 1e9)} a side"
+            + $"{Units.Seconds(run.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.DurationNanos / 1e9)} per side"
             + (run.Faults.IsEmpty ? "" : $", with {Units.Count(run.CompilePlan().Faults.Count, "kill")}");
     }
 
@@ -58,7 +58,7 @@ internal static class DryRun
             .ConfigureAwait(false);
         Write(context, [.. PlanText.Of(run),
             ("runs", FormattableString.Invariant(
-                $"about {SearchedRun.TypicalCount}; this is the first, the others have another rate and seed")),
+                $"about {SearchedRun.TypicalCount}; this is the first, the others differ in rate and seed")),
             ("directory", directory),
             ("takes", PlanText.Time(SearchedRun.TypicalCount * PlanText.SecondsOf(run)))]);
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
@@ -72,7 +72,7 @@ internal static class DryRun
         var order = new HuntOrder(options.Scope, options.Run.Seed);
         var trials = Enumerable.Range(0, shown).Select(_ => order.Next(new StoreKnowledge())).ToList();
         var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel).ConfigureAwait(false);
-        Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; what a trial and the runs show of the store changes them"),
+        Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; the plan adapts to the results of the trial and of earlier runs"),
             .. HuntReport.NotGiven(options.Refused).Select(line => ("not given", line)),
             ("directory", Path.Combine(options.Run.ResultsRoot, "hunt-TIME"))]);
         return await JudgeAsync(first, context, cancel).ConfigureAwait(false);
@@ -106,12 +106,12 @@ internal static class DryRun
             context.Out.WriteLine();
         }
 
-        var count = FormattableString.Invariant($"{runs.Count * options.Repeat}, in turns; the seed rises by 1 after ")
-            + (options.Strategies.Count > 2 ? "each second round" : "each second pair");
+        var count = FormattableString.Invariant($"{runs.Count * options.Repeat}, alternating; the seed increases by 1 after ")
+            + (options.Strategies.Count > 2 ? "every second round" : "every second pair");
         var seconds = runs.Sum(PlanText.SecondsOf) * options.Repeat;
         if (options.Rounds is not null)
         {
-            count = "rounds of these, until they have decided or --budget is spent; each has a seed of its own";
+            count = "repeated in rounds until the result is conclusive or --budget is spent; each round has its own seed";
             seconds = Math.Max(seconds, options.BudgetNanos / 1e9);
         }
 

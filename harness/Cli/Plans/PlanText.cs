@@ -22,18 +22,18 @@ internal static class PlanText
     public static IEnumerable<(string Label, string Text)> Of(PreparedRun run)
     {
         var o = run.Options;
-        yield return ("cluster", o.Nodes == 0 ? o.ClusterName + "; its client is all there is to start"
+        yield return ("cluster", o.Nodes == 0 ? o.ClusterName + "; only its client is started"
             : Text($"{o.ClusterName}, tolerates {o.Tolerance}; durability {o.Level.Word()}; ") + Nodes(o));
         yield return ("workload", Workload(run.Workload));
         yield return ("load", (o.RatePerSecond is { } rate ? Text($"{rate:#,0.##} operations/s, {o.Arrival}")
-                : "as fast as the clients can")
+                : "as fast as possible")
             + (o.Generators == 0 ? "" : Text($", from {o.Generators} generator{(o.Generators == 1 ? "" : "s")}"))
             + Text($"; {o.Clients} clients") + (o.Connections == 1 ? "" : Text($" on {o.Connections} connections"))
             + Text($"; timeout {DurationText.Format(o.TimeoutNanos)}; seed {o.Seed}")
-            + (o.SeedGiven ? "" : Text($", random: --seed {o.Seed} keeps it")));
+            + (o.SeedGiven ? "" : Text($", random: --seed {o.Seed} repeats it")));
         if (o.Precondition > 0)
         {
-            yield return ("load", Text($"first {o.Precondition:N0} operations as fast as the clients can"));
+            yield return ("load", Text($"first {o.Precondition:N0} operations as fast as possible"));
         }
 
         yield return ("phases", string.Join(", ",
@@ -57,7 +57,7 @@ internal static class PlanText
         if (run.Plan.Faults.Count == 0)
         {
             yield return ("faults", o.UpgradeTo is { } build
-                ? $"every node once, to be restarted with {build}" : "none");
+                ? $"each node is restarted once with {build}" : "none");
         }
 
         if (o.Spec.Has(Flags.Promises))
@@ -94,12 +94,12 @@ internal static class PlanText
 
     private static string Nodes(RunOptions o) => o.Kind switch
     {
-        ClusterKind.Attach => "runs already at " + string.Join(",", o.AttachTo),
+        ClusterKind.Attach => "already running at " + string.Join(",", o.AttachTo),
         ClusterKind.Docker => (o.NodeImage ?? o.System.Image) is { } image ? "containers of " + image
             : "containers with " + (o.System.Program ?? o.NodeProgram ?? "the node program next to the harness"),
         ClusterKind.Kubernetes => "Pods of " + (o.NodeImage ?? o.System.Image ?? o.Kube.Image),
         _ => "processes of " + (o.System.Program ?? o.NodeProgram ?? "the node program next to the harness")
-            + (o.BasePort == 0 ? "" : Text($" from port {o.BasePort} on")),
+            + (o.BasePort == 0 ? "" : Text($" starting at port {o.BasePort}")),
     };
 
     private static string Workload(WorkloadSpec w)

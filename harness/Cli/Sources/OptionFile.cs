@@ -21,7 +21,7 @@ internal static partial class OptionFile
         var text = TypedFile.Read(OptionSources.File, path, directory);
         var lines = (JsonStart().IsMatch(text) ? Members(path, text) : Lines(path, text)).ToList();
         return lines.Count > 0 ? lines
-            : throw new UsageException($"--options: {path} has no option; write one a line, such as rate=500");
+            : throw new UsageException($"--options: {path} has no options; write one per line, such as rate=500");
     }
 
     internal static IEnumerable<OptionLine> Lines(string file, string text)
@@ -31,7 +31,7 @@ internal static partial class OptionFile
             if (line[0] is '{' or '[' or '<')
             {
                 throw new UsageException(
-                    $"{place}: '{Shorten(line)}' is no option; write one a line, such as rate=500");
+                    $"{place}: '{Shorten(line)}' is not an option; write one per line, such as rate=500");
             }
 
             var parts = Form().Match(line);

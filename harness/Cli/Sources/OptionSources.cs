@@ -15,7 +15,7 @@ internal static class OptionSources
     /// <summary>Commands without it take the command line alone.</summary>
     public static readonly Flag<string?> File = new(
         "--options", Forms.Text("FILE")!,
-        "File with further options: one a line, such as rate=500, or a JSON object. Environment variables such as "
+        "File with more options: one per line, such as rate=500, or a JSON object. Environment variables such as "
         + "TESTBED_RATE override it, and the command line overrides both.");
 
     /// <param name="takesVariables">False for a run that is made again: it stays as it was.</param>
@@ -48,7 +48,7 @@ internal static class OptionSources
     {
         var parse = now.RootCommandResult.Command.Parse(AgainCommand.Arguments(manifest), now.Configuration);
         var command = parse.CommandResult.Command.Name;
-        UsageException.ThrowIf(command is not ("run" or "compare"), $"{manifest.RunId} was made by no harness run");
+        UsageException.ThrowIf(command is not ("run" or "compare"), $"{manifest.RunId} was not created by harness run or compare");
         if (parse.Errors.Count > 0)
         {
             throw new UsageException($"{manifest.RunId} cannot be repeated: {UsageErrors.Lines(parse)[0]}");

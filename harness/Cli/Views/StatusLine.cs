@@ -39,7 +39,7 @@ internal static class StatusLine
 
     /// <summary>How many nodes may still fail: before clients notice, and before data are lost.</summary>
     public static string Budget(BudgetRow budget) =>
-        (budget.NodesUntilOutage < 0 ? "too few nodes serve" : string.Create(
+        (budget.NodesUntilOutage < 0 ? "too few nodes serving" : string.Create(
             CultureInfo.InvariantCulture, $"{budget.NodesUntilOutage} more may fail"))
         + (budget.NodesUntilLoss < 0 ? ", data are lost" : string.Create(
             CultureInfo.InvariantCulture, $", {budget.NodesUntilLoss} before data are lost"));

@@ -16,9 +16,9 @@ internal static class GeneratorCommand
     /// <summary>The command; not shown in the help.</summary>
     public static CliCommand Create(CliContext context)
     {
-        var listen = Values.Text("--listen", "IP:PORT", "Where the harness finds it.");
+        var listen = Values.Text("--listen", "IP:PORT", "Address to listen on for the harness.");
         return new CliCommand(
-            "generator", "Carries a part of a run's load; 'harness run --generators' starts it.",
+            "generator", "Generates part of a run's load; started by 'harness run --generators'.",
             "harness generator --listen 127.0.0.1:7200")
         {
             Hidden = true,
