@@ -5,8 +5,8 @@ using System.Text;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// Completion scripts as tables: for each command the words that may follow it, for each option its words. Each
-/// shell gets the same table in its own language.
+/// Generates table-driven completion scripts. The tables list the words that may follow each command and the values of
+/// each option. Every shell gets the same tables in its own syntax.
 /// </summary>
 internal static class CompletionScripts
 {
@@ -130,8 +130,8 @@ internal static class CompletionScripts
     }
 
     /// <summary>
-    /// What a value can be: its own words, those of its placeholder (<c>raft|ecc</c>), and runs, files or
-    /// directories where the placeholder says so.
+    /// Returns the completions for a value: its declared choices, the literals in its placeholder (<c>raft|ecc</c>),
+    /// and markers for runs, files or directories if the placeholder calls for them.
     /// </summary>
     private static string[] WordsOf(Symbol symbol, string? placeholder)
     {
@@ -242,7 +242,9 @@ internal static class CompletionScripts
         string Path, string Description, string[] Commands, string[] Options, string[] Arguments,
         (string Name, string[] Words)[] Values)
     {
-        /// <summary>What comes first: commands and arguments, or options where there are neither.</summary>
+        /// <summary>
+        /// The completions right after the command: subcommands and arguments, or options if it has neither.
+        /// </summary>
         public IEnumerable<string> First =>
             Commands.Length + Arguments.Length > 0 ? Commands.Concat(Arguments) : Options;
     }

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>Help as text: the same on a terminal, in a pipe, and in the manual.</summary>
+/// <summary>Formats help as plain text for terminals, pipes and the manual.</summary>
 internal static class HelpText
 {
     private const int WidestText = 100;
@@ -12,7 +12,7 @@ internal static class HelpText
     private const int Gap = 2;
     private const int WidestName = 34;
 
-    /// <summary>The help of a command, at most 100 columns wide, or as many as the screen has.</summary>
+    /// <summary>Returns a command's help, wrapped to the screen width or to 100 columns, whichever is less.</summary>
     public static string Of(Command command, int screen = WidestText)
     {
         var width = Math.Clamp(screen, NarrowestText, WidestText);
@@ -53,7 +53,7 @@ internal static class HelpText
         return text.ToString();
     }
 
-    /// <summary>The words that call a command, from the program's name on.</summary>
+    /// <summary>Returns a command's full name, such as <c>harness cluster up</c>.</summary>
     public static string Path(Command command) =>
         command.Parents.OfType<Command>().FirstOrDefault() is { } parent
         ? Path(parent) + " " + command.Name
@@ -79,7 +79,7 @@ internal static class HelpText
         var sections = command is CliCommand subcommand ? subcommand.Sections : [];
         var seen = sections.SelectMany(s => s.Options).ToHashSet();
         var rest = command.Options.Where(o => !seen.Contains(o)).ToList();
-        // "Options" is one section whether its options came with the command or with the parser (help).
+        // Merge the command's general options and the parser's built-in ones (--help) into one section.
         var common = sections.Where(s => s.Title == "Options").SelectMany(s => s.Options)
             .Concat(rest).ToList();
         var mostUsed = (command as CliCommand)?.MostUsed ?? [];

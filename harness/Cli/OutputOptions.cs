@@ -2,10 +2,12 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>How the summary of a run is printed, and where a test report of it goes.</summary>
+/// <summary>Validates the options for a run's summary format and JUnit report.</summary>
 internal static class OutputOptions
 {
-    /// <summary>Throws <see cref="UsageException"/> where that could not be done in the end.</summary>
+    /// <summary>
+    /// Throws <see cref="UsageException"/> before the run starts if the requested output cannot be written.
+    /// </summary>
     public static void Check(RunSpec spec)
     {
         UsageException.ThrowIf(spec.Get(Flags.Json) && spec.Get(Flags.Markdown),

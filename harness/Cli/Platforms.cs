@@ -5,10 +5,12 @@ using Testbed.Harness.Clusters.Kubernetes;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>Plugs Docker and Kubernetes into the engine, which knows neither.</summary>
+/// <summary>Plugs Docker and Kubernetes into the run engine, which depends on neither.</summary>
 internal static class Platforms
 {
-    /// <summary>That of a value of <c>--cluster</c>; null where the engine needs none.</summary>
+    /// <summary>
+    /// Returns the platform for a <c>--cluster</c> value, or null if the engine handles that kind itself.
+    /// </summary>
     public static IPlatform? Of(ClusterKind kind) => kind switch
     {
         ClusterKind.Docker => new DockerPlatform(),

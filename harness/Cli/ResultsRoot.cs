@@ -2,27 +2,26 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>Where runs are kept.</summary>
+/// <summary>Locates and validates the directory where runs are stored.</summary>
 internal static class ResultsRoot
 {
     private const int MayWriteAndEnter = 3;
 
     /// <summary>
-    /// The directory given, or results/runs of the repository the current directory lies in, or of the current
-    /// directory.
+    /// Returns the given directory. The default is results/runs under the enclosing Testbed repository, or under the
+    /// current directory if there is none.
     /// </summary>
     public static string Resolve(string? given, string currentDirectory) => given is not null
         ? Path.GetFullPath(given, currentDirectory)
         : Path.Combine(OwnRepository.Above(currentDirectory) ?? currentDirectory, "results", "runs");
 
-    /// <summary>The directory given, or else the one that a variable names for all commands.</summary>
+    /// <summary>Returns the given directory, falling back to <c>TESTBED_RESULTS</c> and then to the default.</summary>
     public static string Resolve(string? given, CliContext context) => Resolve(
         given ?? (context.Variables.GetValueOrDefault("TESTBED_RESULTS") is { Length: > 0 } named ? named : null),
         context.DirectoryPath);
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> when the directory cannot be written, as far as that shows without
-    /// writing.
+    /// Throws <see cref="UsageException"/> if the directory appears not to be writable. Writes nothing.
     /// </summary>
     public static void RequireReachable(string root, string what = "the results directory")
     {
@@ -41,9 +40,7 @@ internal static class ResultsRoot
         }
     }
 
-    /// <summary>
-    /// Makes the directory and proves that it can be written; throws <see cref="UsageException"/> otherwise.
-    /// </summary>
+    /// <summary>Creates the directory and writes a test file. Throws <see cref="UsageException"/> on failure.</summary>
     public static void RequireWritable(string root)
     {
         RequireReachable(root);

@@ -3,22 +3,21 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>Finds the run that a word on the command line means.</summary>
+/// <summary>Resolves a command-line argument to a run.</summary>
 internal static class RunChoice
 {
-    /// <summary>How a description says what is accepted.</summary>
+    /// <summary>The accepted forms, for use in help text.</summary>
     public const string Forms = "a run's directory, name or --label, or latest";
 
     /// <summary>
-    /// The path of what was meant; a word that means no run comes back as a path, for the caller to say what
-    /// is wrong with it.
+    /// Returns the run's path. If no run matches, treats the text as a path and leaves error reporting to the caller.
     /// </summary>
     public static string Resolve(string text, CliContext context) =>
         Find(text, context) ?? Path.GetFullPath(text, context.DirectoryPath);
 
     /// <summary>
-    /// The run of this name or label in the directory of results, or the newest one there (<c>latest</c>). Null:
-    /// there is none, or the text names a file or directory that exists.
+    /// Finds a run in the results directory by name, by label or as <c>latest</c>. Returns null if none matches, or if
+    /// the text is an existing path.
     /// </summary>
     public static string? Find(string text, CliContext context)
     {

@@ -3,14 +3,14 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>How wide the text on standard output may be.</summary>
+/// <summary>Determines the width of standard output.</summary>
 internal static class Screen
 {
     private const int WidestText = 100;
 
     /// <summary>
-    /// What COLUMNS says, else the width of the terminal; <see cref="TableLayout.Unlimited"/> where there is
-    /// none, such as in a pipe, or where it does not say.
+    /// Returns the value of COLUMNS, or else the terminal width. Returns <see cref="TableLayout.Unlimited"/> if the
+    /// output is redirected or the width is unknown.
     /// </summary>
     public static int Width(string? columns)
     {
@@ -24,7 +24,7 @@ internal static class Screen
     }
 
     /// <summary>
-    /// The width of sentences: long lines are hard to read on a wide screen, and are not broken in a pipe.
+    /// Returns the width for wrapping prose. It is capped for readability on wide screens, and unlimited in a pipe.
     /// </summary>
     public static int WidthOfText(int screen) =>
         screen == TableLayout.Unlimited ? screen : Math.Min(screen, WidestText);

@@ -2,7 +2,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>A table of plain text; numbers stand right, columns that are empty are left out.</summary>
+/// <summary>A plain-text table. Numeric columns are right-aligned and empty columns are omitted.</summary>
 internal sealed class ScreenTable(params string[] headers)
 {
     private readonly List<string[]> _rows = [[.. headers]];

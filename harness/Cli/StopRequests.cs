@@ -4,15 +4,16 @@ internal enum StopRequest
 {
     Orderly,
 
-    /// <summary>The first request has arrived once more.</summary>
+    /// <summary>A duplicate delivery of the first signal.</summary>
     Duplicate,
     AtOnce,
 }
 
-/// <summary>Says what each signal asks of the harness. From any thread.</summary>
+/// <summary>Decides whether a signal requests a graceful or an immediate stop. Thread-safe.</summary>
 internal sealed class StopRequests(TimeProvider time)
 {
-    // timeout(1) signals its child and then the process group, and launchers pass on a Ctrl-C that all have got.
+    // One request can arrive twice: timeout(1) signals its child and then the process group, and launchers forward a
+    // Ctrl-C that the whole group already received.
     private static readonly TimeSpan DuplicateWindow = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();

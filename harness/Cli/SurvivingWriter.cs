@@ -3,12 +3,12 @@ using System.Text;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// Standard output that may be full or closed: a run goes on without it, and the first failure is kept, to be
-/// said in the end.
+/// A writer that swallows I/O errors, so that a run continues if its output is full or closed. Saves the first error to
+/// be reported on exit.
 /// </summary>
 internal sealed class SurvivingWriter(TextWriter inner) : TextWriter
 {
-    /// <summary>Why something was not written; null: all was.</summary>
+    /// <summary>The first write error, or null if there was none.</summary>
     public string? Failure { get; private set; }
 
     public override Encoding Encoding => inner.Encoding;

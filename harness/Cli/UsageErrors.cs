@@ -4,18 +4,16 @@ using System.CommandLine.Parsing;
 
 namespace Testbed.Harness.Cli;
 
-/// <summary>
-/// Turns what the parser found into one line that says what is wrong, and one that says where to read on.
-/// </summary>
+/// <summary>Turns parse errors into two lines: what is wrong, and how to get help.</summary>
 internal static class UsageErrors
 {
-    /// <summary>Placeholders of what goes into a store, which may begin with anything.</summary>
+    /// <summary>The placeholders for keys and values, which may legitimately start with dashes.</summary>
     private static readonly HashSet<string> Data =
         new(["KEY", "VALUE", "EXPECTED", "START"], StringComparer.Ordinal);
 
     /// <summary>
-    /// The lines for a word that looks like an option, is none, and would be taken for a file, a run or a
-    /// name; null where there is none. Behind <c>--</c> or <c>=</c> it is meant as it stands.
+    /// Returns the error lines for an unknown option that the parser accepted as a file, run or name. Returns null if
+    /// there is none. Text after <c>--</c> or <c>=</c> is taken literally.
     /// </summary>
     public static IReadOnlyList<string>? Stray(ParseResult result, IReadOnlyList<string> typed)
     {
@@ -38,7 +36,7 @@ internal static class UsageErrors
             is { } stray ? [Unmatched(stray, command, path), ReadOn(path)] : null;
     }
 
-    /// <summary>The lines for a command line that could not be parsed.</summary>
+    /// <summary>Returns the error lines for a command line that could not be parsed.</summary>
     public static IReadOnlyList<string> Lines(ParseResult result)
     {
         var command = result.CommandResult.Command;
@@ -55,8 +53,7 @@ internal static class UsageErrors
             return Unmatched(result.UnmatchedTokens[0], command, path);
         }
 
-        // Our own parsers' errors name the option; they come before the library's, which repeat them in other
-        // words.
+        // Use the first error. Errors from our own parsers name the option and precede the library's duplicates.
         var message = result.Errors[0].Message;
         if (command.Subcommands.Count > 0 && result.Errors[0].SymbolResult == result.CommandResult)
         {
@@ -90,7 +87,7 @@ internal static class UsageErrors
             + Suggestions.Hint(token, command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name));
     }
 
-    /// <summary>The library's own words, as one line in our style.</summary>
+    /// <summary>Rewrites a System.CommandLine error as one line in the harness's style.</summary>
     private static string Plain(string message)
     {
         const string missing = "Required argument missing for option: ";

@@ -4,7 +4,7 @@ using Testbed.Harness.Runs.Specs;
 namespace Testbed.Harness.Cli;
 
 /// <summary>
-/// Options of commands that take nothing but the command line, in the <see cref="Forms"/> of all.
+/// Creates options that are read only from the command line. Values are parsed with the shared <see cref="Forms"/>.
 /// </summary>
 internal static class Values
 {

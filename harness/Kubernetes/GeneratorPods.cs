@@ -6,11 +6,11 @@ using Testbed.Harness.Clusters.Kubernetes.Pods;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Load generators in Pods of their own, which go to machines without nodes as long as there are any. They
-/// reach the nodes within the cluster, however this process does.
+/// Runs each load generator in its own Pod, preferably on a machine that hosts no store node. Generators always use the
+/// nodes' in-cluster addresses, even if the harness does not.
 /// </summary>
-/// <param name="options">The cluster that they put under load.</param>
-/// <param name="nodes">host:port of all nodes for clients within the cluster.</param>
+/// <param name="options">The options of the cluster under load.</param>
+/// <param name="nodes">The in-cluster client address (host:port) of each node.</param>
 internal sealed class GeneratorPods(
     KubeApi api, ClusterOptions options, string cluster, PodAccess access, IReadOnlyList<string> nodes)
     : IGeneratorPlaces
@@ -58,7 +58,7 @@ internal sealed class GeneratorPods(
         }
     }
 
-    /// <summary>Takes news of any Pod.</summary>
+    /// <summary>Forwards a Pod watch event to the generators' Pods.</summary>
     public void See(V1Pod pod, bool isGone)
     {
         lock (_pods)
@@ -67,7 +67,7 @@ internal sealed class GeneratorPods(
         }
     }
 
-    /// <summary>Their Pods go at once; all else goes with the cluster.</summary>
+    /// <summary>Deletes the generators' Pods. Their other objects are deleted with the cluster.</summary>
     public async ValueTask DisposeAsync()
     {
         List<NamedPod> pods;
@@ -82,11 +82,13 @@ internal sealed class GeneratorPods(
         }
         catch (KubeException)
         {
-            // The cluster's own clean-up finds them, and says so where it cannot.
+            // The cluster's cleanup tries again and reports any failure.
         }
     }
 
-    /// <summary>The Pod of a generator: the harness's image as it starts by itself.</summary>
+    /// <summary>
+    /// Returns the plan for a generator's Pod, which runs the harness image with its default entry point.
+    /// </summary>
     internal static PodPlan PlanOf(ClusterOptions options, string cluster, int generator, string key) => new()
     {
         Cluster = cluster,

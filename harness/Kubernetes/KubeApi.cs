@@ -10,8 +10,8 @@ using k8s.Models;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// The Kubernetes that a run talks to: that of the kubeconfig, as kubectl finds it, or the one in which this
-/// process runs. What it refuses becomes one line for a person.
+/// A connection to the Kubernetes API server, configured from the kubeconfig (found as kubectl does) or from the
+/// in-cluster environment. Turns API errors into one-line messages.
 /// </summary>
 internal sealed class KubeApi(IKubernetes client, string space, string version) : IDisposable
 {
@@ -22,12 +22,14 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
 
     public IKubernetes Client => client;
 
-    /// <summary>Where everything is made.</summary>
+    /// <summary>The namespace in which all objects are created.</summary>
     public string Namespace => space;
 
     public string Name => $"Kubernetes {version} at {HostOf(client)}, namespace {space}";
 
-    /// <summary>Connects; throws <see cref="KubeException"/> with what is wrong and what to do.</summary>
+    /// <summary>
+    /// Connects to the API server. On failure, throws <see cref="KubeException"/> with the cause and a suggested fix.
+    /// </summary>
     public static async Task<KubeApi> ConnectAsync(KubePlace place, CancellationToken cancel)
     {
         var (client, ofContext) = Kubeconfig.Open(
@@ -54,8 +56,8 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
     }
 
     /// <summary>
-    /// A call with a limit of its own, which the user's Ctrl-C does not cut short: the server would go on
-    /// alone and leave what nobody knows of. Whatever was overtaken by others is asked again. Throws
+    /// Calls the API server with a timeout, retrying on conflicts and throttling. Ctrl-C does not cancel the call,
+    /// because the server would finish it anyway and leave untracked objects behind. Throws
     /// <see cref="KubeException"/>.
     /// </summary>
     public static async Task<T> CallAsync<T>(Func<CancellationToken, Task<T>> call)
@@ -65,7 +67,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
         {
             try
             {
-                // Connections into Pods are made without regard to the token.
+                // WaitAsync is needed because the client ignores the token when it connects to a Pod.
                 return await call(limit.Token).WaitAsync(limit.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (IsRefusal(e))
@@ -82,7 +84,8 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
     }
 
     /// <summary>
-    /// Deletes something at once; that it is gone already is fine. Throws <see cref="KubeException"/>.
+    /// Deletes an object without a grace period. Also succeeds if it no longer exists. Throws
+    /// <see cref="KubeException"/>.
     /// </summary>
     public static async Task DeleteAsync(Func<V1DeleteOptions, CancellationToken, Task> call)
     {
@@ -96,7 +99,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
                 }
                 catch (JsonException)
                 {
-                    // Done. Some versions answer with a status instead of what was deleted.
+                    // The deletion succeeded. Some versions return a Status instead of the deleted object.
                 }
 
                 return true;
@@ -104,11 +107,11 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
         }
         catch (KubeException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
         {
-            // Somebody else was quicker, or is at it.
+            // The object is already deleted, or being deleted.
         }
     }
 
-    /// <summary>True for whatever a call may end with besides its result.</summary>
+    /// <summary>Returns true if the exception is one that a failed API call can throw.</summary>
     public static bool IsRefusal(Exception e) =>
         e is HttpOperationException or KubernetesException or KubeConfigException or KubernetesClientException
         or HttpRequestException or IOException or SocketException or WebSocketException or TimeoutException

@@ -3,20 +3,20 @@ using System.Net;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// The API server is not there, refused, or did not answer in time. The message is one line for a person.
+/// Thrown when the API server is unreachable, rejects a request, or times out. The message is one user-facing line.
 /// </summary>
 public sealed class KubeException(string message, HttpStatusCode? status = null) : Exception(message)
 {
-    /// <summary>What the API server answered; null: nothing.</summary>
+    /// <summary>The HTTP status of the response. Null if there was no response.</summary>
     public HttpStatusCode? Status { get; } = status;
 
-    /// <summary>The same may well be answered a little later.</summary>
+    /// <summary>True if the error may be transient.</summary>
     public bool MayPass =>
         Status is null or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;
 
     /// <summary>
-    /// Nothing was done, for others were quicker. Where a namespace has a quota, the server counts what comes
-    /// at the same moment one after the other, and gives up after some tries.
+    /// True if the request had no effect because of a conflict or throttling. In a namespace with a quota, concurrent
+    /// requests conflict on the quota update, and the server gives up after a few retries.
     /// </summary>
     internal bool WasOvertaken { get; init; }
 }

@@ -3,8 +3,8 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// The labels on everything a cluster makes on Kubernetes: the same as on containers, but for the owner. That
-/// is longer than a label may be, and stands in an annotation of the same name.
+/// The labels on all of a cluster's Kubernetes objects. They match the container labels, except that the owner is too
+/// long for a label and is stored in an annotation.
 /// </summary>
 internal static class KubeLabels
 {
@@ -18,11 +18,11 @@ internal static class KubeLabels
             ["app.kubernetes.io/managed-by"] = "testbed",
         };
 
-    /// <summary>Selects what belongs to a cluster; null: to any Testbed cluster.</summary>
+    /// <summary>Returns the label selector for one cluster, or for all Testbed clusters if null is passed.</summary>
     public static string Selector(string? cluster) =>
         cluster is null ? ContainerLabels.Cluster : $"{ContainerLabels.Cluster}={cluster}";
 
-    /// <summary>A text as the value of a label: letters, digits and some signs between them.</summary>
+    /// <summary>Converts text to a valid label value: letters and digits, with '-', '_' or '.' between them.</summary>
     public static string Value(string text)
     {
         var plain = string.Concat(

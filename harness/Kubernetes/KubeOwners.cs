@@ -4,13 +4,15 @@ using Testbed.Harness.Clusters.Containers;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Knows which clusters are this user's own, made from here. Machines of several people may have one name,
-/// and a process id of one says nothing on another, so an empty file here stands for each cluster.
+/// Tracks which clusters this user created on this machine, with an empty marker file per cluster. Host name and pid
+/// are not enough: different machines can share a name, and a pid means nothing on another machine.
 /// </summary>
-/// <param name="directory">Where these files are.</param>
+/// <param name="directory">The directory of the marker files.</param>
 internal sealed class KubeOwners(string directory)
 {
-    /// <summary>The file of a cluster that nobody can ask any more goes by its age.</summary>
+    /// <summary>
+    /// Marker files are deleted at this age, since their Kubernetes cluster may no longer be reachable.
+    /// </summary>
     private static readonly TimeSpan LongestLife = TimeSpan.FromDays(90);
 
     public static KubeOwners OfUser { get; } = new(Path.Combine(UserDirectories.Cache, "kubernetes"));
@@ -28,10 +30,10 @@ internal sealed class KubeOwners(string directory)
 
     public void Remove(string cluster) => TryTo(() => File.Delete(FileOf(cluster)));
 
-    /// <summary>True for what a harness left that ran here and is dead.</summary>
+    /// <summary>Returns true if the object belongs to a harness on this machine that is no longer running.</summary>
     public bool IsLeftOver(V1ObjectMeta part) => IsMine(part) && !ContainerLabels.MayLive(OwnerOf(part));
 
-    /// <summary>Why clusters were left alone, in one line; null: there are none.</summary>
+    /// <summary>Explains in one line why clusters were not removed. Returns null if the list is empty.</summary>
     public string? WhyLeft(IReadOnlyList<V1ObjectMeta> clusters)
     {
         var others = clusters.Where(part => !IsMine(part)).ToList();
@@ -56,13 +58,17 @@ internal sealed class KubeOwners(string directory)
 
     private static string MachineOf(V1ObjectMeta part) => OwnerOf(part).Split('/')[0];
 
-    /// <summary>Several machines may share the directory, which have names of their own then.</summary>
+    /// <summary>
+    /// Checks the host name as well as the marker file, because several machines may share the directory.
+    /// </summary>
     private bool IsMine(V1ObjectMeta part) =>
         MachineOf(part) == Environment.MachineName && File.Exists(FileOf(ClusterOf(part)));
 
     private string FileOf(string cluster) => Path.Combine(directory, cluster);
 
-    /// <summary>Without its file a cluster counts as one of others, which are not ended by mistake.</summary>
+    /// <summary>
+    /// Ignores file errors. This is safe: a cluster without a marker file is treated as someone else's and left alone.
+    /// </summary>
     private static void TryTo(Action change)
     {
         try
@@ -71,7 +77,7 @@ internal sealed class KubeOwners(string directory)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Somebody may have a home that cannot be written, or none.
+            // The home directory may be missing or read-only.
         }
     }
 }

@@ -7,7 +7,7 @@ using k8s.Exceptions;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>What an API server's refusal says, in one line with what to do.</summary>
+/// <summary>Turns API server errors into one-line messages with a suggested fix.</summary>
 internal static class KubeRefusal
 {
     private const string Rights =
@@ -20,7 +20,7 @@ internal static class KubeRefusal
         "; choose a --namespace that admits Pods that meet the restricted level and set their own user; see "
         + "docs/guides/kubernetes.md";
 
-    /// <summary>The same of whatever a call ended with besides its result.</summary>
+    /// <summary>Converts the exception of a failed API call.</summary>
     public static KubeException Of(Exception e)
     {
         HttpStatusCode? status = e switch
@@ -42,18 +42,18 @@ internal static class KubeRefusal
             },
             status)
         {
-            // What exists already has the same status, and another reason.
+            // Check the reason, because AlreadyExists has the same HTTP status as Conflict.
             WasOvertaken = status == HttpStatusCode.TooManyRequests || reason == "Conflict",
         };
     }
 
-    /// <summary>An answer that is no success.</summary>
-    /// <param name="body">A Status object of the API, or whatever a server before it said.</param>
+    /// <summary>Returns the message for an error response.</summary>
+    /// <param name="body">A Kubernetes Status object, or arbitrary text from a proxy.</param>
     public static string Of(HttpStatusCode status, string body) => Said(
         status, (FieldIn(body, "message") ?? body) is { Length: > 0 } said
             ? Line(said) : FormattableString.Invariant($"status {(int)status}"));
 
-    /// <summary>Why a kubeconfig is of no use.</summary>
+    /// <summary>Creates the exception for an unusable kubeconfig.</summary>
     public static KubeException OfConfig(Exception e)
     {
         var said = Line(Root(e).Message);

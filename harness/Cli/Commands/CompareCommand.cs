@@ -7,7 +7,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>compare</c>: finished runs, or runs made now.</summary>
+/// <summary><c>compare</c>: compares existing runs, or performs the runs first.</summary>
 internal static class CompareCommand
 {
     public static CliCommand Create(CliContext context)
@@ -60,7 +60,7 @@ internal static class CompareCommand
         [.. side.Split(',', StringSplitOptions.RemoveEmptyEntries)
             .SelectMany(run => RunChoice.Find(run, context) is { } found ? [found] : In(run, context))];
 
-    /// <summary>The runs that a directory holds, oldest first; any other path as it is.</summary>
+    /// <summary>Expands a directory of runs into its runs, oldest first. Returns any other path unchanged.</summary>
     private static IEnumerable<string> In(string path, CliContext context)
     {
         var full = Path.GetFullPath(path, context.DirectoryPath);

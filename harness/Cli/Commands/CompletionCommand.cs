@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>completion</c>: scripts that need no call of the harness while somebody types.</summary>
+/// <summary><c>completion</c>: prints a static completion script, which never has to call the harness.</summary>
 internal static class CompletionCommand
 {
     private static readonly string[] Shells = ["bash", "zsh", "fish", "pwsh"];

@@ -7,9 +7,7 @@ using Testbed.Harness.Clusters.Docker.Images;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary>
-/// <c>cluster prune|image</c>: what clusters of containers leave in, and need from, an engine.
-/// </summary>
+/// <summary><c>cluster prune</c> removes leftover containers, and <c>cluster image</c> builds the node image.</summary>
 internal static class ContainerCommands
 {
     public static CliCommand Prune(CliContext context)
@@ -71,8 +69,8 @@ internal static class ContainerCommands
             + "one next to the harness]");
 
     /// <summary>
-    /// Makes an image and says so. One that cannot be made keeps no cluster from starting here, so it is not
-    /// called that.
+    /// Builds an image and prints the result. Failures are rethrown as engine errors, because "the cluster did not
+    /// start" would be misleading here.
     /// </summary>
     internal static async Task<int> MakeAsync(
         CliContext context, string? program, Func<string?, ProgramFiles> filesWith, string? tag,

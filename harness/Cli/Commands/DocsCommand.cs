@@ -7,7 +7,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>docs</c>: the pages of docs/reference that are generated from the code.</summary>
+/// <summary><c>docs</c>: prints the pages of docs/reference that are generated from the code.</summary>
 internal static class DocsCommand
 {
     private const string Conventions = """
@@ -37,7 +37,7 @@ internal static class DocsCommand
 
     private static readonly ClusterKind[] Clusters = [ClusterKind.Process, ClusterKind.Docker, ClusterKind.Kubernetes];
 
-    /// <summary>The command; not shown in the help.</summary>
+    /// <summary>Creates the command, which is hidden from the help.</summary>
     public static CliCommand Create(CliContext context)
     {
         CliCommand Page(string name, string file, string title, Func<Command, IEnumerable<string>> lines) =>
@@ -95,7 +95,7 @@ internal static class DocsCommand
         }
     }
 
-    /// <summary>Names the options, or those of <c>run</c> that are not among them where that is shorter.</summary>
+    /// <summary>Lists the options by name, or as "the options of run, except ..." if that is shorter.</summary>
     private static string Known(Command parent, List<string> known)
     {
         var ofRun = parent.Subcommands.FirstOrDefault(command => command.Name == "run")?.Options

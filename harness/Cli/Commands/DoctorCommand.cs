@@ -11,7 +11,7 @@ using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>doctor</c>: can this machine carry out a run, and what to do if not.</summary>
+/// <summary><c>doctor</c>: checks whether this machine is ready for runs, and suggests fixes.</summary>
 internal static class DoctorCommand
 {
     private const long EnoughFiles = 1_024;

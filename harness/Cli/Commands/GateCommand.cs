@@ -5,7 +5,7 @@ using Testbed.Harness.Series.Gate;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>gate</c>: is a build slower than another?</summary>
+/// <summary><c>gate</c>: tests a candidate build for performance regressions against a baseline.</summary>
 internal static class GateCommand
 {
     public static CliCommand Create(CliContext context)

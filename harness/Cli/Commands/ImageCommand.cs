@@ -3,7 +3,7 @@ using Testbed.Harness.Clusters.Docker.Images;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>image</c>: the harness itself as a container image.</summary>
+/// <summary><c>image</c>: builds a container image of the harness.</summary>
 internal static class ImageCommand
 {
     public static CliCommand Create(CliContext context)

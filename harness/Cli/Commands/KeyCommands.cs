@@ -7,7 +7,7 @@ using Testbed.Operations;
 namespace Testbed.Harness.Cli.Commands;
 
 /// <summary>
-/// <c>get</c>, <c>set</c>, <c>cas</c>, <c>delete</c>, <c>scan</c> against a cluster that is up.
+/// The <c>get</c>, <c>set</c>, <c>cas</c>, <c>delete</c> and <c>scan</c> commands for a running cluster.
 /// </summary>
 internal static class KeyCommands
 {
@@ -124,7 +124,9 @@ internal static class KeyCommands
         });
     }
 
-    /// <summary>Bytes as text when they are text, else their number and the first of them.</summary>
+    /// <summary>
+    /// Formats bytes as text if they are printable UTF-8, and otherwise as a length and a hex prefix.
+    /// </summary>
     internal static string Shown(ReadOnlySpan<byte> bytes)
     {
         var text = Encoding.UTF8.GetString(bytes);
@@ -167,7 +169,7 @@ internal static class KeyCommands
 
         try
         {
-            // The length first: a large file would take long to read.
+            // Check the length first to avoid reading an oversized file.
             var path = file is null ? null : Path.GetFullPath(file, context.DirectoryPath);
             var bytes = path is null ? Encoding.UTF8.GetBytes(value ?? "")
                 : new FileInfo(path).Length <= MaxValueBytes ? File.ReadAllBytes(path) : null;

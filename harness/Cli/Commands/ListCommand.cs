@@ -4,7 +4,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>list</c>: the runs there are.</summary>
+/// <summary><c>list</c>: lists the stored runs.</summary>
 internal static class ListCommand
 {
     private const int DefaultCount = 20;
@@ -68,7 +68,7 @@ internal static class ListCommand
     }
 
     /// <summary>
-    /// The p99 of the operation kind that has most; percentiles of several kinds cannot be joined.
+    /// Formats the p99 of the most frequent operation type, since percentiles of several types cannot be merged.
     /// </summary>
     private static string P99(IEnumerable<OperationSummary> metrics) =>
         metrics.MaxBy(o => o.Ok) is not { Offered: > 0 } max ? ""

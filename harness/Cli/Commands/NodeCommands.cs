@@ -6,7 +6,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>node start|stop|kill|restart</c>: one node of the cluster that is up.</summary>
+/// <summary><c>node start|stop|kill|restart</c>: controls one node of the running cluster.</summary>
 internal static class NodeCommands
 {
     private const string Refusal = " Refused, with exit code 4, if that would lose data.";
@@ -31,7 +31,9 @@ internal static class NodeCommands
             "Kills a node if it is running, and restarts it; returns once it has caught up." + Refusal,
             (cluster, node, cancel) => cluster.RestartAsync(node, cancel)));
 
-    /// <summary>A command below <paramref name="parent"/> that acts on the node whose number is given.</summary>
+    /// <summary>
+    /// Creates a subcommand of <paramref name="parent"/> that takes a node number and acts on that node.
+    /// </summary>
     public static CliCommand Make(
         CliContext context, string parent, string name, string description,
         Func<KeptCluster, int, CancellationToken, Task<string>> act, bool canForce = true)
@@ -50,7 +52,7 @@ internal static class NodeCommands
             });
     }
 
-    /// <summary>Changes the cluster that is up, once no other command does, and says what was done.</summary>
+    /// <summary>Locks the running cluster against other commands, applies a change and prints the result.</summary>
     public static async Task<int> ChangeAsync(
         CliContext context, RunSpec spec, Func<KeptCluster, Task<string>> act, CancellationToken cancel)
     {

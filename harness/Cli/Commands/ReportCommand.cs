@@ -7,7 +7,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>report</c>: makes the report of a finished run again, or prints its summary.</summary>
+/// <summary><c>report</c>: regenerates the report of a finished run, or prints its summary.</summary>
 internal static class ReportCommand
 {
     public static CliCommand Create(CliContext context)

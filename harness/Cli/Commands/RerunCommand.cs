@@ -7,7 +7,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>rerun</c>: a run again.</summary>
+/// <summary><c>rerun</c>: repeats an earlier run.</summary>
 internal static class RerunCommand
 {
     public static CliCommand Create(CliContext context)
@@ -26,7 +26,8 @@ internal static class RerunCommand
     }
 
     /// <summary>
-    /// Lets a command act on an earlier run: its directory, the run again, and what has changed.
+    /// Adds a run argument to a command and sets its action. The action receives the earlier run's directory, the
+    /// options for repeating it, and a description of any differences.
     /// </summary>
     public static CliCommand Does(
         CliCommand command, CliContext context,

@@ -33,7 +33,7 @@ internal static class RunCommand
             MakeAsync(RunResolver.Resolve(spec, context.ForRuns(parse)), context, spec.PlacesLine, cancel));
     }
 
-    /// <summary>Makes a run, or shows what it would be.</summary>
+    /// <summary>Executes a run, or prints its plan if <c>--dry-run</c> is set.</summary>
     public static Task<int> MakeAsync(
         RunOptions run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
         run, () => DryRun.ShowAsync(run, context, cancel),

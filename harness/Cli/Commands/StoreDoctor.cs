@@ -5,7 +5,9 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>doctor --system</c>: shows each step as it is done, and then what the store can have.</summary>
+/// <summary>
+/// <c>doctor --system</c>: tests a store step by step, then lists the faults and workloads it supports.
+/// </summary>
 internal static class StoreDoctor
 {
     private const int Indent = 23;
@@ -46,7 +48,7 @@ internal static class StoreDoctor
         }
     }
 
-    /// <summary>Those that are refused for one reason share a line.</summary>
+    /// <summary>Prints the supported items, then the unsupported ones grouped by reason.</summary>
     private static void List(string title, IEnumerable<(string Name, string? WhyNot)> all, TextWriter screen)
     {
         var groups = all.ToLookup(

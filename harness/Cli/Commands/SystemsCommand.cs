@@ -7,7 +7,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>systems</c>: the stores that can be put under test.</summary>
+/// <summary><c>systems</c>: lists the stores that can be tested.</summary>
 internal static class SystemsCommand
 {
     public static CliCommand Create(CliContext context)

@@ -3,7 +3,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary><c>trend</c>: metrics over many commits.</summary>
+/// <summary><c>trend</c>: tracks metrics across commits.</summary>
 internal static class TrendCommand
 {
     private const string DefaultFile = "trend.csv";

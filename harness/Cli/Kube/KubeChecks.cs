@@ -4,13 +4,13 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Kube;
 
-/// <summary>What one finds out, or clears away, on a Kubernetes without starting a cluster there.</summary>
+/// <summary>Implements the diagnostic and cleanup commands for Kubernetes.</summary>
 internal static class KubeChecks
 {
-    /// <summary>A finding; one that is not fatal leaves runs possible.</summary>
+    /// <summary>The result of one check. A failure that is not fatal does not prevent runs.</summary>
     public sealed record Found(bool IsOk, string Text, bool IsFatal = true);
 
-    /// <summary><c>cluster prune --cluster kubernetes</c>.</summary>
+    /// <summary>Implements <c>cluster prune --cluster kubernetes</c>.</summary>
     public static async Task<int> PruneAsync(
         CliContext context, KubePlace place, bool all, CancellationToken cancel)
     {
@@ -32,7 +32,7 @@ internal static class KubeChecks
         return ExitCodes.Ok;
     }
 
-    /// <summary><c>doctor --cluster kubernetes</c>.</summary>
+    /// <summary>Runs the checks of <c>doctor --cluster kubernetes</c>.</summary>
     public static async Task<IReadOnlyList<Found>> FindAsync(KubePlace place, CancellationToken cancel)
     {
         try

@@ -5,7 +5,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Kube;
 
-/// <summary>Which Kubernetes is meant, for commands that make no run.</summary>
+/// <summary>The options that select a Kubernetes context and namespace, for commands that do not start a run.</summary>
 internal sealed class KubeOptions
 {
     private readonly Option<string?> _context = Values.Text("--context", "NAME", Flags.Context.Describe());
@@ -18,7 +18,7 @@ internal sealed class KubeOptions
 
     public Option[] OfPlace => [_context, _namespace];
 
-    /// <summary>True where a Kubernetes was named by <see cref="Cluster"/>.</summary>
+    /// <summary>Returns true if <see cref="Cluster"/> selects Kubernetes.</summary>
     public bool IsChosen(ParseResult parse) => parse.GetValue(Cluster) == ClusterKind.Kubernetes.Name();
 
     public KubePlace Read(ParseResult parse) => new()

@@ -12,8 +12,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Cli.Plans;
 
 /// <summary>
-/// Shows what a command would do, and ends as the command would where that is known beforehand. Starts and
-/// writes nothing.
+/// Prints what a command would do, without starting or writing anything. If a failure can be detected in advance,
+/// returns the exit code that the real command would.
 /// </summary>
 internal static class DryRun
 {
@@ -26,7 +26,7 @@ internal static class DryRun
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Shows a gate by the run of a main round, and the times of each kind of round.</summary>
+    /// <summary>Prints a gate's plan: the run of a main round, and the duration of each kind of round.</summary>
     public static async Task<int> ShowAsync(GateOptions options, CliContext context, CancellationToken cancel)
     {
         ResultsRoot.RequireReachable(options.Run.ResultsRoot);
@@ -47,7 +47,7 @@ internal static class DryRun
             + (run.Faults.IsEmpty ? "" : $", with {Units.Count(run.CompilePlan().Faults.Count, "kill")}");
     }
 
-    /// <summary>Shows a search for a rate by its first run; the others have another rate and seed.</summary>
+    /// <summary>Prints the first run of a rate search. The other runs differ only in rate and seed.</summary>
     public static async Task<int> ShowSearchAsync(
         RunOptions options, CliContext context, CancellationToken cancel)
     {
@@ -64,7 +64,7 @@ internal static class DryRun
         return await JudgeAsync(run, context, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Shows a hunt by its first runs.</summary>
+    /// <summary>Prints the first runs of a hunt.</summary>
     public static async Task<int> ShowAsync(HuntOptions options, CliContext context, CancellationToken cancel)
     {
         const int shown = 30;
@@ -78,7 +78,7 @@ internal static class DryRun
         return await JudgeAsync(first, context, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Shows a comparison, with the runs it would make.</summary>
+    /// <summary>Prints a comparison's plan, including the runs it would perform.</summary>
     public static async Task<int> ShowAsync(
         CompareOptions options, CliContext context, CancellationToken cancel)
     {
@@ -128,12 +128,12 @@ internal static class DryRun
         return ExitCodes.Ok;
     }
 
-    /// <summary>The first run of each side in each cell, or in each kind of round.</summary>
+    /// <summary>Returns the first run of each side, for every cell or kind of round.</summary>
     private static IEnumerable<RunOptions> FirstRuns(CompareOptions options) => options.Rounds is { } plan
         ? plan.Kinds.SelectMany(kind => plan.Sides.Select(side => plan.Shape(side, kind, index: 0)))
         : options.Cells.SelectMany(cell => cell);
 
-    /// <summary>What would keep the cluster from starting, as the run that ends with it says it.</summary>
+    /// <summary>Checks whether the cluster could start, and reports a failure as a real run would.</summary>
     private static async Task<int> JudgeAsync(PreparedRun run, CliContext context, CancellationToken cancel)
     {
         try

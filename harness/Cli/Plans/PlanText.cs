@@ -9,16 +9,16 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Cli.Plans;
 
-/// <summary>What a run will do, in words; times are seconds since the measured time begins.</summary>
+/// <summary>Describes a run's plan as text. Times are in seconds from the start of the measurement.</summary>
 internal static class PlanText
 {
-    /// <summary>What starting, reading back, checking and drawing take beside the load, roughly.</summary>
+    /// <summary>The approximate fixed overhead of a run: startup, read-back, checking and charts.</summary>
     private const double DefaultSeconds = 8;
 
-    /// <summary>How many records a second are loaded and read back, roughly.</summary>
+    /// <summary>The approximate rate at which records are loaded and read back.</summary>
     private const double RecordsPerSecond = 10_000;
 
-    /// <summary>The parts of a run, each with its name; those that repeat the name go on.</summary>
+    /// <summary>Returns the plan as labelled lines. Consecutive lines with the same label belong together.</summary>
     public static IEnumerable<(string Label, string Text)> Of(PreparedRun run)
     {
         var o = run.Options;
@@ -80,11 +80,13 @@ internal static class PlanText
         }
     }
 
-    /// <summary>The directory that would be written; time and last word are those of the start.</summary>
+    /// <summary>
+    /// Returns the run's directory, with placeholders for the time and id that are chosen at the start.
+    /// </summary>
     public static string DirectoryOf(PreparedRun run) => Path.Combine(run.Options.ResultsRoot,
         RunDirectory.NameOf("TIME", run.Options.Strategy, run.Workload.Name, run.FaultWord, "ID"));
 
-    /// <summary>How long a run takes, roughly.</summary>
+    /// <summary>Estimates how long a run takes.</summary>
     public static double SecondsOf(PreparedRun run) =>
         ((run.Options.WarmupNanos + run.Options.DurationNanos) / 1e9) + DefaultSeconds
         + (2 * run.Workload.InsertCount / RecordsPerSecond);

@@ -4,18 +4,18 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Cli.Sources;
 
-/// <summary>A line of a file of options: where it stands, the name as written, and the value.</summary>
+/// <summary>One line of an options file: its location, the name as written, and the value.</summary>
 internal sealed record OptionLine(string Place, string Name, string Value);
 
 /// <summary>
-/// Reads files of options in the form that workload files have: <c>rate=500</c>, <c>rate: 500</c> or
-/// <c>--rate 500</c>, one a line. Quotes around a value are no part of it; <c># </c> begins a comment.
+/// Reads options files. Like workload files, they have one entry per line: <c>rate=500</c>, <c>rate: 500</c> or
+/// <c>--rate 500</c>. Quotes around a value are stripped, and <c># </c> starts a comment.
 /// </summary>
 internal static partial class OptionFile
 {
-    /// <summary>The lines of a file; throws <see cref="UsageException"/> with one line.</summary>
-    /// <param name="path">As it was typed, and as errors name it.</param>
-    /// <param name="directory">Where relative paths begin.</param>
+    /// <summary>Reads the options in a file. Throws <see cref="UsageException"/> if it is invalid or empty.</summary>
+    /// <param name="path">The path as the user typed it, which is also shown in errors.</param>
+    /// <param name="directory">The base directory for relative paths.</param>
     public static IReadOnlyList<OptionLine> Read(string path, string directory)
     {
         var text = TypedFile.Read(OptionSources.File, path, directory);
@@ -40,20 +40,22 @@ internal static partial class OptionFile
         }
     }
 
-    /// <summary>Of one JSON object, for tools that write no other form; the values of a list one by one.</summary>
+    /// <summary>
+    /// Reads options from a JSON object, for tools that write only JSON. An array yields one entry per item.
+    /// </summary>
     private static IEnumerable<OptionLine> Members(string file, string text) =>
         from member in JsonPart.Parse(file, text).Members
         from value in member.Value.Kind == JsonValueKind.Array ? member.Value.Items : [member.Value]
         select new OptionLine(value.Place, member.Name, value.AsText());
 
-    /// <summary>The value without quotes around it, or without the comment behind it.</summary>
+    /// <summary>Strips surrounding quotes and a trailing comment from a value.</summary>
     private static string Plain(string value) =>
         Quoted().Match(value) is { Success: true } quoted ? quoted.Groups["inner"].Value
             : Remark().Replace(value, "").Trim();
 
     private static string Shorten(string line) => line.Length <= 60 ? line : line[..57] + "...";
 
-    // Comments may stand before the object.
+    // Comments may precede the object.
     [GeneratedRegex(@"^(?>\s+|//.*|/\*[\s\S]*?\*/)*\{")]
     private static partial Regex JsonStart();
 

@@ -7,18 +7,19 @@ using Testbed.Results;
 namespace Testbed.Harness.Cli.Sources;
 
 /// <summary>
-/// Reads a <see cref="RunSpec"/>: from the command line, else from variables such as <c>TESTBED_RATE</c>,
-/// else from a file. Throws <see cref="UsageException"/> with a line for each mistake.
+/// Reads a <see cref="RunSpec"/> from the command line, environment variables such as <c>TESTBED_RATE</c>, and an
+/// options file, in that order of precedence. Throws <see cref="UsageException"/> with one line per error.
 /// </summary>
 internal static class OptionSources
 {
-    /// <summary>Commands without it take the command line alone.</summary>
+    /// <summary>The <c>--options</c> flag. Commands without it also ignore environment variables.</summary>
     public static readonly Flag<string?> File = new(
         "--options", Forms.Text("FILE")!,
         "File with more options: one per line, such as rate=500, or a JSON object. Environment variables such as "
         + "TESTBED_RATE override it, and the command line overrides both.");
 
-    /// <param name="takesVariables">False for a run that is made again: it stays as it was.</param>
+    /// <param name="takesVariables">False for a rerun, so that the environment cannot change the recorded
+    /// options.</param>
     public static RunSpec Read(ParseResult parse, CliContext context, bool takesVariables = true)
     {
         var command = (CliCommand)parse.CommandResult.Command;
@@ -36,13 +37,14 @@ internal static class OptionSources
 
     public static IEnumerable<(string Name, Flag Flag)> Variables(CliCommand command) =>
         from flag in command.Flags
-        where !flag.IsHidden && flag != Flags.NodeProgram // Its variable is for the built-in stores alone.
+        where !flag.IsHidden && flag != Flags.NodeProgram // TESTBED_NODE_PROGRAM applies only to built-in stores.
         from name in flag.Variables
         select (name, flag);
 
     /// <summary>
-    /// The options of a run of 2abd54a or b8afb92, which kept a command line and no spec. In 2abd54a that of
-    /// a compared run is the comparison's: what this one run had stands in the rest of the manifest.
+    /// Recovers the options of a run recorded by version 2abd54a or b8afb92, which stored a command line instead of a
+    /// spec. For a run within a comparison, 2abd54a stored the comparison's command line, so the run's own values come
+    /// from the rest of the manifest.
     /// </summary>
     public static IEnumerable<(string Name, string Text)> OfArguments(Manifest manifest, ParseResult now)
     {
@@ -66,7 +68,7 @@ internal static class OptionSources
         select new FlagText(
             flag, text, Origin.Given, result.IdentifierToken?.Value is ['-', '-', ..] name ? name : null);
 
-    /// <summary>Several values of an option stand in one variable on a line each.</summary>
+    /// <summary>Reads options from environment variables. A repeatable option takes one value per line.</summary>
     private static IEnumerable<FlagText> OfVariables(CliCommand command, CliContext context) =>
         from variable in Variables(command)
         let all = context.Variables.GetValueOrDefault(variable.Name, "")
@@ -79,7 +81,7 @@ internal static class OptionSources
         var flags = command.Flags.Where(flag => !flag.IsHidden && flag != File).ToList();
         foreach (var (place, name, text) in OptionFile.Read(path, context.DirectoryPath))
         {
-            // Only -P and -p differ by case alone. Written in any other way, the name means the later one, -p.
+            // -P and -p are the only names that differ just by case. Without an exact match, the later one (-p) wins.
             var flag = flags.Find(each => each.Names.Contains(name))
                 ?? flags.FindLast(each => each.Names.Select(Plain).Contains(Plain(name)))
                 ?? throw new UsageException($"{place}: {HelpText.Path(command)} has no option '{name}'"
@@ -90,7 +92,7 @@ internal static class OptionSources
         }
     }
 
-    /// <summary>Names are the same however people part their words: max-lag, MAX_LAG, maxLag.</summary>
+    /// <summary>Normalizes a name so that max-lag, MAX_LAG and maxLag are equal.</summary>
     private static string Plain(string name) =>
         string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 }

@@ -4,8 +4,8 @@ using Testbed.Harness.Runs;
 namespace Testbed.Harness.Cli.Views;
 
 /// <summary>
-/// Goodput over the whole run as a line of bars, with the faults below it and the time below them: seconds
-/// since the measured time began, as in the summary.
+/// Draws a run's goodput as a sparkline, with fault markers and a time axis below it. Times are in seconds from the
+/// start of the measurement, as in the summary.
 /// </summary>
 internal sealed class GoodputLine
 {
@@ -24,7 +24,7 @@ internal sealed class GoodputLine
     private double _from;
     private double _until = 1;
 
-    /// <summary>Takes in a status; those outside warm-up and measured time are none of its.</summary>
+    /// <summary>Records a status sample. Ignores samples outside the warm-up and the measurement.</summary>
     public void Add(LiveStatus status)
     {
         (_from, _until) = (-status.WarmupSeconds, status.TotalSeconds);
@@ -42,7 +42,7 @@ internal sealed class GoodputLine
         _before = (at, status.Ok);
     }
 
-    /// <summary>Goodput as bars, as far as the run has come, and what a full bar stands for.</summary>
+    /// <summary>Returns the sparkline so far, and the goodput that a full bar represents.</summary>
     public (string Bars, double Top) Goodput(int width)
     {
         var columns = new List<double>();
@@ -53,7 +53,7 @@ internal sealed class GoodputLine
             var seen = _slots[from..Math.Max((column + 1) * Slots / width, from + 1)];
             if (seen.Sum(slot => slot.Seconds) is > 0 and var seconds)
             {
-                // Columns between two statuses are as the one before.
+                // Columns without a sample repeat the previous value.
                 var goodput = seen.Sum(slot => slot.Ok) / seconds;
                 columns.AddRange(Enumerable.Repeat(columns.Count == 0 ? goodput : columns[^1], empty));
                 columns.Add(goodput);
@@ -70,7 +70,7 @@ internal sealed class GoodputLine
             : Bars[Math.Clamp((int)(goodput / top * Bars.Length), 0, Bars.Length - 1)])), top);
     }
 
-    /// <summary>Where faults were applied and undone.</summary>
+    /// <summary>Returns the line of markers that show when faults were applied and undone.</summary>
     public string Faults(IReadOnlyList<LiveFault> faults, int width)
     {
         var line = Blank(width);

@@ -7,8 +7,8 @@ using Testbed.Reports;
 namespace Testbed.Harness.Cli.Views;
 
 /// <summary>
-/// A live picture of the run on a terminal: its goodput over time with the faults, the metrics of now, the
-/// nodes, and what happened last. Each part is named, and times are those of the summary.
+/// A live terminal display of a run: goodput and faults over time, current metrics, node states and recent events. Each
+/// row is labelled, and times match the summary.
 /// </summary>
 internal sealed class LiveView : IRunView
 {
@@ -31,16 +31,14 @@ internal sealed class LiveView : IRunView
     private string _phase = StartPhase;
     private string? _step;
 
-    /// <summary>
-    /// Draws on standard error, so that the summary on <paramref name="output"/> can be piped on.
-    /// </summary>
+    /// <summary>Draws on standard error, so that the summary on <paramref name="output"/> can be piped.</summary>
     public LiveView(TextWriter output)
         : this(output, AnsiConsole.Create(
             new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error) }))
     {
     }
 
-    /// <summary>The same on a given console, for tests.</summary>
+    /// <summary>Draws on the given console. Used by tests.</summary>
     internal LiveView(TextWriter output, IAnsiConsole console)
     {
         _output = output;
@@ -71,7 +69,7 @@ internal sealed class LiveView : IRunView
             _phase = name;
             if (name == StartPhase)
             {
-                // A comparison shows one run after the other.
+                // Reset the display, because a comparison reuses it for each run.
                 _line = new GoodputLine();
                 _status = null;
             }
@@ -96,7 +94,7 @@ internal sealed class LiveView : IRunView
     public void Done(string summary, string? path, string? line = null)
     {
         _stop.Cancel();
-        // The live part must be off the screen before the summary is on it; drawing ends within one refresh.
+        // Wait for the live display to clear before printing the summary. This takes at most one refresh.
         _drawing.Wait(TimeSpan.FromSeconds(2));
         PlainView.WriteEnd(_output, summary, path);
     }

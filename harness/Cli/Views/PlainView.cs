@@ -4,7 +4,9 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Views;
 
-/// <summary>Plain lines on standard error, one status per 5 s; for pipes, CI and NO_COLOR.</summary>
+/// <summary>
+/// Prints progress as plain lines on standard error, with a status every 5 s. Used for pipes, CI and NO_COLOR.
+/// </summary>
 internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvider? time = null) : IRunView
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -18,14 +20,14 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
 
     public ChartPainter? Painter => new PngRenderer();
 
-    /// <summary>All that is done is said as well.</summary>
+    /// <summary>Whether to print the details of every step.</summary>
     public bool IsVerbose { get; init; }
 
     public bool IsBrief { get; init; }
 
     public bool FollowsEachRun => IsVerbose;
 
-    /// <summary>The label is printed at once, and the outcome completes its line.</summary>
+    /// <summary>Prints the label immediately and leaves the line open for the outcome.</summary>
     public void StepBegins(string label)
     {
         lock (_lock)
@@ -81,11 +83,11 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
     public void Done(string summary, string? path, string? line = null) =>
         WriteEnd(output, IsBrief ? line ?? summary.Split('\n')[0].TrimEnd() : summary, path, IsBrief);
 
-    /// <summary>Prints one line and the run directory in the end, and nothing else.</summary>
+    /// <summary>Creates a view that prints only a one-line result and the run directory.</summary>
     public static PlainView Quiet(TextWriter output) =>
         new(output, TextWriter.Null) { Width = TableLayout.Unlimited, IsBrief = true };
 
-    /// <summary>The directory stands alone in the last line, which scripts take.</summary>
+    /// <summary>Prints the result, then the directory alone on the last line, where scripts read it.</summary>
     public static void WriteEnd(TextWriter output, string text, string? path, bool isBrief = false)
     {
         output.WriteLine(isBrief ? text : text.TrimEnd('\n', '\r'));

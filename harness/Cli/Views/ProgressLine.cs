@@ -1,8 +1,7 @@
 namespace Testbed.Harness.Cli.Views;
 
 /// <summary>
-/// One line on a terminal that changes while a person waits; nothing where nobody watches. Disposing wipes
-/// it.
+/// A progress line that is updated in place and erased on disposal. Prints nothing unless the terminal is interactive.
 /// </summary>
 internal sealed class ProgressLine(CliContext context) : IDisposable
 {
@@ -10,7 +9,7 @@ internal sealed class ProgressLine(CliContext context) : IDisposable
     private const int Width = 79;
     private string _shown = "";
 
-    /// <summary>Shows a text in place of the last one.</summary>
+    /// <summary>Replaces the text of the line.</summary>
     public void Show(string text)
     {
         if (context.Interactive && text != _shown)

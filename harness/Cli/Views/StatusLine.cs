@@ -8,8 +8,8 @@ namespace Testbed.Harness.Cli.Views;
 internal static class StatusLine
 {
     /// <summary>
-    /// Such as <c> 12 s of 35 s  steady  1,998 ok/s of 2,000  read p99 0.9 ms  write p99 1.4 ms  0 failed  3
-    /// in flight  nodes 5/5</c>.
+    /// Formats a status, for example <c>12 s of 35 s  steady  1,998 ok/s of 2,000  read p99 900 us  write p99 1.4 ms  0
+    /// failed  3 in flight  nodes 5/5 up</c>.
     /// </summary>
     public static string Of(LiveStatus status)
     {
@@ -25,26 +25,26 @@ internal static class StatusLine
         return string.Join("  ", parts);
     }
 
-    /// <summary>Where the run stands in its measured time, as the summary counts it.</summary>
+    /// <summary>Formats the elapsed and total measurement time, on the same scale as the summary.</summary>
     public static string Time(LiveStatus status) => status.Seconds is { } seconds
         ? string.Create(CultureInfo.InvariantCulture,
             $"{Math.Round(Math.Min(seconds, status.TotalSeconds)) + 0.0,3:F0} s of {status.TotalSeconds:F0} s")
         : "";
 
-    /// <summary>Successful operations per second, beside those offered.</summary>
+    /// <summary>Formats the successful operations per second and the offered rate.</summary>
     public static string Goodput(LiveStatus status) =>
         string.Create(CultureInfo.InvariantCulture, $"{status.OkPerSecond:N0} ok/s")
         + (status.OfferedPerSecond is { } offered
             ? string.Create(CultureInfo.InvariantCulture, $" of {offered:N0}") : "");
 
-    /// <summary>How many nodes may still fail: before clients notice, and before data are lost.</summary>
+    /// <summary>Formats how many more nodes can fail before an outage, and before data loss.</summary>
     public static string Budget(BudgetRow budget) =>
         (budget.NodesUntilOutage < 0 ? "too few nodes serving" : string.Create(
             CultureInfo.InvariantCulture, $"{budget.NodesUntilOutage} more may fail"))
         + (budget.NodesUntilLoss < 0 ? ", data are lost" : string.Create(
             CultureInfo.InvariantCulture, $", {budget.NodesUntilLoss} before data are lost"));
 
-    /// <summary>A time with a unit that suits it.</summary>
+    /// <summary>Formats a duration in a suitable unit.</summary>
     public static string Micros(double micros) => micros switch
     {
         < 1_000 => string.Create(CultureInfo.InvariantCulture, $"{micros:F0} us"),

@@ -8,12 +8,10 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Cli.Commands.Generators;
 
-/// <summary>
-/// <c>generator</c>: carries a part of a run's load. Started by <c>run --generators</c>, wherever that is.
-/// </summary>
+/// <summary><c>generator</c>: generates part of a run's load. Started by <c>run --generators</c>.</summary>
 internal static class GeneratorCommand
 {
-    /// <summary>The command; not shown in the help.</summary>
+    /// <summary>Creates the command, which is hidden from the help.</summary>
     public static CliCommand Create(CliContext context)
     {
         var listen = Values.Text("--listen", "IP:PORT", "Address to listen on for the harness.");

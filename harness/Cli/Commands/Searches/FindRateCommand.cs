@@ -5,7 +5,7 @@ using Testbed.Harness.Series.Searching;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
 
-/// <summary><c>find-rate</c>: how much load a cluster can take.</summary>
+/// <summary><c>find-rate</c>: finds the highest load that a cluster can sustain.</summary>
 internal static class FindRateCommand
 {
     public static CliCommand Create(CliContext context)
@@ -23,7 +23,7 @@ internal static class FindRateCommand
         command.With(
         [
             .. Flags.All.Except([.. Flags.In(Flags.OfUpgrade), .. Flags.OfSummary, Flags.MinGoodput]),
-            Flags.MinGoodput with { IsHidden = true }, // Refused, in words that say why.
+            Flags.MinGoodput with { IsHidden = true }, // Parsed only so that it can be rejected with an explanation.
             OptionSources.File,
         ]);
         return command.Does(context, (spec, parse, cancel) =>

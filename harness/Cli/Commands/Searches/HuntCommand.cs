@@ -6,7 +6,7 @@ using Testbed.Harness.Series.Hunting;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
 
-/// <summary><c>hunt</c>: many short runs, until one shows a bug.</summary>
+/// <summary><c>hunt</c>: performs short runs until one reveals a bug.</summary>
 internal static class HuntCommand
 {
     public static CliCommand Create(CliContext context)

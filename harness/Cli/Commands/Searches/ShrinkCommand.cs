@@ -4,7 +4,7 @@ using Testbed.Harness.Series.Shrinking;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
 
-/// <summary><c>shrink</c>: the fewest faults that still show what a run showed.</summary>
+/// <summary><c>shrink</c>: finds a minimal set of faults that reproduces a run's failure.</summary>
 internal static class ShrinkCommand
 {
     public static CliCommand Create(CliContext context)
