@@ -2,15 +2,14 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>
-/// Everything a Raft node is configured with; validated once by <see cref="RaftNodeCore"/>.
-/// </summary>
+/// <summary>The configuration of a Raft node. <see cref="RaftNodeCore"/> validates it once.</summary>
 public sealed record RaftOptions
 {
     public required NodeId Self { get; init; }
 
     /// <summary>
-    /// Founders of the cluster, who vote first; their ids are 0 to this - 1. A node with a higher id joins.
+    /// The number of founders, which are the initial voters and have ids from 0 to <c>Nodes - 1</c>. A node with a
+    /// higher id must join.
     /// </summary>
     public required int Nodes { get; init; }
 
@@ -20,120 +19,109 @@ public sealed record RaftOptions
     public required ulong Seed { get; init; }
 
     /// <summary>
-    /// Level <c>memory</c>: what the node knows dies with its process. A process begins without a part in the
-    /// cluster: it founds it with others that know nothing, or becomes a new member in place of its former
-    /// life.
+    /// True at durability level <c>memory</c>, where a node's state is lost when its process exits. Each process starts
+    /// without an identity. It either founds a cluster with other empty nodes, or joins as a new member that replaces
+    /// its previous incarnation.
     /// </summary>
     public bool Volatile { get; init; }
 
     /// <summary>
-    /// An earlier process of the node may have had a part, and what it knew is lost: the node must not take
-    /// that part up again, but joins as a new member. It founds a cluster only if <see cref="FormerNote"/> or
-    /// most others say that there was no election yet.
+    /// True if an earlier process of this node may have been a member and its state is lost. The node must then join as
+    /// a new member instead of resuming that identity. It founds a cluster only if <see cref="FormerNote"/> or a
+    /// majority of nodes show that there has been no election.
     /// </summary>
     public bool Amnesia { get; init; }
 
     /// <summary>
-    /// What an earlier process of this node, whose memory is lost, left as its
-    /// <see cref="INodeCore.PartNote"/>; empty when that is not known.
+    /// The <see cref="INodeCore.PartNote"/> saved by an earlier process of this node whose state is lost. Empty if
+    /// unknown.
     /// </summary>
     public ReadOnlyMemory<byte> FormerNote { get; init; }
 
-    /// <summary>
-    /// Random, another one for each process: tells the lives of a node apart while it joins.
-    /// </summary>
+    /// <summary>A random value unique to this process. It distinguishes a node's processes while they join.</summary>
     public ulong Nonce { get; init; }
 
     /// <summary>
-    /// Shortest election timeout; each one is drawn from here to twice as much. Also the check-quorum
-    /// window.
+    /// The minimum election timeout, and also the check-quorum window. Each timeout is chosen at random between this
+    /// value and twice this value.
     /// </summary>
     public long ElectionTimeoutMicros { get; init; } = 500_000;
 
-    /// <summary>How often a leader that has nothing else to say assures its followers.</summary>
+    /// <summary>The interval between the leader's heartbeats.</summary>
     public long HeartbeatMicros { get; init; } = 50_000;
 
-    /// <summary>Maximum entry bytes in one append message; a single larger entry still travels alone.</summary>
+    /// <summary>Maximum entry bytes in one append message. A larger entry is sent in a message of its own.</summary>
     public int AppendBytes { get; init; } = Limits.FrameTargetBytes - 1024;
 
-    /// <summary>Append messages in flight per peer.</summary>
+    /// <summary>Maximum append messages in flight per peer.</summary>
     public int WindowMessages { get; init; } = 64;
 
-    /// <summary>Entry bytes in flight per peer.</summary>
+    /// <summary>Maximum entry bytes in flight per peer.</summary>
     public long WindowBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>
-    /// Entry bytes a leader may hold that are not committed; above it, writes are answered Busy.
-    /// </summary>
+    /// <summary>Maximum uncommitted entry bytes on the leader. Further writes are rejected with Busy.</summary>
     public long UncommittedBytes { get; init; } = 64 * 1024 * 1024;
 
-    /// <summary>
-    /// Reads a leader may hold that wait for confirmation; above it, reads are answered Busy.
-    /// </summary>
+    /// <summary>Maximum reads waiting for confirmation on the leader. Further reads are rejected with Busy.</summary>
     public int PendingReads { get; init; } = 16_384;
 
-    /// <summary>
-    /// Bytes of answers to reads in one batch of inputs, so that many large values never starve heartbeats.
-    /// </summary>
+    /// <summary>Maximum bytes of read replies per batch, so that many large values cannot starve heartbeats.</summary>
     public long ReadBytes { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>Confirmation rounds that may be under way at once; later reads share the next one.</summary>
+    /// <summary>Maximum read rounds in flight. Later reads share the next round.</summary>
     public int ReadRounds { get; init; } = 4;
 
     /// <summary>
-    /// A confirmation round asks no more members than a quorum takes; all of them once answers are this late.
+    /// The time after which an unconfirmed read round, first sent to a minimal quorum, is sent to all members.
     /// </summary>
     public long ReadTimeoutMicros { get; init; } = 10_000;
 
     /// <summary>
-    /// Reads by lease: a leader answers them without a round while a quorum has heard it lately. Rests on the
-    /// bound of <see cref="ClockDriftPercent"/>. Must be the same on every node, because voters then keep a
-    /// promise.
+    /// Enables lease reads: the leader serves reads without a read round while a quorum has recently acknowledged it.
+    /// Safety depends on <see cref="ClockDriftPercent"/>. The setting must be the same on every node, because voters
+    /// must withhold their votes during a lease.
     /// </summary>
     public bool LeaseReads { get; init; }
 
     /// <summary>
-    /// How much faster than a leader's clock any other node's may run, at most. Only leases need it.
+    /// The maximum percentage by which another node's clock may run faster than the leader's. Used only for leases.
     /// </summary>
     public int ClockDriftPercent { get; init; } = 10;
 
-    /// <summary>
-    /// Entry bytes applied in one batch of inputs, so that catching up never starves heartbeats.
-    /// </summary>
+    /// <summary>Maximum entry bytes applied per batch, so that catching up cannot starve heartbeats.</summary>
     public int ApplyBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Entry bytes kept in memory for a member that is behind. Entries that every member holds are dropped at
-    /// once; beyond this bound the oldest applied ones are dropped too, and who still needs them gets a
-    /// snapshot.
+    /// Maximum entry bytes kept in memory for lagging members. Entries that all members have are dropped immediately.
+    /// Above this limit the oldest applied entries are dropped too, and a member that still needs them gets a snapshot.
     /// </summary>
     public long RetainedLogBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// A learner that takes a former life's place votes once it lacks at most this many entry bytes.
+    /// The maximum lag, in entry bytes, at which a learner can be promoted to replace an earlier incarnation.
     /// </summary>
     public long CaughtUpBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Bytes of one piece of a snapshot or checkpoint; a single larger record still travels whole. What
-    /// clients ask waits behind a piece, and arrays larger than these are collected so seldom that
-    /// checkpoints would pile up.
+    /// The chunk size of snapshots and checkpoints. A larger record is not split. Chunks are small because client
+    /// requests wait behind them, and because larger arrays are garbage collected so rarely that checkpoint data would
+    /// accumulate.
     /// </summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// Pieces of a snapshot sent and not acknowledged. Sixteen are no faster, and puts wait longer.
+    /// Maximum unacknowledged snapshot chunks. A window of 16 is no faster and increases put latency.
     /// </summary>
     public int SnapshotWindowChunks { get; init; } = 4;
 
     /// <summary>
-    /// Maximum snapshot bytes a leader sends per second, so that clients keep the larger part. A limit of 64 or
-    /// 100 MB did not shorten the waits of puts and made snapshots take up to 1.6 times as long.
+    /// Maximum snapshot bytes that a leader sends per second, to leave most of the bandwidth to clients. Limits of 64
+    /// and 100 MB did not reduce put latency, and made snapshots take up to 1.6 times as long.
     /// </summary>
     public long SnapshotBytesPerSecond { get; init; } = 400L * 1024 * 1024;
 
     /// <summary>
-    /// A snapshot that makes no progress for this long is given up and begun anew when the member is heard.
+    /// The time without progress after which a snapshot transfer is aborted. It restarts when the member responds.
     /// </summary>
     public long SnapshotTimeoutMicros { get; init; } = 10_000_000;
 
@@ -146,13 +134,11 @@ public sealed record RaftOptions
     /// <summary>Checkpoint bytes written in one batch of inputs.</summary>
     public int CheckpointBatchBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>
-    /// Maximum bytes of keys and values in one answer to a scan; clients ask again for what does not fit.
-    /// </summary>
+    /// <summary>Maximum bytes of keys and values in one scan reply. Clients request the remainder separately.</summary>
     public int ScanReplyBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Client sessions kept; the one used least recently makes room for a new one. The same on every node.
+    /// Maximum client sessions. The least recently used session is evicted first. Must be the same on every node.
     /// </summary>
     public int Sessions { get; init; } = 1_024;
 
@@ -168,18 +154,20 @@ public sealed record RaftOptions
     public bool TestChatter { get; init; }
 
     /// <summary>
-    /// A log that has grown by less than so many times the store's size gets no checkpoint; only tests take
-    /// another.
+    /// The minimum log growth between checkpoints, as a multiple of the store's size. Only tests change it.
     /// </summary>
     internal int CheckpointStoreTimes { get; init; } = 2;
 
-    /// <summary>Bytes of a chunk of entries in memory; only simulations take smaller ones.</summary>
+    /// <summary>The size of an in-memory chunk of entries. Only simulations reduce it.</summary>
     internal int LogChunkBytes { get; init; } = 256 * 1024;
 
     /// <summary>Test only: planted bugs.</summary>
     internal RaftMutants Mutants { get; init; }
 
-    /// <summary>Test only: with the bug of this name planted, see docs/guides/simulation.md; null: none.</summary>
+    /// <summary>
+    /// Test only: returns a copy with the named bug planted, or with none if the name is null. See
+    /// docs/guides/simulation.md.
+    /// </summary>
     public RaftOptions WithPlant(string? name) => this with { Mutants = RaftPlants.Parse(name) };
 
     /// <summary>Test only: whether a bug is planted.</summary>

@@ -5,10 +5,10 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The node's log records. Hard state: term (8), vote (node 1, incarnation 4; 0 none), incarnation (4), commit (8),
-/// trim (8). Entries: commit (8), trim (8), then entries as they travel. Commit and trim are hints: true when
-/// written, perhaps old when read. An entry record replaces whatever earlier records hold from its first index on.
-/// Snapshot: index (8), term (8), number (4), then a piece as it travels.
+/// Encodes and decodes the node's log records. Sizes are in bytes. Hard state: term (8), vote (node 1, incarnation 4; 0
+/// if none), incarnation (4), commit (8), trim (8). Entries: commit (8), trim (8), then entries in wire format.
+/// Snapshot: index (8), term (8), chunk number (4), then a chunk in wire format. Commit and trim are hints that may be
+/// stale when read. An entries record replaces all earlier entries from its first index onward.
 /// </summary>
 internal static class RaftRecords
 {
@@ -31,14 +31,14 @@ internal static class RaftRecords
         (raft.ForgetsVotes ? MemberId.None : raft.Vote).Write(ref writer);
         writer.U32(raft.Incarnation);
 
-        // Only what earlier records hold: they may still show overruled entries where this batch commits new
-        // ones.
+        // Limit the commit index to entries already written. Beyond them, earlier records may still hold conflicting
+        // entries that this batch replaces.
         writer.U64(ulong.Min(raft.Commit, raft.Unwritten - 1));
         writer.U64(raft.Trim);
         return output.Append(HardState, head, default);
     }
 
-    /// <summary>Writes the entries from <paramref name="first"/> on that lie in one piece.</summary>
+    /// <summary>Writes one contiguous block of entries, starting at <paramref name="first"/>.</summary>
     public static LogSequence AppendEntries(
         RaftProtocol raft, ulong first, out ulong last, ICoreOutput output)
     {
@@ -70,7 +70,7 @@ internal static class RaftRecords
         return type == Snapshot && !reader.Failed;
     }
 
-    /// <summary>The log names founders that this node does not know, or lacks one that it does.</summary>
+    /// <summary>Creates the error for a log whose founders differ from this node's configuration.</summary>
     public static InvariantViolation Foreign(int founders) =>
         new($"its cluster was not founded by {founders} nodes: name the nodes and --founders as they were "
             + "then");

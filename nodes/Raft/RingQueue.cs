@@ -12,12 +12,12 @@ internal sealed class RingQueue<T>(int capacity = 16)
 
     public int Count { get; private set; }
 
-    /// <summary>Items that fit before it grows.</summary>
+    /// <summary>The number of items that fit without growing the array.</summary>
     public int Capacity => _items.Length;
 
     public ref T this[int distance] => ref _items[(_head + distance) & (_items.Length - 1)];
 
-    /// <summary>Adds at the back; the slot is written by the caller.</summary>
+    /// <summary>Adds an element at the back and returns a reference for the caller to fill in.</summary>
     public ref T Add()
     {
         if (Count == _items.Length)
@@ -29,7 +29,7 @@ internal sealed class RingQueue<T>(int capacity = 16)
         return ref this[Count - 1];
     }
 
-    /// <summary>Takes items off the front; what they refer to is released.</summary>
+    /// <summary>Removes items from the front and clears their references.</summary>
     public void RemoveFront(int count = 1)
     {
         for (; count > 0; count--)
@@ -40,7 +40,7 @@ internal sealed class RingQueue<T>(int capacity = 16)
         }
     }
 
-    /// <summary>Takes the last item off; what it refers to is released.</summary>
+    /// <summary>Removes the last item and clears its references.</summary>
     public void RemoveBack()
     {
         this[Count - 1] = default!;

@@ -156,8 +156,9 @@ internal sealed class Election
     public void Tick() => _promise.Tick(_time.Now);
 
     /// <summary>
-    /// This process stood still for more than a heartbeat. Only that much counts as a leader's silence. Where
-    /// nobody leads, more does, or one failed election would take many seconds.
+    /// Extends the timers after this process stalled for more than a heartbeat interval. Only one interval of the stall
+    /// counts as leader silence. Without a leader more of it counts; otherwise one failed election could take many
+    /// seconds.
     /// </summary>
     public void Forgive(long gapMicros)
     {
@@ -172,10 +173,10 @@ internal sealed class Election
         }
     }
 
-    /// <summary>Term and vote are to be written, because something in their record has changed.</summary>
+    /// <summary>Marks the hard state record (term, vote and related fields) as needing to be written.</summary>
     public void MarkDirty() => IsDirty = true;
 
-    /// <summary>Everything not yet written was handed to the disk under this sequence.</summary>
+    /// <summary>Records that all pending state was submitted to the log, up to the given sequence number.</summary>
     public void Written(LogSequence sequence)
     {
         IsDirty = false;
@@ -183,7 +184,8 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Records up to this sequence are durable: our own vote counts only now. True when it makes us leader.
+    /// Handles the completion of log writes. A candidate counts its own vote once it is durable. Returns true if that
+    /// vote wins the election.
     /// </summary>
     public bool StorageDone(LogSequence upTo)
     {
@@ -192,13 +194,15 @@ internal sealed class Election
             return false;
         }
 
-        // The others' votes take about as long. On good disks that is over long before the timeout.
+        // The other nodes need about as long to persist their votes. On fast disks this is far less than the timeout.
         DiskMicros = long.Min(2 * took, DiskTimeoutFactor * _options.ElectionTimeoutMicros);
         _deadline = long.Max(_deadline, _time.Now + DiskMicros);
         return Role == RaftRole.Candidate && TakeVote(_members.Self, granted: true);
     }
 
-    /// <summary>A leader of this term spoke. There is one per term at most (R1, section 5.2).</summary>
+    /// <summary>
+    /// Handles a message from this term's leader. A term has at most one leader (invariant R1, section 5.2).
+    /// </summary>
     public void Follow(int leader)
     {
         Invariant.Holds(!Leads, "R1 election safety");
@@ -213,8 +217,8 @@ internal sealed class Election
         _promise.Heard();
         _voteWrite.Forget();
 
-        // What a leader sent before it ended may arrive after our stream to it broke. That is no sign of
-        // life: our quick pre-votes go on, and those of others are granted.
+        // A dead leader's last messages may arrive after our connection to it broke. They do not show that it is alive,
+        // so we continue our fast pre-votes and keep granting those of other nodes.
         if (_hurry == 0 || !_contacts.IsCutOff(new NodeId((byte)leader)))
         {
             (_leaderContact, _hurry) = (_time.Now, 0);
@@ -222,7 +226,7 @@ internal sealed class Election
         }
     }
 
-    /// <summary>Forgets a founder's part in which nothing was done.</summary>
+    /// <summary>Resets the role when this node discards a founder identity that it never used.</summary>
     public void GiveUpPart()
     {
         Invariant.Holds(Term == 0 && _log.Entries.LastIndex == 0, "R8 one vote per term");
@@ -233,9 +237,9 @@ internal sealed class Election
     public void StepDown() => BecomeFollower(Term, RaftProtocol.None);
 
     /// <summary>
-    /// The stream to the leader broke. Its process is probably gone: its followers need not wait for the
-    /// whole timeout. The lease that makes them refuse pre-votes ends too; a leader that lives keeps the
-    /// others' refusal.
+    /// Handles a broken connection to the leader. Its process has probably exited, so this node does not wait for the
+    /// full timeout, and stops refusing pre-votes. If the leader is still alive, the other followers keep refusing
+    /// them.
     /// </summary>
     public void LeaderIsCutOff()
     {
@@ -245,8 +249,8 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// A node is there that may have been missed: nobody leads yet, and with it somebody may. Who stands or
-    /// has just given its vote waits how that ends, for a pre-vote would end it.
+    /// Schedules a fast pre-vote when a peer connects while there is no leader, since the peer may complete a quorum. A
+    /// candidate, or a node that has just voted, waits instead, because a pre-vote would abort the current election.
     /// </summary>
     public void PeerIsThere()
     {
@@ -256,14 +260,19 @@ internal sealed class Election
         }
     }
 
-    /// <summary>Pre-votes soon, at a random moment so that two nodes rarely ask at once.</summary>
+    /// <summary>
+    /// Schedules a pre-vote after a short random delay, so that two nodes rarely start one at the same time.
+    /// </summary>
     public void Hurry()
     {
         _hurry = Hurries;
         RestartTimer();
     }
 
-    /// <summary>False when the message is to be ignored although its term is higher.</summary>
+    /// <summary>
+    /// Handles a message with a higher term, usually by becoming a follower. Returns false if the message must be
+    /// ignored.
+    /// </summary>
     public bool MeetHigherTerm(int from, in RaftMessage message)
     {
         switch (message.Kind)
@@ -283,7 +292,8 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Tells a sender of an old term about ours (5.1), so that a stale leader or candidate steps down.
+    /// Replies with the current term to a message from an older term, so that a stale leader or candidate steps down
+    /// (section 5.1).
     /// </summary>
     public void RefuseLowerTerm(int from, in RaftMessage message)
     {
@@ -306,9 +316,9 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// A voter knows of entries that are committed and that we hold uncommitted. They may have removed that
-    /// very voter, which refuses us because its log is longer. Unless we learn that they are committed, we
-    /// need its vote for ever.
+    /// Advances the commit index from a vote reply. The committed entries may have removed the replying voter, which
+    /// refuses its vote because its log is longer. Unless we learn that the removal is committed, we would need that
+    /// vote forever.
     /// </summary>
     public void LearnCommit(in RaftMessage reply)
     {
@@ -321,14 +331,14 @@ internal sealed class Election
         _log.Advance(reply.Commit);
         if (Role != RaftRole.Follower && !MayCampaign)
         {
-            // The members change first.
+            // The committed membership change must be applied before campaigning.
             StepDown();
         }
     }
 
     /// <summary>
-    /// False while a leader may hold a lease: then the pre-vote comes a little after that, at a random moment
-    /// again.
+    /// Returns true if a pre-vote may start now. While a leader may hold a lease, returns false and reschedules the
+    /// pre-vote for a random time shortly after the lease ends.
     /// </summary>
     public bool MayPreVote()
     {
@@ -341,7 +351,7 @@ internal sealed class Election
         return false;
     }
 
-    /// <summary>Asks who would vote for us (thesis, 9.6), unless we have no vote ourselves.</summary>
+    /// <summary>Starts a pre-vote (thesis, 9.6) if this node is eligible to campaign.</summary>
     public void BeginPreVote()
     {
         if (!MayCampaign)
@@ -364,7 +374,8 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// The leader wants this node to take over (thesis, 3.10): no pre-vote, nobody protects the leader.
+    /// Starts an election at the leader's request (thesis, 3.10). It skips the pre-vote, and voters grant votes even
+    /// though the leader is alive.
     /// </summary>
     public void OnTimeoutNow()
     {
@@ -375,7 +386,7 @@ internal sealed class Election
         }
     }
 
-    /// <summary>Somebody asks for our vote, or whether it would get it.</summary>
+    /// <summary>Handles a vote or pre-vote request.</summary>
     public void OnVoteRequest(int from, in RaftMessage message)
     {
         var pre = message.Kind == RaftMessageKind.PreVote;
@@ -390,20 +401,20 @@ internal sealed class Election
         var granted = free && upToDate && (!HasLiveLeader || message.IsHandOver);
         if (pre)
         {
-            // Two that ask each other at the same moment would both stand, and vote for themselves. Where
-            // every vote that is left is needed, nobody would win.
+            // Break the tie between simultaneous pre-candidates. Otherwise both would become candidates and vote for
+            // themselves, and neither could win if every remaining vote is needed.
             if (granted && Role == RaftRole.PreCandidate && from < _options.Self.Index)
             {
                 StepDown();
             }
 
-            // Whom we help is given time to win.
+            // After granting a pre-vote, give the candidate time to win.
             _deadline = granted && _hurry > 0
                 ? long.Max(_deadline, _time.Now + HurriedDelay())
                 : _deadline;
 
-            // A refusal never carries a term below the candidate's own, or it would not be counted. While the
-            // disk has a vote of ours to write, another one would only come behind it: so does this answer.
+            // A refusal must carry at least the candidate's term, or it would be ignored. While an earlier vote is
+            // being written, a new vote would queue behind it, so this reply waits for the disk too.
             ReplyToVote(
                 from, message,
                 new RaftMessage
@@ -435,7 +446,7 @@ internal sealed class Election
     }
 
     /// <summary>
-    /// Counts a member's answer, or our own; true when it makes us leader. -1 is nobody's slot.
+    /// Counts a member's vote, or our own. Returns true if this node became leader. Slot -1, a non-member, is ignored.
     /// </summary>
     public bool TakeVote(int slot, bool granted)
     {
@@ -495,15 +506,15 @@ internal sealed class Election
         _members.ResetVotes();
         Invariant.Holds(Term < RaftEntryCodec.Largest, "R9 term never falls");
 
-        // When a leader dies, the others may ask for votes at the same moment and split them. They ask again
-        // soon, not after a whole timeout. But only once: a vote waits for two disks, and where the others'
-        // are slow no quick election is ever won.
+        // When a leader dies, several nodes may campaign at once and split the vote, so retry soon instead of after a
+        // full timeout. Do so only once: a vote needs two disk writes, and with slow disks no fast election could ever
+        // succeed.
         _deadline = _time.Now
             + (_hurry > 0 ? HurriedMaxMicros + HurriedDelay() : FullTimeout());
         _hurry = int.Min(_hurry, 1);
 
-        // Leaves only once durable, because the request claims a log and uses our vote. If a crash lost
-        // either, a late vote could elect us with a log that the voters never compared.
+        // Send the request only after our log and vote are durable. If a crash lost either, a delayed vote could elect
+        // us with a log that the voters never checked.
         _mail.SendAll(
             _members.Roster.Configuration.Voters,
             new RaftMessage

@@ -4,10 +4,9 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The part of the log that is held in memory: encoded entries in recycled chunks, so that runs of entries
-/// are copied to the disk and to peers with one block copy, and steady work allocates nothing. Entries are
-/// added at the end, dropped from the front once nobody needs them, and removed from the end when a new
-/// leader overrules them.
+/// The in-memory part of the log. Encoded entries are stored in pooled chunks, so a run of entries is copied to disk or
+/// to a peer in one block, and the steady state does not allocate. Entries are appended at the end, dropped from the
+/// front once no longer needed, and truncated from the end when they conflict with a new leader's.
 /// </summary>
 internal sealed class EntryLog(int chunkBytes = 256 * 1024)
 {
@@ -18,12 +17,12 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
     private Chunk _current = new(chunkBytes);
     private long _chunkBytes = chunkBytes;
 
-    /// <summary>
-    /// Position of all bytes up to <see cref="BaseIndex"/> in the stream of all entries ever added.
-    /// </summary>
+    /// <summary>The cumulative byte offset of the end of the entry at <see cref="BaseIndex"/>.</summary>
     private long _baseEnd;
 
-    /// <summary>The last index that was dropped; 0 when none was. Never falls once recovered.</summary>
+    /// <summary>
+    /// The index of the last dropped entry, or 0 if none was dropped. It never decreases after recovery.
+    /// </summary>
     public ulong BaseIndex { get; private set; }
 
     /// <summary>Term at <see cref="BaseIndex"/>.</summary>
@@ -37,12 +36,12 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
     /// <summary>Bytes of all entries held.</summary>
     public long Bytes => End(LastIndex) - _baseEnd;
 
-    /// <summary>Bytes of all memory held for entries, used or free, and for what describes them.</summary>
+    /// <summary>The memory allocated for entries and their metadata in bytes, including free chunks.</summary>
     public long AllocatedBytes => _chunkBytes + (_slots.Capacity * (long)Unsafe.SizeOf<Slot>());
 
     public ulong Term(ulong index) => index == BaseIndex ? BaseTerm : At(index).Term;
 
-    /// <summary>Bytes of the entries after one index up to another.</summary>
+    /// <summary>Returns the total size of the entries in the range (after, upTo].</summary>
     public long BytesBetween(ulong after, ulong upTo) => End(upTo) - End(after);
 
     public ReadOnlySpan<byte> Entry(ulong index)
@@ -51,7 +50,7 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
         return slot.Chunk.Buffer.AsSpan(slot.Offset, slot.Bytes);
     }
 
-    /// <summary>Room for the next entry, to be encoded in place.</summary>
+    /// <summary>Appends an entry and returns the buffer into which the caller must encode it.</summary>
     public Span<byte> Add(ulong term, int bytes)
     {
         if (bytes > _current.Buffer.Length - _current.Used)
@@ -67,12 +66,12 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
         return _current.Buffer.AsSpan(slot.Offset, bytes);
     }
 
-    /// <summary>Adds entries encoded elsewhere; the bytes are copied.</summary>
+    /// <summary>Appends a copy of an encoded entry.</summary>
     public void AddCopy(ulong term, ReadOnlySpan<byte> entry) => entry.CopyTo(Add(term, entry.Length));
 
     /// <summary>
-    /// The last index such that entries <paramref name="first"/> to it take at most <paramref
-    /// name="maxBytes"/>, and their bytes; always at least one entry. The first must be held.
+    /// Finds the longest range starting at <paramref name="first"/> that fits in <paramref name="maxBytes"/>, and
+    /// returns its last index and size. The range always includes the first entry, which must be in memory.
     /// </summary>
     public ulong Fit(ulong first, int maxBytes, out int bytes)
     {
@@ -89,7 +88,7 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
     }
 
     /// <summary>
-    /// The longest run of entries from one index to at most another that lies in one piece.
+    /// Returns the longest contiguous block of entries that starts at <c>first</c> and ends no later than <c>upTo</c>.
     /// </summary>
     public ReadOnlySpan<byte> Run(ulong first, ulong upTo, out ulong last)
     {
@@ -152,12 +151,12 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
         }
     }
 
-    /// <summary>The term at the base, where it was not known before.</summary>
+    /// <summary>Sets the term at the base index once it is known.</summary>
     public void Reanchor(ulong term) => BaseTerm = term;
 
     /// <summary>
-    /// Forgets everything, during the recovery of a log whose beginning is gone: the base may fall, and its
-    /// term is unknown.
+    /// Discards all entries while recovering a log whose prefix was released. The base index may decrease, and its term
+    /// is unknown.
     /// </summary>
     public void Restart(ulong index)
     {
@@ -165,7 +164,7 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
         (BaseIndex, BaseTerm) = (index, 0);
     }
 
-    /// <summary>Forgets everything: the next entry follows this position.</summary>
+    /// <summary>Discards all entries. The next entry follows the given index and term.</summary>
     public void Reset(ulong index, ulong term)
     {
         Invariant.Holds(index >= BaseIndex, "R5 state machine safety");
@@ -174,7 +173,8 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
     }
 
     /// <summary>
-    /// The highest index up to a given one whose term is at most a given one; not below the floor.
+    /// Returns the highest index up to <c>index</c> whose term is at most <c>term</c>. The search stops at
+    /// <c>floor</c>.
     /// </summary>
     public ulong HighestWithin(ulong index, ulong term, ulong floor)
     {
@@ -223,11 +223,11 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
     {
         public byte[] Buffer { get; } = GC.AllocateUninitializedArray<byte>(bytes);
 
-        /// <summary>Bytes given out, from the start.</summary>
+        /// <summary>The number of bytes used at the start of the buffer.</summary>
         public int Used { get; set; }
 
         /// <summary>
-        /// Entries that still lie here; at 0 the chunk is free, unless it is the one being filled.
+        /// The number of live entries in this chunk. At 0 the chunk is recycled, unless it is the current one.
         /// </summary>
         public int Entries { get; set; }
     }
@@ -240,7 +240,7 @@ internal sealed class EntryLog(int chunkBytes = 256 * 1024)
         public int Bytes;
 
         /// <summary>
-        /// Position behind this entry in the stream of all entries; makes any range's bytes one subtraction.
+        /// The cumulative byte offset of the end of this entry, so that the size of any range takes one subtraction.
         /// </summary>
         public long End;
     }

@@ -3,21 +3,23 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>What a follower does with its leader's messages: section 5.3.</summary>
+/// <summary>The follower side of log replication (Raft paper, section 5.3).</summary>
 internal sealed class Following(
     RaftOptions options, MemberTracker members, ReplicaLog log, Election election, Mail mail)
 {
-    /// <summary>Answers leave once what they acknowledge is durable.</summary>
+    /// <summary>True if replies are held until the acknowledged entries are durable.</summary>
     private readonly bool _answersWait = !options.IsPlanted(RaftMutants.AckBeforeDurable);
 
-    /// <summary>Takes entries if our log agrees with the leader's up to them.</summary>
+    /// <summary>
+    /// Appends the leader's entries if our log matches at the preceding index. Otherwise rejects them with a hint.
+    /// </summary>
     public void OnAppend(int from, in RaftMessage message)
     {
         log.HearCommit(message.Commit);
         if (!Holds(message.Index, message.LogTerm))
         {
-            // Every entry of ours up to the hint with a higher term than the leader's there cannot be the
-            // leader's.
+            // Skip our entries whose term is higher than the leader's term at the probed index: they cannot match the
+            // leader's log.
             var hint = ulong.Max(log.Commit, ulong.Min(message.Index, log.Entries.LastIndex));
             hint = log.Entries.HighestWithin(hint, message.LogTerm, log.Commit);
             mail.Reply(
@@ -41,7 +43,7 @@ internal sealed class Following(
     {
         log.HearCommit(message.Commit);
 
-        // The leader knows that we agree up to its index for us; the log beyond may be somebody else's.
+        // Commit only up to the leader's match index for us. Later entries may come from another leader.
         log.Advance(ulong.Min(message.Commit, ulong.Min(message.Index, log.Entries.LastIndex)));
         log.HearTrim(message.Trim);
         mail.Reply(
@@ -52,14 +54,17 @@ internal sealed class Following(
             });
     }
 
-    /// <summary>Tells a leader that our log is its own up to an index.</summary>
+    /// <summary>Tells the leader that our log matches its log up to the given index.</summary>
     public void Acknowledge(int to, uint incarnation, ulong last) =>
         mail.Acknowledge(to, incarnation, election.Term, last, _answersWait);
 
-    /// <summary>The consistency check of 5.3. Committed entries agree by leader completeness (R4).</summary>
+    /// <summary>
+    /// Performs the consistency check of section 5.3. Committed entries always match, by leader completeness (invariant
+    /// R4).
+    /// </summary>
     private bool Holds(ulong index, ulong term)
     {
-        // A node that was never told the members has nothing to append to: it needs a snapshot.
+        // A node without a configuration cannot accept entries. It needs a snapshot first.
         var entries = log.Entries;
         if (index > entries.LastIndex || members.Roster.Configuration.Members.IsEmpty)
         {

@@ -3,21 +3,24 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>How a node without a part in the cluster gets one, and how members help it.</summary>
+/// <summary>
+/// Implements both sides of the join protocol. A process without an incarnation broadcasts Join messages until it
+/// either founds a cluster with the other nodes or is admitted as a learner by the leader.
+/// </summary>
 internal sealed class Joining(
     RaftOptions options, ProtocolTime time, MemberTracker members, Election election, Reconfiguration changes,
     Founding founding, Accounts accounts, Mail mail)
 {
     /// <summary>
-    /// By node: the process that asked last, and since when. Used by a leader; leftovers of an earlier reign
-    /// cost one more request at most.
+    /// For each node, the process that last asked to join and the time of its first request. Only the leader uses it.
+    /// Stale values from an earlier term cost at most one extra request.
     /// </summary>
     private readonly (ulong Nonce, long SinceMicros)[] _asking = new (ulong, long)[Limits.Nodes];
 
-    /// <summary>When a process without a part asks again.</summary>
+    /// <summary>The time of the next Join broadcast.</summary>
     public long DueMicros { get; private set; }
 
-    /// <summary>Begins after recovery.</summary>
+    /// <summary>Starts the join protocol after recovery, if this process has no incarnation.</summary>
     public void Start()
     {
         if (members.Incarnation == 0)
@@ -34,7 +37,7 @@ internal sealed class Joining(
         }
     }
 
-    /// <summary>Asks now and then, as long as this process has no part.</summary>
+    /// <summary>Broadcasts Join periodically. Called only while this process has no incarnation.</summary>
     public void Tick()
     {
         founding.Tick(time.Now);
@@ -44,10 +47,10 @@ internal sealed class Joining(
         }
     }
 
-    /// <summary>Tells a node what this process is about.</summary>
+    /// <summary>Sends this process's Join message to a node.</summary>
     public void Tell(int node) => mail.Send(node, founding.Join);
 
-    /// <summary>A process that knows nothing asks.</summary>
+    /// <summary>Handles a Join message from a process that has no state.</summary>
     public void OnJoin(int from, in RaftMessage join)
     {
         if (members.Incarnation > 0)
@@ -67,7 +70,10 @@ internal sealed class Joining(
         }
     }
 
-    /// <summary>A member says what has become of this process.</summary>
+    /// <summary>
+    /// Handles a member's reply to our Join. The reply confirms us as a founder, assigns an incarnation, or says that a
+    /// cluster already exists.
+    /// </summary>
     public void OnWelcome(in RaftMessage welcome)
     {
         if (welcome.Nonce != founding.Nonce)
@@ -94,8 +100,8 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// The cluster ended before its first election. A founder that is left gives up its part, in which it has
-    /// done nothing, and all found another cluster.
+    /// Restarts the bootstrap after the cluster failed before its first election. A surviving founder discards its
+    /// unused identity, and all nodes found a new cluster.
     /// </summary>
     public void BeginAnew()
     {
@@ -123,7 +129,9 @@ internal sealed class Joining(
         accounts.Ask();
     }
 
-    /// <summary>What a member does for a process that knows nothing.</summary>
+    /// <summary>
+    /// Handles a Join message as a member: confirms a fellow founder or, as leader, admits the process.
+    /// </summary>
     private void Help(NodeId node, in RaftMessage join)
     {
         if (founding.IsFounder(node.Index, join.Nonce))
@@ -152,8 +160,8 @@ internal sealed class Joining(
         }
         else if (join.MayFound)
         {
-            // There is a cluster already: a process without memory must not found another, not even together
-            // with others like it.
+            // Tell the process that a cluster exists, so that it does not found a second one with other empty
+            // processes.
             mail.Send(
                 node.Index,
                 new RaftMessage { Kind = RaftMessageKind.Welcome, Term = election.Term, Nonce = join.Nonce });
@@ -161,8 +169,8 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// True once only this process of the node has been asking for half a heartbeat. Requests of a dead
-    /// process may arrive late, all at once, and must not displace the living one.
+    /// Returns true once all of the node's Join messages have come from this process for half a heartbeat interval. A
+    /// dead process's requests may arrive late in a burst, and must not displace the live process.
     /// </summary>
     private bool AsksStill(NodeId node, ulong nonce)
     {
@@ -176,10 +184,10 @@ internal sealed class Joining(
     }
 
     /// <summary>
-    /// Gives the process an incarnation that none had before, and no founder has, as a learner: it counts for
-    /// nothing until it has caught up. A former life that learned itself goes with it; one that votes stays
-    /// until then, for its vote is part of the quorums. A process that was admitted, removed and added again
-    /// keeps its incarnation: this request may be an old one, and the process live under it already.
+    /// Proposes the process as a learner with a new incarnation, which is always above the founders' incarnation of 1.
+    /// If the previous incarnation is a learner, the same change removes it. If it is a voter, it stays until the
+    /// learner has caught up, because it is part of the quorums. A process that was removed and is added again keeps
+    /// its incarnation: the request may be old, and the process may already be using that incarnation.
     /// </summary>
     private void Admit(NodeId node, MemberId former, ulong nonce)
     {

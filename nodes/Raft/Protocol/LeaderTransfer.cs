@@ -3,7 +3,9 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>How a leader hands the leadership over (thesis, 3.10). No writes are taken meanwhile.</summary>
+/// <summary>
+/// Transfers leadership to another voter (thesis, 3.10). The leader accepts no writes during a transfer.
+/// </summary>
 internal sealed class LeaderTransfer(
     RaftOptions options, ProtocolTime time, MemberTracker members, ReplicaLog log, Election election,
     Contacts contacts, Mail mail)
@@ -13,12 +15,12 @@ internal sealed class LeaderTransfer(
     private long _deadline;
     private bool _isAsked;
 
-    /// <summary>The leadership is being handed over.</summary>
+    /// <summary>True while a transfer is in progress.</summary>
     public bool IsUnderWay => election.Leads && _to != RaftProtocol.None;
 
     /// <summary>
-    /// Begins a transfer to a node; false when it is no voter that we hear, or another transfer is under way.
-    /// True without any effect when the node leads already.
+    /// Starts a transfer to a node. Returns false if the node is not a responsive voter or another transfer is in
+    /// progress. Returns true and does nothing if the node is already the leader.
     /// </summary>
     public bool TryBegin(NodeId node)
     {
@@ -35,7 +37,7 @@ internal sealed class LeaderTransfer(
     }
 
     /// <summary>
-    /// Once the successor holds all we have it may stand; its vote then goes past our lease.
+    /// Sends TimeoutNow once the successor has our entire log. The resulting election ignores our lease.
     /// </summary>
     public void Continue(int slot)
     {
@@ -47,7 +49,7 @@ internal sealed class LeaderTransfer(
         }
     }
 
-    /// <summary>After an election timeout without success the transfer is given up.</summary>
+    /// <summary>Aborts a transfer that has not succeeded within an election timeout.</summary>
     public void Tick()
     {
         if (_to != RaftProtocol.None && time.Now >= _deadline)
@@ -56,7 +58,7 @@ internal sealed class LeaderTransfer(
         }
     }
 
-    /// <summary>The members have changed: the successor must still have a vote.</summary>
+    /// <summary>Aborts the transfer if the successor is no longer a voter.</summary>
     public void MembersChanged()
     {
         if (_to != RaftProtocol.None && !members.Roster.Configuration.Voters.Contains(_to))

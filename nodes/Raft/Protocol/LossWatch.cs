@@ -4,47 +4,50 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Finds out whether a quorum that remembers can ever form again, from what nodes answer about themselves
-/// (R16; the argument is in docs/design/raft.md). A life is over when its node answers as a later process: the
-/// question must have been asked after it was known that this life votes. Silence proves nothing.
+/// Detects that so many voters have lost their state that no quorum can ever form again (invariant R16; see
+/// docs/design/raft.md for the argument). Nodes answer numbered queries with their incarnation and the voters that they
+/// know. A voter counts as dead only if a later process of its node answers a query that was sent after we learned of
+/// that voter. A missing reply proves nothing.
 /// </summary>
 internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
 {
     private readonly Account[] _accounts = new Account[Limits.Nodes];
     private readonly ulong _first = firstQuestion;
 
-    /// <summary>The newest voters anybody has told of.</summary>
+    /// <summary>The newest voter set that any node has reported.</summary>
     private VoterNote? _newest;
     private ulong _asked = firstQuestion;
 
-    /// <summary>Only answers to later questions were given when <see cref="_newest"/> was known.</summary>
+    /// <summary>
+    /// The last query sent before <see cref="_newest"/> was known. Only replies to later queries count.
+    /// </summary>
     private ulong _since = firstQuestion;
 
     /// <summary>
-    /// Only answers to later questions were given when no quorum could form any more; 0: one may.
+    /// The last query sent before we found that the current voters can no longer form a quorum, or 0 if they still may.
     /// </summary>
     private ulong _halted;
 
-    /// <summary>No quorum that remembers can ever form again.</summary>
+    /// <summary>True if the voters that still have their state can never form a quorum again.</summary>
     public bool IsLost { get; private set; }
 
     /// <summary>
-    /// The same, but so many founders never knew a term that none can have been elected: nothing was ever
-    /// acknowledged, and a cluster may be founded anew.
+    /// True if no quorum can form, but so many founders stayed in term 0 that no leader can have been elected. Nothing
+    /// was ever acknowledged, so a new cluster may be founded.
     /// </summary>
     public bool HasNeverBegun { get; private set; }
 
-    /// <summary>Numbers a question that is asked of all nodes now.</summary>
+    /// <summary>Returns the number for a new query to all nodes.</summary>
     public ulong Ask() => ++_asked;
 
-    /// <summary>This process has another part than before: what was said of the last one is void.</summary>
+    /// <summary>Discards all conclusions because this process has a new identity.</summary>
     public void Forget()
     {
         _newest = null;
         Doubt();
     }
 
-    /// <summary>Takes a node's answer, or our own.</summary>
+    /// <summary>Records a node's reply, or our own state, and checks again whether the cluster is lost.</summary>
     public void Hear(int node, ulong question, uint incarnation, VoterNote? note)
     {
         ref var account = ref _accounts[node];
@@ -73,15 +76,15 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
         }
     }
 
-    // Who said earlier that it had no part may be a founder since then.
+    // HasBegun also makes a note newer: a node that reported no incarnation may since have become a founder.
     private static bool IsNewer(VoterNote one, VoterNote other) =>
         one.AsOf > other.AsOf || (one.HasBegun && !other.HasBegun);
 
-    /// <summary>From now on only answers to later questions count.</summary>
+    /// <summary>Invalidates the replies to all queries sent so far.</summary>
     private void Doubt() => (_since, _halted, IsLost, HasNeverBegun) = (_asked, 0, false, false);
 
-    // Of a joint configuration one half goes with the next change. Later quorums need none of its lives, so
-    // that most of them are over counts only if that change cannot have been committed.
+    // The next change drops the outgoing half of a joint configuration, and later quorums do not need its voters.
+    // Losing a majority of that half therefore matters only if that change cannot have been committed.
     private bool IsHalfLost(MemberId[] voters, bool stays)
     {
         if (voters.Length == 0)
@@ -94,7 +97,8 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
         {
             ref readonly var account = ref _accounts[voter.Node.Index];
 
-            // A later life of the node votes in the other half: this one never saw the next change.
+            // If a later incarnation of the node votes in the incoming half, this incarnation never saw the next
+            // change.
             var isReplaced = !stays && Array.Exists(_newest!.Incoming,
                 life => life.Node == voter.Node && life.Incarnation > voter.Incarnation);
             var isOver = isReplaced || (account.Question > _since
@@ -115,7 +119,7 @@ internal sealed class LossWatch(ulong firstQuestion, bool silenceIsLoss = false)
         return (stays && known >= majority) || silent < majority;
     }
 
-    /// <summary>What a node said last.</summary>
+    /// <summary>A node's latest reply.</summary>
     private readonly record struct Account(
         ulong Question, uint Incarnation, bool HasNote, ulong Logged, bool HasBegun);
 }

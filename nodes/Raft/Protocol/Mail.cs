@@ -4,30 +4,30 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Messages other than appends that wait for the end of the batch, in order of creation. Each gets our
-/// incarnation, and between members that of the receiver, so that no other life takes it for its own.
+/// Queues outgoing messages other than appends, in order, until the end of the batch. Each message carries the sender's
+/// incarnation. Messages between members also carry the receiver's, so that no other incarnation accepts them.
 /// </summary>
 internal sealed class Mail(MemberTracker members)
 {
-    /// <summary>What waits. Who sends it also empties the list.</summary>
+    /// <summary>The queued messages. The caller that sends them must clear the list.</summary>
     public List<Outgoing> Outbox { get; } = new(64);
 
-    /// <summary>Says something to a node, whichever life of it that is.</summary>
+    /// <summary>Queues a message to a node without setting the receiver's incarnation.</summary>
     public void Send(int to, in RaftMessage message, bool afterDurable = false) =>
         Outbox.Add(new Outgoing((byte)to, afterDurable, message with { From = members.Incarnation }));
 
-    /// <summary>Answers the life that asked.</summary>
+    /// <summary>Queues a reply to the incarnation that sent the request.</summary>
     public void Reply(int to, in RaftMessage question, in RaftMessage answer, bool afterDurable = false) =>
         Send(to, answer with { To = question.From }, afterDurable);
 
-    /// <summary>Says something to the member in a slot.</summary>
+    /// <summary>Queues a message to the member in a slot.</summary>
     public void SendToSlot(int slot, in RaftMessage message, bool afterDurable = false)
     {
         var member = members.Roster[slot];
         Send(member.Node.Index, message with { To = member.Incarnation }, afterDurable);
     }
 
-    /// <summary>Says the same to all of these members but ourselves.</summary>
+    /// <summary>Queues a message to each of the given members except this node.</summary>
     public void SendAll(PeerSet slots, in RaftMessage message, bool afterDurable = false)
     {
         foreach (var slot in slots)
@@ -40,8 +40,8 @@ internal sealed class Mail(MemberTracker members)
     }
 
     /// <summary>
-    /// Tells a leader up to where our log agrees with its own. Acknowledgements are cumulative: those to one
-    /// leader in one batch become one.
+    /// Queues an acknowledgement that our log matches the leader's up to <c>last</c>. Acknowledgements are cumulative,
+    /// so those to the same leader in one batch are merged.
     /// </summary>
     public void Acknowledge(int to, uint incarnation, ulong term, ulong last, bool afterDurable)
     {

@@ -1,9 +1,9 @@
 namespace Testbed.Raft;
 
-/// <summary>Time as the last tick told it. All parts of the protocol read it; only ticks move it.</summary>
+/// <summary>The clock shared by all protocol components. It advances only on ticks.</summary>
 internal sealed class ProtocolTime
 {
-    /// <summary>Monotonic, in microseconds; never falls.</summary>
+    /// <summary>The monotonic time of the last tick, in microseconds.</summary>
     public long Now { get; private set; }
 
     public void MoveTo(long nowMicros) => Now = long.Max(Now, nowMicros);

@@ -4,26 +4,26 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The consensus algorithm alone (Ongaro and Ousterhout, "In Search of an Understandable Consensus
-/// Algorithm", extended version; sections are those of that paper unless the thesis is named): messages,
-/// time and storage completions in; messages, entries to write and a commit index out. It knows neither
-/// clients nor the store. Outputs wait until the owner collects them at the end of a batch: first what is to
-/// be written, then <see cref="Outbox"/>, then appends.
+/// The Raft consensus algorithm (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", extended
+/// version; section numbers refer to that paper unless the thesis is named). The voters elect at most one leader per
+/// term. The leader appends commands to its log and replicates them. An entry of the leader's term is committed, along
+/// with all earlier entries, once a majority has stored it. Only a node with all committed entries can win an election,
+/// so every node applies the same entries in the same order.
 /// </summary>
-/// <remarks>
-/// Each part keeps its own state, and nobody else changes it; only what is known of the members' logs, in
-/// <see cref="MemberTracker"/>, is written by several. A part knows only those made before it. This class
-/// passes on what happens, and acts where one event concerns several parts.
-/// </remarks>
+/// <remarks>The inputs are messages, time and storage completions. The outputs are messages, entries to write and a
+/// commit index; the protocol knows nothing of clients or the store. The owner collects the outputs at the end of a
+/// batch: first the log records, then <see cref="Outbox"/>, then appends. Each component owns its state, except that
+/// several update the replication progress in <see cref="MemberTracker"/>. A component depends only on those
+/// constructed before it. This class dispatches events and coordinates those that involve several components.</remarks>
 internal sealed class RaftProtocol
 {
-    /// <summary>No node.</summary>
+    /// <summary>The index that means no node.</summary>
     public const int None = -1;
 
-    /// <summary>Election timeouts after which a promise that others contradict is forgotten.</summary>
+    /// <summary>The number of election timeouts after which a contradicted founding promise is abandoned.</summary>
     private const int FoundingTimeoutFactor = 2;
 
-    /// <summary>A tick that comes no later than this is the timer's lateness, not a stall.</summary>
+    /// <summary>A tick that is late by no more than this counts as timer jitter, not as a stall.</summary>
     private const long TickSlackMicros = 6_000;
 
     private readonly RaftOptions _options;
@@ -123,7 +123,7 @@ internal sealed class RaftProtocol
     /// <summary>A planted bug: the vote is not written.</summary>
     public bool ForgetsVotes => _options.IsPlanted(RaftMutants.VoteNotPersisted);
 
-    /// <summary>Nodes that founded the cluster, as this one was told.</summary>
+    /// <summary>The configured number of founding nodes.</summary>
     public int Founders => _options.Nodes;
 
     public bool MayFound => _founding.MayFound;
@@ -136,17 +136,17 @@ internal sealed class RaftProtocol
     public List<Outgoing> Outbox => _mail.Outbox;
 
     /// <summary>
-    /// Before this time a tick changes nothing, whatever else comes; check-quorum apart, which is looked at
-    /// with the heartbeats at the latest. A longer rest than a heartbeat would look like a stall.
+    /// The time by which the next tick is needed. Earlier ticks affect only check-quorum, which also runs with every
+    /// heartbeat. The wait is at most one heartbeat interval, because a longer gap would look like a stall.
     /// </summary>
     public long NextDueMicros => long.Min(
         _time.Now + _options.HeartbeatMicros,
         Election.Leads ? Replication.DueMicros : Incarnation == 0 ? _joining.DueMicros : Election.DueMicros);
 
-    /// <summary>What is known of a member's log; for reports and tests.</summary>
+    /// <summary>Returns a member's replication progress, for reports and tests.</summary>
     public ref readonly ReplicaProgress Progress(int slot) => ref _members[slot];
 
-    /// <summary>Takes back incarnation, term and vote (5.1: on stable storage).</summary>
+    /// <summary>Restores the incarnation, term and vote from stable storage (section 5.1).</summary>
     public void RecoverHardState(ulong term, MemberId vote, uint incarnation)
     {
         Election.Recover(term, vote);
@@ -156,7 +156,7 @@ internal sealed class RaftProtocol
     public void RecoverEntries(ReadOnlySpan<byte> entries, ulong commitHint, ulong trimHint) =>
         _log.Recover(entries, commitHint, trimHint);
 
-    /// <summary>Begins after recovery.</summary>
+    /// <summary>Starts the protocol after recovery.</summary>
     public void Start(long nowMicros)
     {
         _time.MoveTo(nowMicros);
@@ -187,7 +187,7 @@ internal sealed class RaftProtocol
         }
     }
 
-    /// <summary>Handles a message from a peer; the codec has checked its form.</summary>
+    /// <summary>Handles a message from a peer. The codec has already validated its format.</summary>
     public void Step(int from, in RaftMessage message)
     {
         if (!message.IsBetweenMembers || message.Kind == RaftMessageKind.Welcome)
@@ -196,7 +196,7 @@ internal sealed class RaftProtocol
             return;
         }
 
-        // What was meant for a former life is none of this one's business.
+        // Ignore messages addressed to another incarnation of this node.
         if (Incarnation == 0
             || (message.To != Incarnation && !_options.IsPlanted(RaftMutants.StaleIncarnation)))
         {
@@ -222,7 +222,7 @@ internal sealed class RaftProtocol
         StepInTerm(from, message);
     }
 
-    /// <summary>The stream to a peer can carry messages.</summary>
+    /// <summary>Handles a newly established connection to a peer.</summary>
     public void LinkUp(int peer)
     {
         _contacts.LinkUp(peer);
@@ -240,7 +240,7 @@ internal sealed class RaftProtocol
         }
     }
 
-    /// <summary>The stream to a peer broke; what was sent may be lost.</summary>
+    /// <summary>Handles a broken connection to a peer. Messages in flight may have been lost.</summary>
     public void LinkDown(int peer)
     {
         _contacts.LinkDown(peer);
@@ -254,14 +254,14 @@ internal sealed class RaftProtocol
         }
     }
 
-    /// <summary>Appends what a client wants to this leader's log (5.3); returns its index.</summary>
+    /// <summary>Appends a client command to the leader's log (section 5.3) and returns its index.</summary>
     public ulong Propose(in RaftCommand command)
     {
         Invariant.Holds(Election.Leads, "R2 leader append only");
         return _log.Add(Term, command);
     }
 
-    /// <summary>Everything not yet written was handed to the log under this sequence.</summary>
+    /// <summary>Records that all pending state was submitted to the log, up to the given sequence number.</summary>
     public void Written(LogSequence sequence)
     {
         Election.Written(sequence);
@@ -270,7 +270,8 @@ internal sealed class RaftProtocol
     }
 
     /// <summary>
-    /// Records up to this sequence are durable: our own vote and our own match count only now.
+    /// Handles the completion of log writes up to a sequence number. This node's own vote and entries count toward a
+    /// quorum only once they are durable.
     /// </summary>
     public void StorageDone(LogSequence upTo)
     {
@@ -290,8 +291,8 @@ internal sealed class RaftProtocol
     public void AppliedNext() => _log.AppliedNext();
 
     /// <summary>
-    /// Takes the state that a snapshot or checkpoint says (section 7): the store as of an index, and the
-    /// members then. False when ours is as new. Whoever calls replaces the store.
+    /// Restores the log position and membership from a snapshot or checkpoint (section 7). Returns false if our state
+    /// is at least as recent. If it returns true, the caller must replace the store.
     /// </summary>
     public bool Restore(ulong index, ulong term, Roster roster, MemberBook book)
     {
@@ -306,12 +307,13 @@ internal sealed class RaftProtocol
 
     public void RestoredUnder(LogSequence sequence) => _log.RestoredUnder(sequence);
 
-    /// <summary>The snapshot restored last is durable.</summary>
+    /// <summary>Queues an acknowledgement of a snapshot, to be sent once the log is durable.</summary>
     public void AcknowledgeSnapshot(int to, uint incarnation, ulong index) =>
         _following.Acknowledge(to, incarnation, index);
 
     /// <summary>
-    /// Messages of a term that is over are pointless, and their promises may no longer be on the disk.
+    /// Returns false for a message from an earlier term. Such a message is useless, and the vote or entries that it
+    /// confirms may no longer be on disk.
     /// </summary>
     public bool IsCurrent(in Outgoing outgoing) => outgoing.Message.Term >= Term;
 
@@ -400,9 +402,9 @@ internal sealed class RaftProtocol
     }
 
     /// <summary>
-    /// Time in which this process did not run does not count as silence of the others: their messages may
-    /// wait unread. Without this a busy machine elects leader after leader. Check-quorum and timeouts concern
-    /// liveness only, so the delay is harmless.
+    /// Excludes a stall of this process from the time that peers have been silent, since their messages may be waiting
+    /// unread. Without this, an overloaded machine would cause constant elections. Check-quorum and timeouts affect
+    /// only liveness, so the delay is safe.
     /// </summary>
     private void ForgiveStall(long gapMicros)
     {

@@ -1,19 +1,16 @@
 namespace Testbed.Raft;
 
 /// <summary>
-/// A leader's right to answer reads without asking (Ongaro's thesis, 6.4.1). Whoever answers a read round has
-/// heard the leader after the round left, and helps no other to lead for an election timeout from then on; so
-/// once a quorum has answered, nobody else leads before the round's departure plus an election timeout, on
-/// any clock that takes part. The lease is shorter than that by the bound on how much faster another clock
-/// may run. Written by the node's core only.
+/// A lease that lets the leader serve reads without contacting its followers (Ongaro's thesis, 6.4.1). A follower that
+/// acknowledges a read round grants no vote for an election timeout after receiving it. Once a quorum has acknowledged
+/// a round, no other leader can therefore be elected until an election timeout after the round was sent. The lease is
+/// that period, shortened by the maximum clock drift. Only the node's core modifies it.
 /// </summary>
-/// <remarks>
-/// It counts from the departure of what was confirmed, on the leader's own monotonic clock; what arrived
-/// when, on whose clock, plays no part. Rounds of another term confirm nothing.
-/// </remarks>
+/// <remarks>The lease starts at the send time of the confirmed round, on the leader's monotonic clock. Arrival times
+/// are irrelevant. Rounds from another term do not extend it.</remarks>
 internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercent)
 {
-    /// <summary>Rounds whose departure is remembered; those beyond confirm nothing.</summary>
+    /// <summary>The maximum number of send times kept. Further rounds do not extend the lease.</summary>
     private const int MaxRounds = 64;
 
     private readonly RingQueue<(ulong Round, long SentMicros)> _sent = new();
@@ -24,16 +21,14 @@ internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercen
     private long _untilMicros = long.MinValue;
     private long _lastSentMicros = long.MinValue / 2;
 
-    /// <summary>True while nobody else can have been elected.</summary>
+    /// <summary>Returns true while no other leader can have been elected.</summary>
     public bool Holds(long nowMicros) => _leads && !_isEnded && nowMicros < _untilMicros;
 
-    /// <summary>True when a round should leave to keep it, with so much time between two.</summary>
+    /// <summary>Returns true if it is time to send a round to renew the lease.</summary>
     public bool IsDue(long nowMicros, long intervalMicros) =>
         _leads && !_isEnded && nowMicros - _lastSentMicros >= intervalMicros;
 
-    /// <summary>
-    /// Tells the lease in which term this node is, and whether it leads. Nothing from another term counts.
-    /// </summary>
+    /// <summary>Resets the lease if this node's term or leadership has changed.</summary>
     public void Follow(ulong term, bool leads)
     {
         if (term != _term || leads != _leads)
@@ -53,7 +48,7 @@ internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercen
         }
     }
 
-    /// <summary>Rounds up to this one were answered by a quorum.</summary>
+    /// <summary>Extends the lease after a quorum has acknowledged all rounds up to the given one.</summary>
     public void Confirmed(ulong round)
     {
         while (_sent.Count > 0 && _sent[0].Round <= round)
@@ -64,16 +59,16 @@ internal sealed class ReadLease(long electionTimeoutMicros, int clockDriftPercen
     }
 
     /// <summary>
-    /// Ends it for the rest of the term: leadership is about to be given away, and votes for the chosen one
-    /// do not wait. Even if that fails, its messages may still be under way.
+    /// Revokes the lease for the rest of the term before a leadership transfer, because votes for the successor ignore
+    /// the lease. Even if the transfer fails, its messages may still be in flight.
     /// </summary>
     public void End() => _isEnded = true;
 }
 
 /// <summary>
-/// A voter's half of a lease: for an election timeout after it heard a leader it helps nobody to be elected,
-/// itself included; nor after a start, for it may have heard one just before. Unlike the hint who leads, no
-/// broken link ends it.
+/// The voter's side of a read lease: a promise not to vote or campaign for an election timeout after hearing from a
+/// leader. It also applies after a restart, since the node may have heard from a leader just before. Unlike the leader
+/// hint, it survives a broken connection.
 /// </summary>
 internal struct VotePromise
 {
@@ -81,16 +76,16 @@ internal struct VotePromise
     private long _untilMicros;
 
     /// <summary>
-    /// A leader was heard. The promise counts from the next tick: if the process stood still, the time known
-    /// now may be older than the leader's message.
+    /// True if a leader's message arrived since the last tick. The promise runs from the next tick, because after a
+    /// stall the cached time may be older than the message.
     /// </summary>
     private bool _isHeard;
 
-    /// <summary>Begins; with 0 nothing is ever promised.</summary>
+    /// <summary>Starts the first promise. A duration of 0 disables promises.</summary>
     public void Start(long micros, long nowMicros) =>
         (_micros, _untilMicros, _isHeard) = (micros, nowMicros + micros, false);
 
-    /// <summary>A leader was heard; the answer leaves after the next tick.</summary>
+    /// <summary>Records a message from the leader. The reply is sent after the next tick.</summary>
     public void Heard() => _isHeard = _micros > 0;
 
     public void Tick(long nowMicros)
@@ -104,6 +99,6 @@ internal struct VotePromise
     /// <summary>True while no vote may be given.</summary>
     public readonly bool Holds(long nowMicros) => _isHeard || nowMicros < _untilMicros;
 
-    /// <summary>When it ends if no leader is heard any more.</summary>
+    /// <summary>Returns the time at which the promise expires unless another message from the leader arrives.</summary>
     public readonly long Ends(long nowMicros) => _isHeard ? nowMicros + _micros : _untilMicros;
 }

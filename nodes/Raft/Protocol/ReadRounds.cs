@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// How a leader learns that it still led: a round of heartbeats that a quorum answers (section 8; thesis,
-/// 6.4). Every heartbeat belongs to the latest round.
+/// Confirms leadership for linearizable reads (ReadIndex; section 8 and thesis, 6.4). The leader sends a numbered round
+/// of heartbeats and waits for a quorum to acknowledge it. Every heartbeat carries the latest round number.
 /// </summary>
 internal sealed class ReadRounds(
     RaftOptions options, ProtocolTime time, MemberTracker members, ReplicaLog log, Election election,
@@ -13,25 +13,26 @@ internal sealed class ReadRounds(
 {
     private readonly Answer[] _answers = new Answer[PeerSet.Slots];
 
-    /// <summary>How many members have answered a round that was news.</summary>
+    /// <summary>Counts the acknowledgements of new rounds, to order them by arrival.</summary>
     private ulong _places;
 
-    /// <summary>When a round was confirmed last, or begun while none was under way.</summary>
+    /// <summary>The time at which a round was last confirmed, or was started with no other round in flight.</summary>
     private long _progressMicros;
 
     /// <summary>
-    /// Latest round begun. Never falls in a life, so answers to other terms' rounds cannot be confused.
+    /// The number of the latest round. It never decreases within a process, so replies from different terms cannot be
+    /// confused.
     /// </summary>
     public ulong Latest { get; private set; }
 
-    /// <summary>Rounds up to here were confirmed by a quorum after they began.</summary>
+    /// <summary>The highest round that a quorum has confirmed.</summary>
     public ulong Confirmed { get; private set; }
 
-    /// <summary>When all members are asked because the answers are late.</summary>
+    /// <summary>The time at which an unconfirmed round is resent to all members.</summary>
     public long DueMicros =>
         Latest > Confirmed ? _progressMicros + options.ReadTimeoutMicros : long.MaxValue;
 
-    /// <summary>A reign begins: rounds of an earlier one must not confirm reads of this one.</summary>
+    /// <summary>Starts a new term as leader. Rounds from earlier terms must not confirm reads in this term.</summary>
     public void BeginReign()
     {
         Latest++;
@@ -39,9 +40,9 @@ internal sealed class ReadRounds(
     }
 
     /// <summary>
-    /// Begins a read round: once a quorum has answered it, this node led when the round began, so every
-    /// write completed before that is at or below the commit index of that moment. Only as many members are
-    /// asked as that takes, since a question costs both ends; all are if the answers are late.
+    /// Starts a read round. A quorum's acknowledgement proves that this node was leader when the round began, so the
+    /// commit index at that time covers every earlier completed write. To save work on both sides, only a minimal
+    /// quorum is contacted unless its replies are late.
     /// </summary>
     public ulong Begin()
     {
@@ -52,7 +53,7 @@ internal sealed class ReadRounds(
         return Latest;
     }
 
-    /// <summary>Asks all members when the answers to a round are late.</summary>
+    /// <summary>Resends the round to all members if the replies are late.</summary>
     public void Tick()
     {
         if (time.Now >= DueMicros)
@@ -62,7 +63,7 @@ internal sealed class ReadRounds(
         }
     }
 
-    /// <summary>Tells members that the leader lives, what is committed, and the latest round.</summary>
+    /// <summary>Sends heartbeats with the commit index and the latest round number.</summary>
     public void SendHeartbeats(PeerSet slots)
     {
         foreach (var slot in slots)
@@ -89,10 +90,10 @@ internal sealed class ReadRounds(
         }
     }
 
-    /// <summary>A slot has another holder, or a reign begins: nothing was answered.</summary>
+    /// <summary>Clears a slot's acknowledgement when the slot gets a new member or this node becomes leader.</summary>
     public void Forget(int slot) => _answers[slot] = default;
 
-    /// <summary>Counts the answers again: there are some more, or the members have changed.</summary>
+    /// <summary>Recomputes the confirmed round after an acknowledgement or a membership change.</summary>
     public void Confirm()
     {
         Span<ulong> rounds = stackalloc ulong[PeerSet.Slots];
@@ -126,7 +127,7 @@ internal sealed class ReadRounds(
         return asked;
     }
 
-    // Who answered the latest round, and first, answers the next one soon; who is cut off comes last.
+    // Prefer the member that acknowledged the latest round first. Disconnected members rank last.
     private bool IsQuicker(int slot, int other)
     {
         var isCutOff = contacts.IsCutOff(slot);
@@ -140,8 +141,8 @@ internal sealed class ReadRounds(
     }
 
     /// <summary>
-    /// The latest round that a member has answered, and how many such answers had come from all members by
-    /// then: who was quicker has the lower place.
+    /// The latest round that a member has acknowledged, and the arrival order of that acknowledgement. A lower
+    /// <c>Place</c> means an earlier arrival.
     /// </summary>
     private readonly record struct Answer(ulong Round, ulong Place);
 }

@@ -4,8 +4,9 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// How the members change: section 6, the thesis, chapter 4, and joint changes that leave by themselves. A
-/// change is in force on a node once that node has applied it; the next one is proposed only then.
+/// Implements membership changes (section 6; thesis, chapter 4), including joint configurations that end automatically.
+/// A change is a log entry that takes effect on each node when that node applies it. The leader proposes the next
+/// change only after applying the previous one.
 /// </summary>
 internal sealed class Reconfiguration(
     RaftOptions options, MemberTracker members, ReplicaLog log, Election election, Contacts contacts,
@@ -14,51 +15,52 @@ internal sealed class Reconfiguration(
     private const long NotWritten = long.MaxValue;
 
     /// <summary>
-    /// No change is proposed before this entry is applied: it may be an earlier one (R11). Leader only.
+    /// The index of the last entry that may be a membership change. The leader proposes no new change until it is
+    /// applied (invariant R11).
     /// </summary>
     private ulong _pending;
 
-    /// <summary>The read round that ends our leadership after we were removed; 0: none.</summary>
+    /// <summary>The read round after which a removed leader steps down, or 0 if there is none.</summary>
     private ulong _leaveRound;
 
     /// <summary>
-    /// The record which says that the last change is committed: 0 once it is durable, and
-    /// <see cref="NotWritten"/> before it has a sequence.
+    /// The sequence number of the record that marks the last change as committed. It is <see cref="NotWritten"/> until
+    /// the record is appended, and 0 once it is durable.
     /// </summary>
     private long _record;
 
-    /// <summary>What the log says of nodes besides.</summary>
+    /// <summary>The replicated node metadata: incarnations, nonces and addresses.</summary>
     public MemberBook Book { get; private set; } = new(options.Nodes);
 
-    /// <summary>Every change of the members up to this index is in force.</summary>
+    /// <summary>The index up to which all membership changes have been applied.</summary>
     public ulong InForceUpTo { get; private set; }
 
-    /// <summary>Members that were replaced by a later life of their node, as leader.</summary>
+    /// <summary>The number of members that this node, as leader, has replaced with a later incarnation.</summary>
     public long Replacements { get; private set; }
 
     public bool IsUnderWay => members.Roster.Configuration.IsJoint || _pending > log.Applied;
 
     /// <summary>
-    /// False while this node would come back from a crash with former members. It would need their votes
-    /// then, so nobody who was removed may be thrown away yet.
+    /// False while a crash would revert this node to the previous configuration. It would then need the old members'
+    /// votes, so removed nodes must not be decommissioned yet.
     /// </summary>
     public bool IsDurable => _record == 0;
 
-    /// <summary>Everything not yet written was handed to the disk under this sequence.</summary>
+    /// <summary>Records that all pending state was submitted to the log, up to the given sequence number.</summary>
     public void Written(LogSequence sequence) => _record = _record == NotWritten ? sequence.Value : _record;
 
-    /// <summary>Records up to this sequence are durable.</summary>
+    /// <summary>Handles the completion of log writes up to a sequence number.</summary>
     public void StorageDone(LogSequence upTo) => _record = _record <= upTo.Value ? 0 : _record;
 
     /// <summary>
-    /// Begins to lead: whatever earlier leaders changed may not be applied yet; until then nothing is changed
-    /// further.
+    /// Blocks membership changes on a new leader until its existing log is applied, since that log may contain an
+    /// earlier leader's change.
     /// </summary>
     public void BeginReign() => (_pending, _leaveRound) = (log.Entries.LastIndex, 0);
 
     /// <summary>
-    /// Proposes a change of the members; false when one is under way or this one cannot be made now. It must
-    /// be proposed again by whoever still wants it later.
+    /// Proposes a membership change. Returns false if another change is in progress or this one is not possible now.
+    /// The change is not queued, so the caller must retry.
     /// </summary>
     public bool TryPropose(in MembershipEntry entry)
     {
@@ -80,14 +82,14 @@ internal sealed class Reconfiguration(
     }
 
     /// <summary>
-    /// Leader only. False when a change would leave too few voters that are heard to decide anything, even to
-    /// undo it.
+    /// Returns false if the change would leave too few responsive voters for a quorum, so that it could not even be
+    /// undone. Leader only.
     /// </summary>
     public bool WouldDecide(in ConfigurationChange change) =>
         ConfigurationChanger.Apply(members.Roster, change, out var next) != ChangeError.None
         || contacts.HearsQuorum(next.Configuration);
 
-    /// <summary>Puts a committed change in force; every node refuses the same ones.</summary>
+    /// <summary>Applies a committed change. Invalid changes are skipped identically on every node.</summary>
     public void Apply(ReadOnlySpan<byte> content)
     {
         var readable = MembershipEntry.TryRead(content, out var entry);
@@ -95,7 +97,7 @@ internal sealed class Reconfiguration(
         Book.Apply(entry);
         InForceUpTo = log.Applied + 1;
 
-        // That it is committed outlives us: who was removed may be gone when we ask for votes next.
+        // Persist the commit index: after a restart, removed members may no longer be there to vote.
         election.MarkDirty();
         _record = NotWritten;
         if (!IsNoteOnly(entry) && ConfigurationChanger.Apply(members.Roster, entry.Change, out var next)
@@ -105,7 +107,7 @@ internal sealed class Reconfiguration(
         }
     }
 
-    /// <summary>Takes the members that a snapshot or checkpoint names.</summary>
+    /// <summary>Restores the membership from a snapshot or checkpoint.</summary>
     public void Restore(ulong index, Roster roster, MemberBook book)
     {
         (Book, InForceUpTo) = (book, index);
@@ -113,8 +115,8 @@ internal sealed class Reconfiguration(
     }
 
     /// <summary>
-    /// Once a batch, as leader: leaves a joint configuration, replaces former lives that have caught up, and
-    /// steps down when it has no vote any more.
+    /// Runs the leader's membership housekeeping once per batch: leaves a joint configuration, replaces old
+    /// incarnations whose successors have caught up, or steps down if this node is no longer a voter.
     /// </summary>
     public void Tend()
     {
@@ -139,7 +141,7 @@ internal sealed class Reconfiguration(
         }
     }
 
-    /// <summary>Whether a learner could vote without holding the others up; as leader.</summary>
+    /// <summary>Returns true if a learner is current enough to vote without delaying commits. Leader only.</summary>
     public bool HasCaughtUp(MemberId member) =>
         members.Roster.SlotOf(member) is >= 0 and var slot && HasCaughtUp(slot);
 
@@ -161,8 +163,8 @@ internal sealed class Reconfiguration(
         transfer.MembersChanged();
         if (election.Leads)
         {
-            // The others apply the change as soon as they can: until then they still need the member that
-            // left.
+            // Announce the commit immediately: the other nodes depend on the removed member until they apply the
+            // change.
             replication.AdvanceByQuorum();
             replication.SendHeartbeats();
             rounds.Confirm();
@@ -170,8 +172,8 @@ internal sealed class Reconfiguration(
     }
 
     /// <summary>
-    /// We are removed, but lead on until the remaining members know that this is committed. Otherwise they
-    /// would still need our vote, and we may be gone for good.
+    /// Steps down after this leader's removal, but only once the remaining members know that the removal is committed.
+    /// Otherwise they would still need the vote of a node that may be shut down permanently.
     /// </summary>
     private void Leave()
     {
@@ -186,7 +188,7 @@ internal sealed class Reconfiguration(
         }
     }
 
-    /// <summary>Replaces all former lives at once whose successors have caught up.</summary>
+    /// <summary>Replaces, in one joint change, all old incarnations whose successors have caught up.</summary>
     private void ReplaceFormerLives()
     {
         List<MemberChange>? changes = null;

@@ -3,53 +3,48 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// The log, and how far it is written, durable, committed and applied. Everybody reads these positions; they
-/// change only here.
+/// The Raft log with its written, durable, committed and applied indexes. Only this class modifies these indexes.
 /// </summary>
 internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
 {
     /// <summary>
-    /// Log groups on their way to the disk, and the last index each makes durable. Clamped on truncation.
+    /// The log writes in flight, each with the last index that it makes durable. Truncation lowers these indexes.
     /// </summary>
     private readonly RingQueue<(long Sequence, ulong LastIndex)> _writing = new();
 
-    /// <summary>
-    /// When our disk last made something durable, or was given something after it had nothing.
-    /// </summary>
+    /// <summary>The time at which the disk last completed a write, or received one while idle.</summary>
     private long _diskProgressMicros;
 
-    /// <summary>How long our disk may stand still.</summary>
+    /// <summary>How long the disk may make no progress before it counts as stuck.</summary>
     private long _diskTimeoutMicros;
 
     public EntryLog Entries { get; } = new(options.LogChunkBytes);
 
-    /// <summary>Every entry up to here is committed and in our log. Never falls in a life (R7).</summary>
+    /// <summary>The highest committed index in our log. It never decreases within a process (invariant R7).</summary>
     public ulong Commit { get; private set; }
 
-    /// <summary>Every entry up to here was applied to the store. At most <see cref="Commit"/>.</summary>
+    /// <summary>The highest index applied to the store. It never exceeds <see cref="Commit"/>.</summary>
     public ulong Applied { get; private set; }
 
-    /// <summary>
-    /// Our log is durable up to here. At most the last index; falls only when entries are overruled.
-    /// </summary>
+    /// <summary>The highest durable index. It never exceeds the last index, and decreases only on truncation.</summary>
     public ulong Durable { get; private set; }
 
-    /// <summary>First entry not yet handed to the disk.</summary>
+    /// <summary>The index of the first entry not yet submitted to the disk.</summary>
     public ulong Unwritten { get; private set; } = 1;
 
-    /// <summary>Every member holds the log durably up to here, as far as we know. Never falls.</summary>
+    /// <summary>The highest index known to be durable on every member. It never decreases.</summary>
     public ulong Trim { get; private set; }
 
-    /// <summary>The highest commit index any leader told, perhaps beyond our log.</summary>
+    /// <summary>The highest commit index reported by any leader. It may be beyond the end of our log.</summary>
     public ulong KnownCommit { get; private set; }
 
     /// <summary>
-    /// False while a log is taken back whose beginning was released, until its checkpoint is.
+    /// False during the recovery of a log whose prefix was released, until its checkpoint has been read.
     /// </summary>
     public bool IsAnchored { get; private set; } = true;
 
     /// <summary>
-    /// The last entry of ours that changes the members, or later; entries that were overruled may stand here.
+    /// An upper bound on the index of the last membership entry in our log. It may refer to a truncated entry.
     /// </summary>
     public ulong LastConfiguration { get; private set; }
 
@@ -62,13 +57,13 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         Entries.BytesBetween(ulong.Max(Applied, Entries.BaseIndex), Entries.LastIndex);
 
     /// <summary>
-    /// The disk was given something, and has made no progress for an election timeout, or for longer where it
-    /// was slow already when this node was elected.
+    /// True if writes are pending and the disk has made no progress for an election timeout. The timeout is longer if
+    /// the disk was already slow when this node was elected.
     /// </summary>
     public bool IsDiskStuck =>
         _writing.Count > 0 && time.Now - _diskProgressMicros > _diskTimeoutMicros;
 
-    /// <summary>Takes back entries; they replace everything from their first index on.</summary>
+    /// <summary>Replays entries during recovery. They replace all entries from their first index onward.</summary>
     public void Recover(ReadOnlySpan<byte> entries, ulong commitHint, ulong trimHint)
     {
         var first = true;
@@ -78,8 +73,8 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
             if (readable && (entry.Index > Entries.LastIndex + 1
                 || (!IsAnchored && entry.Index <= Entries.BaseIndex)))
             {
-                // The records before were released; a later checkpoint holds their result. Entries that were
-                // overruled afterwards may come first.
+                // The preceding records were released, and a later checkpoint holds their effects. The remaining log
+                // may start with entries that were later overwritten.
                 Entries.Restart(entry.Index - 1);
                 IsAnchored = false;
             }
@@ -103,14 +98,14 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         Advance(ulong.Min(commitHint, Entries.LastIndex));
     }
 
-    /// <summary>Everything was taken back.</summary>
+    /// <summary>Finishes recovery.</summary>
     public void EndRecovery()
     {
         KnownCommit = Commit;
         Invariant.Holds(IsAnchored, "R3 log matching");
     }
 
-    /// <summary>Appends an entry of this node's own, who leads (5.3); returns its index.</summary>
+    /// <summary>Appends a new entry as leader (section 5.3) and returns its index.</summary>
     public ulong Add(ulong term, in RaftCommand command)
     {
         var index = Entries.LastIndex + 1;
@@ -121,8 +116,8 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     }
 
     /// <summary>
-    /// Takes a leader's entries that follow an index at which both logs agree; returns the last index at
-    /// which they agree now.
+    /// Appends the leader's entries after the matching index <c>previous</c>, truncating any conflicting entries.
+    /// Returns the new last matching index.
     /// </summary>
     public ulong Accept(ReadOnlySpan<byte> entries, ulong previous)
     {
@@ -156,7 +151,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         return last;
     }
 
-    /// <summary>Entries up to here are committed; lower positions are no news.</summary>
+    /// <summary>Advances the commit index. A lower value is ignored.</summary>
     public void Advance(ulong commit)
     {
         if (commit > Commit)
@@ -167,10 +162,10 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         }
     }
 
-    /// <summary>A leader told how far the log is committed, perhaps beyond ours.</summary>
+    /// <summary>Records the leader's commit index, which may be beyond the end of our log.</summary>
     public void HearCommit(ulong commit) => KnownCommit = ulong.Max(KnownCommit, commit);
 
-    /// <summary>Every member holds the log up to here; what is not committed here counts later.</summary>
+    /// <summary>Advances the index that all members have stored, but not beyond the local commit index.</summary>
     public void HearTrim(ulong trim) => Trim = ulong.Max(Trim, ulong.Min(trim, Commit));
 
     public void AppliedNext()
@@ -180,12 +175,12 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     }
 
     /// <summary>
-    /// Goes on behind a snapshot or checkpoint (section 7); false when our state is as new.
+    /// Moves the log to the position of a snapshot or checkpoint (section 7). Returns false if our state is at least as
+    /// recent.
     /// </summary>
     public bool Restore(ulong index, ulong term)
     {
-        // While a log is taken back, an old snapshot may be left whose following entries are not: a later one
-        // is.
+        // Recovery may find an old snapshot whose following entries were released. Skip it; a later snapshot follows.
         if (IsAnchored ? Applied >= index : index < Entries.BaseIndex)
         {
             return false;
@@ -203,7 +198,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         }
         else
         {
-            // What follows the commit index was overruled; neither that nor the snapshot is durable yet.
+            // The snapshot replaces all uncommitted entries, and is not durable yet.
             Entries.Reset(index, term);
             Unwritten = index + 1;
             Durable = ulong.Min(Durable, Commit);
@@ -217,10 +212,12 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         return true;
     }
 
-    /// <summary>The snapshot that was restored is on its way to the disk under this sequence.</summary>
+    /// <summary>Records that the restored snapshot is being written with the given sequence number.</summary>
     public void RestoredUnder(LogSequence sequence) => _writing.Add() = (sequence.Value, Entries.BaseIndex);
 
-    /// <summary>Everything not yet written was handed to the disk under this sequence.</summary>
+    /// <summary>
+    /// Records that all unwritten entries were submitted to the disk, up to the given sequence number.
+    /// </summary>
     public void Written(LogSequence sequence)
     {
         if (Unwritten <= Entries.LastIndex)
@@ -235,7 +232,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         }
     }
 
-    /// <summary>Records up to this sequence are durable.</summary>
+    /// <summary>Advances the durable index after the writes up to a sequence number have completed.</summary>
     public void StorageDone(LogSequence upTo)
     {
         while (_writing.Count > 0 && _writing[0].Sequence <= upTo.Value)
@@ -247,13 +244,13 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     }
 
     /// <summary>
-    /// From now on the disk must make progress again; what it did before does not count. Where votes needed
-    /// more than an election timeout, so will entries, and another leader would be no better off.
+    /// Restarts the stuck-disk timer. If votes needed more than an election timeout to persist, entries will too and
+    /// another leader would do no better, so the timeout is extended.
     /// </summary>
     public void WatchDisk(long voteMicros) => (_diskProgressMicros, _diskTimeoutMicros) =
         (time.Now, long.Max(options.ElectionTimeoutMicros, voteMicros));
 
-    /// <summary>So much time does not count: this process stood still.</summary>
+    /// <summary>Excludes a stall of this process from the stuck-disk timer.</summary>
     public void Forgive(long micros) => _diskProgressMicros += micros;
 
     private void NoteConfiguration(in RaftEntryView entry)
@@ -264,7 +261,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         }
     }
 
-    /// <summary>Removes our entries from an index on: they conflict with the leader's (5.3).</summary>
+    /// <summary>Truncates the log from the first entry that conflicts with the leader's log (section 5.3).</summary>
     private void Overrule(ulong index)
     {
         Invariant.Holds(index > Commit, "R4 leader completeness");
@@ -275,7 +272,8 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     }
 
     /// <summary>
-    /// A group still on its way holds overruled entries: it makes durable only what lies before them.
+    /// Caps the last index of each write in flight after a truncation, so that the truncated indexes are not marked
+    /// durable.
     /// </summary>
     private void ClampWriting(ulong last)
     {

@@ -3,11 +3,13 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>One append message to build: entries First to Last, possibly none, after First - 1.</summary>
+/// <summary>Describes an append message with the entries from First to Last. The range may be empty.</summary>
 internal readonly record struct AppendPlan(ulong First, ulong Last, int EntryBytes);
 
 /// <summary>
-/// How a leader feeds its members and finds out what is committed: sections 5.3, 5.4.2 and 8.
+/// The leader side of log replication (sections 5.3, 5.4.2 and 8). The leader probes each member until it finds the
+/// last matching index, then pipelines appends within a window. An entry of the current term is committed once a quorum
+/// has acknowledged it.
 /// </summary>
 internal sealed class Replication(
     RaftOptions options, ProtocolTime time, MemberTracker members, ReplicaLog log, Election election,
@@ -19,14 +21,14 @@ internal sealed class Replication(
     /// <summary>Index of this leader's first entry; reads wait until it is committed (section 8).</summary>
     public ulong TermStart { get; private set; }
 
-    /// <summary>Times this node gave up leading because its disk stood still.</summary>
+    /// <summary>The number of times that this node stepped down because its disk was stuck.</summary>
     public long StuckDisks { get; private set; }
 
-    /// <summary>Before this time a leader's tick changes nothing.</summary>
+    /// <summary>The time by which the leader needs its next tick.</summary>
     public long DueMicros => long.Min(_heartbeatDue, rounds.DueMicros);
 
     /// <summary>
-    /// True when this leader has committed an entry of its term: only then it knows what is committed.
+    /// True once this leader has committed an entry in its own term. Only then is its commit index known to be current.
     /// </summary>
     public bool CanServeReads => election.Leads
         && (log.Commit >= TermStart || options.IsPlanted(RaftMutants.ReadBeforeTermCommit));
@@ -34,7 +36,9 @@ internal sealed class Replication(
     private ulong OwnMatch =>
         options.IsPlanted(RaftMutants.AckBeforeDurable) ? log.Entries.LastIndex : log.Durable;
 
-    /// <summary>Begins to lead: nothing is known of the others, and an entry of its term is needed.</summary>
+    /// <summary>
+    /// Initializes a new leader: resets every member's progress and appends a no-op entry in the new term.
+    /// </summary>
     public void BeginReign()
     {
         transfer.GiveUp();
@@ -50,7 +54,7 @@ internal sealed class Replication(
         SendHeartbeats();
     }
 
-    /// <summary>Nothing is known yet of the member in a slot.</summary>
+    /// <summary>Resets the replication state of the member in a slot.</summary>
     public void BeginMember(int slot)
     {
         members[slot].Begin(log.Entries.LastIndex + 1);
@@ -60,12 +64,12 @@ internal sealed class Replication(
         snapshots.SetHoldsNothing(slot, false);
     }
 
-    /// <summary>Check-quorum, heartbeats, and whatever else a leader does in time.</summary>
+    /// <summary>Runs the leader's periodic work, including check-quorum and heartbeats.</summary>
     public void Tick()
     {
         var configuration = members.Roster.Configuration;
 
-        // A leader whose disk makes no progress only delays the others, who can go on without it.
+        // A leader with a stuck disk steps down, because the other nodes can make progress without it.
         var isStuck = log.IsDiskStuck;
         StuckDisks += isStuck ? 1 : 0;
         if (isStuck || !contacts.HearsQuorum(configuration))
@@ -90,7 +94,7 @@ internal sealed class Replication(
         }
     }
 
-    /// <summary>Tells all members that the leader lives, and when to do so next.</summary>
+    /// <summary>Sends a heartbeat to all members and schedules the next one.</summary>
     public void SendHeartbeats()
     {
         _heartbeatDue = time.Now + options.HeartbeatMicros;
@@ -98,8 +102,8 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// The next append to a member, if one may leave now; the caller sends it. Call until it returns
-    /// false.
+    /// Plans the next append to a member, which the caller must send. Call it repeatedly until it returns false,
+    /// meaning that nothing more may be sent now.
     /// </summary>
     public bool TryPlanAppend(int slot, out AppendPlan plan)
     {
@@ -128,7 +132,8 @@ internal sealed class Replication(
         plan = new AppendPlan(member.Next, last, bytes);
         if (replicating)
         {
-            // Optimistic: the stream keeps order, so what follows may be sent before this is acknowledged.
+            // Advance optimistically: the connection preserves order, so later entries can be sent before these are
+            // acknowledged.
             member.SentUpTo(last);
             member.Window.Add(last, bytes);
         }
@@ -148,7 +153,7 @@ internal sealed class Replication(
         Commit = log.Commit, Trim = log.Trim,
     };
 
-    /// <summary>A member holds our entries up to an index, or refuses those that were sent.</summary>
+    /// <summary>Handles a member's acknowledgement or rejection of an append.</summary>
     public void OnAppendReply(int slot, in RaftMessage message)
     {
         contacts.Heard(slot);
@@ -189,7 +194,7 @@ internal sealed class Replication(
         rounds.Answered(slot, message.Round);
     }
 
-    /// <summary>Back to one append at a time: what was in flight to the node may be lost.</summary>
+    /// <summary>Returns a node to probing, because appends in flight to it may have been lost.</summary>
     public void ProbeNode(int node, bool wait)
     {
         foreach (var slot in members.Roster.Configuration.Members)
@@ -199,8 +204,8 @@ internal sealed class Replication(
                 continue;
             }
 
-            // Before the first answer nothing is known: keep asking from the end, where a follower in step
-            // agrees.
+            // Until the first acknowledgement, keep probing from the end of the log, where an up-to-date follower
+            // matches.
             ref var member = ref members[slot];
             var next = member.Match > 0
                 ? member.Match + 1 : ulong.Min(member.Next, log.Entries.LastIndex + 1);
@@ -211,8 +216,8 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// Section 5.4.2: only an entry of the current term is committed by counting; earlier ones follow with
-    /// it.
+    /// Advances the commit index to the quorum's match index. Only an entry of the current term is committed by
+    /// counting replicas; earlier entries are committed with it (section 5.4.2).
     /// </summary>
     public void AdvanceByQuorum()
     {
@@ -238,7 +243,7 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// Skips back over whole terms (end of 5.3): to the last index whose term the follower may share.
+    /// Handles a rejected append by skipping back whole terms, to the last index that may match (end of section 5.3).
     /// </summary>
     private void OnRefused(int slot, in RaftMessage message)
     {
@@ -257,9 +262,9 @@ internal sealed class Replication(
 
         if (message.Index == member.Match && member.Match > 0)
         {
-            // It lost what it had acknowledged: at level os a machine without power does. It is sent the
-            // entries again, and until then nothing is committed by counting them there. At level memory a
-            // life keeps what it has, so this is an old answer.
+            // The member has lost acknowledged entries, which a power failure can cause at durability level "os".
+            // Resend them, and do not count its copies until then. At level "memory" an incarnation never loses
+            // entries, so the reply is stale.
             if (options.Volatile)
             {
                 return;
@@ -274,7 +279,7 @@ internal sealed class Replication(
         var shared = hint > entries.BaseIndex
             ? entries.HighestWithin(hint, message.LogTerm, entries.BaseIndex) : floor;
 
-        // Who joined begins with a snapshot: the first members stand in no entry.
+        // A member that joined later must start from a snapshot, because the initial configuration has no log entry.
         var founded = members.Roster[slot] is { Incarnation: 1 } first && first.Node.Index < options.Nodes;
         snapshots.SetHoldsNothing(slot, hint == 0 && !founded);
         if (member.State == ReplicationState.Replicate)
@@ -287,18 +292,19 @@ internal sealed class Replication(
         }
     }
 
-    /// <summary>What a leader remembers of a member besides the positions in its log.</summary>
+    /// <summary>The leader's probe timing for one member.</summary>
     private struct Probing
     {
-        /// <summary>When the last probe left.</summary>
+        /// <summary>The time at which the last probe was sent.</summary>
         public long ProbedMicros;
 
         /// <summary>
-        /// Nothing was acknowledged for a heartbeat while frames are out: ask with an empty append.
+        /// True if appends are in flight but none was acknowledged for a heartbeat interval. The leader then sends an
+        /// empty append.
         /// </summary>
         public bool AskEmpty;
 
-        /// <summary>Where it matched when the last heartbeat left.</summary>
+        /// <summary>The match index at the time of the last heartbeat.</summary>
         public ulong MatchAtHeartbeat;
     }
 }

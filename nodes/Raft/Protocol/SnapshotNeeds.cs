@@ -3,48 +3,44 @@ using Testbed.Raft.Membership;
 namespace Testbed.Raft;
 
 /// <summary>
-/// Which members need a snapshot (section 7), and which entries are kept in memory for those that would
-/// otherwise need one. Making and sending one is the owner's business.
+/// Decides which members need a snapshot (section 7), and which entries to retain in memory to avoid one. The
+/// protocol's owner creates and sends the snapshots.
 /// </summary>
 internal sealed class SnapshotNeeds(
     RaftOptions options, MemberTracker members, ReplicaLog log, Election election, Contacts contacts)
 {
     /// <summary>
-    /// While a snapshot is under way the entries behind it may take this many times the usual memory.
+    /// The factor by which the retained entries may exceed the usual memory limit during a snapshot transfer.
     /// </summary>
     private const int KeepFactor = 4;
 
-    /// <summary>Members that hold nothing which entries could build upon.</summary>
+    /// <summary>The members that have no initial state and so cannot accept entries.</summary>
     private PeerSet _holdNothing;
 
-    /// <summary>The member that was sent a snapshot last, and its slot.</summary>
+    /// <summary>The most recent recipient of a snapshot, and its slot.</summary>
     private (int Slot, MemberId Member) _fed = (RaftProtocol.None, default);
 
-    /// <summary>Index of the snapshot under way to a member; the largest number when there is none.</summary>
+    /// <summary>The index of the snapshot being sent, or <c>ulong.MaxValue</c> if there is none.</summary>
     private ulong _index = ulong.MaxValue;
 
-    /// <summary>
-    /// The member to be sent a snapshot next: it needs entries that are gone, or has nothing to build them
-    /// upon, and is heard. -1: nobody.
-    /// </summary>
+    /// <summary>Returns the slot of the next responsive member that needs a snapshot, or -1 if there is none.</summary>
     public int Target()
     {
-        // Members after the one served last come first, so that one that never finishes does not keep the
-        // others waiting.
+        // Use round-robin order, so that a member whose transfer never finishes cannot starve the others.
         var all = members.Roster.Configuration.Members;
         var behind = _fed.Slot < 0 ? all : new PeerSet(all.Bits & ~((2UL << _fed.Slot) - 1));
         return FirstTarget(behind) is >= 0 and var next ? next : FirstTarget(all);
     }
 
-    /// <summary>True when no entry in memory continues what the member holds.</summary>
+    /// <summary>Returns true if the member cannot catch up from the entries in memory.</summary>
     public bool IsNeededBy(int slot) =>
         members[slot].Next <= log.Entries.BaseIndex || _holdNothing.Contains(slot);
 
-    /// <summary>Whether a member holds anything that entries could build upon, as far as we know.</summary>
+    /// <summary>Records whether a member lacks the initial state that it needs to accept entries.</summary>
     public void SetHoldsNothing(int slot, bool holdsNothing) =>
         _holdNothing = holdsNothing ? _holdNothing | PeerSet.Of(slot) : _holdNothing & ~PeerSet.Of(slot);
 
-    /// <summary>A snapshot of the applied state goes to the member; appends to it wait.</summary>
+    /// <summary>Records the start of a snapshot transfer, which pauses appends to the member.</summary>
     public void Begun(int slot)
     {
         members[slot].BecomeSnapshot(log.Applied);
@@ -53,8 +49,8 @@ internal sealed class SnapshotNeeds(
     }
 
     /// <summary>
-    /// The snapshot has arrived or never will: an append after what the member holds shows whether it needs
-    /// another.
+    /// Records the end of a snapshot transfer, successful or not. The next probe shows whether the member needs another
+    /// snapshot.
     /// </summary>
     public void Ended(int slot, MemberId member)
     {
@@ -67,7 +63,7 @@ internal sealed class SnapshotNeeds(
         }
     }
 
-    /// <summary>Members that need entries which are no longer in memory.</summary>
+    /// <summary>Counts the members that need entries which are no longer in memory.</summary>
     public int MembersBehind()
     {
         var count = 0;
@@ -80,7 +76,9 @@ internal sealed class SnapshotNeeds(
         return count;
     }
 
-    /// <summary>Drops entries nobody needs, and beyond the memory bound the oldest applied ones.</summary>
+    /// <summary>
+    /// Drops the entries that no member needs. Above the memory limit, also drops the oldest applied entries.
+    /// </summary>
     public void DropUnneeded()
     {
         if (!log.IsAnchored)
@@ -94,8 +92,8 @@ internal sealed class SnapshotNeeds(
         var kept = options.RetainedLogBytes;
         while (entries.Bytes > kept && entries.BaseIndex < free)
         {
-            // Entries after a snapshot under way are kept as long as possible; otherwise another snapshot is
-            // needed at once.
+            // Keep the entries that follow a snapshot in transit for as long as possible. Otherwise its recipient would
+            // immediately need another snapshot.
             if (entries.BaseIndex >= KeptFrom && entries.Bytes <= KeepFactor * kept)
             {
                 break;
@@ -106,9 +104,8 @@ internal sealed class SnapshotNeeds(
     }
 
     /// <summary>
-    /// Entries from here on are kept for a member that is being sent a snapshot, or has one and is still
-    /// catching up. If they were dropped when it arrives, the member would need another snapshot at once, and
-    /// so on for ever.
+    /// The index from which entries are retained for a member that is receiving a snapshot or catching up after one.
+    /// Without them, the member would need one snapshot after another and never catch up.
     /// </summary>
     private ulong KeptFrom
     {

@@ -3,9 +3,9 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// This node's latest vote, its own or another's, on its way to the disk. It counts, and leaves, only once it
-/// is durable. No further election could have this node's vote sooner, so the present one is given that time;
-/// but not for ever, since the disk may stand still.
+/// Tracks the disk write of this node's latest vote. A vote is counted or sent only once it is durable. A new election
+/// could not get this node's vote any sooner, so the current election waits for the write. The wait is limited, since
+/// the disk may be stuck.
 /// </summary>
 internal struct VoteWrite(long maxMicros)
 {
@@ -20,18 +20,18 @@ internal struct VoteWrite(long maxMicros)
         Writing,
     }
 
-    /// <summary>Until when it is waited for; a time long past when there is none.</summary>
+    /// <summary>The deadline for the write, or <c>long.MinValue</c> if no vote is pending.</summary>
     public readonly long TimeoutEnds => _stage == Stage.No ? long.MinValue : _sinceMicros + maxMicros;
 
-    /// <summary>The node has voted, and has not written it.</summary>
+    /// <summary>Records a new vote that has not been written yet.</summary>
     public void Begin(long nowMicros) => (_stage, _sinceMicros) = (Stage.Wanted, nowMicros);
 
-    /// <summary>It was handed to the disk under this sequence, unless that was done before.</summary>
+    /// <summary>Records the sequence number of the vote's log record. Later calls have no effect.</summary>
     public void Written(LogSequence sequence) =>
         (_stage, _sequence) = _stage == Stage.Wanted ? (Stage.Writing, sequence.Value) : (_stage, _sequence);
 
     /// <summary>
-    /// Records up to this sequence are durable. True when it was among them, with the time that it took.
+    /// Returns true if the vote is among the records that are now durable, and reports how long the write took.
     /// </summary>
     public bool TryEnd(LogSequence upTo, long nowMicros, out long tookMicros)
     {
@@ -41,9 +41,9 @@ internal struct VoteWrite(long maxMicros)
         return isDurable;
     }
 
-    /// <summary>So much time is not the disk's: this process stood still.</summary>
+    /// <summary>Excludes a stall of this process from the measured write time.</summary>
     public void Forgive(long micros) => _sinceMicros += micros;
 
-    /// <summary>Nobody needs it any more.</summary>
+    /// <summary>Stops waiting for the write.</summary>
     public void Forget() => _stage = Stage.No;
 }

@@ -2,49 +2,43 @@ using Testbed.Wire;
 
 namespace Testbed.Raft;
 
-/// <summary>What the table says of a write before it is carried out.</summary>
+/// <summary>The result of looking up a write in the session table before applying it.</summary>
 internal enum SessionVerdict : byte
 {
-    /// <summary>
-    /// It was not applied yet: carry it out, then <see cref="SessionTable.Keep"/> its result.
-    /// </summary>
+    /// <summary>The write is new. Apply it, then store its result with <see cref="SessionTable.Keep"/>.</summary>
     New,
 
-    /// <summary>It was applied; the result is kept.</summary>
+    /// <summary>The write was already applied, and its result is cached.</summary>
     Applied,
 
-    /// <summary>The client has its answer, or gave up: carry nothing out.</summary>
+    /// <summary>The client has received the reply or stopped waiting. Do not apply the write.</summary>
     Answered,
 
-    /// <summary>The session is unknown: carry nothing out, for nobody knows what was.</summary>
+    /// <summary>The session is unknown. Do not apply the write, because it may be a duplicate.</summary>
     Expired,
 }
 
 /// <summary>
-/// The results of writes that clients may still ask for again (Ongaro's thesis, 6.3): part of the replicated
-/// state, so changed by entries only, and the same on every node that has applied the same ones.
+/// Caches the results of writes that clients may retry (Ongaro's thesis, 6.3). The table is replicated state: only log
+/// entries change it, so it is identical on all nodes that have applied the same entries.
 /// </summary>
-/// <remarks>
-/// A session's id is the client's own number plus the index of the entry that opened it. An entry opens a
-/// session that nobody had before: one that was evicted never comes back, however late its messages arrive.
-/// Bounds: at most
-/// <see cref="Capacity"/> sessions, of which the one used least recently by log index makes room for a new
-/// one; at most <see cref="Limits.SessionWindow"/> results, a byte each, per session.
-/// </remarks>
+/// <remarks>A session's id is the client's nonce plus the index of the entry that opened it. Each such entry creates a
+/// new id, so delayed messages cannot revive an evicted session. The table holds at most <see cref="Capacity"/>
+/// sessions and evicts the least recently used one, by log index. Each session holds at most
+/// <see cref="Limits.SessionWindow"/> one-byte results.</remarks>
 internal sealed class SessionTable
 {
-    /// <summary>Maximum sessions a table may be made for.</summary>
+    /// <summary>The maximum capacity of a table.</summary>
     public const int MaxSessions = 65_536;
 
     private const int HeadBytes = 8;
     private const int SessionHeadBytes = 28;
     private const int SmallestRing = 16;
 
-    /// <summary>In order of opening, so that every walk over them is the same everywhere.</summary>
+    /// <summary>The sessions in creation order, so that iteration is deterministic across nodes.</summary>
     private readonly List<Session> _sessions = [];
     private readonly Dictionary<ulong, Session> _byId = [];
 
-    /// <summary>An empty table.</summary>
     public SessionTable(int capacity) => Capacity = capacity;
 
     /// <summary>Maximum sessions held. The same on every node.</summary>
@@ -54,7 +48,7 @@ internal sealed class SessionTable
 
     public long Results { get; private set; }
 
-    /// <summary>Sessions that made room for others in this process's life.</summary>
+    /// <summary>The number of sessions evicted since this process started.</summary>
     public long Evictions { get; private set; }
 
     public int SnapshotBytes => BytesOf(Written);
@@ -64,13 +58,13 @@ internal sealed class SessionTable
 
     private List<Session> Written => LosesSessions ? [] : _sessions;
 
-    /// <summary>Opens a session by the entry at an index; returns its id.</summary>
+    /// <summary>Opens a session for the entry at the given index and returns its id.</summary>
     public ulong Open(ulong nonce, ulong index)
     {
         var id = ulong.Max(1, unchecked(nonce + index));
         if (_byId.Remove(id, out var former))
         {
-            // Two clients drew the same number of 64 bits: the one before loses its session.
+            // On a collision of 64-bit ids, the earlier client loses its session.
             Remove(former);
         }
 
@@ -87,8 +81,8 @@ internal sealed class SessionTable
     }
 
     /// <summary>
-    /// Looks a write up that the entry at an index holds; forgets what its client has the answers of. The
-    /// status is that of <see cref="SessionVerdict.Applied"/>.
+    /// Looks up the write in the entry at the given index, and discards the results that its client has already
+    /// received. For <see cref="SessionVerdict.Applied"/>, <c>status</c> is the cached result.
     /// </summary>
     public SessionVerdict Look(in SessionStamp stamp, ulong index, out KvStatus status)
     {
@@ -111,9 +105,7 @@ internal sealed class SessionTable
         return kept == 0 ? SessionVerdict.New : SessionVerdict.Applied;
     }
 
-    /// <summary>
-    /// Keeps the result of a write that was <see cref="SessionVerdict.New"/> and is applied now.
-    /// </summary>
+    /// <summary>Caches the result of a <see cref="SessionVerdict.New"/> write after it has been applied.</summary>
     public void Keep(in SessionStamp stamp, KvStatus status)
     {
         Invariant.Holds(IsResult((byte)(status + 1)), "R14 a stamped write is applied once");
@@ -121,7 +113,7 @@ internal sealed class SessionTable
         Results++;
     }
 
-    /// <summary>A number that is the same for tables that hold the same.</summary>
+    /// <summary>Returns a hash of the table's contents.</summary>
     public ulong Digest()
     {
         var bytes = new byte[BytesOf(_sessions)];
@@ -136,9 +128,9 @@ internal sealed class SessionTable
     }
 
     /// <summary>
-    /// Writes the table into exactly <see cref="SnapshotBytes"/>: capacity (4), sessions (4); for each its id
-    /// (8), last use (8), first unanswered (8), number of results (4), and they: 0 for one that is missing,
-    /// else status + 1. Equal tables give equal bytes.
+    /// Serializes the table into exactly <see cref="SnapshotBytes"/> bytes: capacity (4) and session count (4), then
+    /// for each session its id (8), last use (8), first unanswered sequence number (8), result count (4) and results. A
+    /// result is the status plus 1, or 0 if missing. Equal tables produce equal bytes.
     /// </summary>
     public void Write(Span<byte> destination) => WriteAll(destination, Written);
 
@@ -160,7 +152,7 @@ internal sealed class SessionTable
         }
     }
 
-    /// <summary>Reads what <see cref="Write"/> wrote; false when it is anything else.</summary>
+    /// <summary>Reads the format of <see cref="Write"/>. Returns false if the data is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> source, out SessionTable table)
     {
         var reader = new WireReader(source);
