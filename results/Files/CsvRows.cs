@@ -43,7 +43,7 @@ public static partial class CsvRows
         {
             var names = string.Join(", ", ColumnName().Matches(e.Message).Select(name => name.Value));
             throw new ResultsException(
-                $"{existing} line 1: it must name the columns, and lacks {names}", e);
+                $"{existing} line 1: the header is missing {names}", e);
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or ArgumentException
             or InvalidOperationException or IndexOutOfRangeException or OverflowException)

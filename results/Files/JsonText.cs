@@ -40,7 +40,7 @@ internal static partial class JsonText
         }
 
         return e.Message.Contains("could not be converted", StringComparison.Ordinal)
-            ? $"{line}{Place(e)}is not the kind of value that belongs there"
+            ? $"{line}{Place(e)}has a value of the wrong type"
             : line + e.Message.Split(" Path: ")[0].ReplaceLineEndings(" ");
     }
 

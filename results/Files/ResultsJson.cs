@@ -46,7 +46,7 @@ internal sealed partial class ResultsJson : JsonSerializerContext
             var found = JsonText.Schema(text);
             return found == schema
                 ? JsonSerializer.Deserialize(text, type)
-                : throw new ResultsException($"{path} has schema '{found}', this version reads '{schema}'.");
+                : throw new ResultsException($"{path} has schema '{found}', but this version reads '{schema}'.");
         }
         catch (JsonException e)
         {

@@ -103,15 +103,15 @@ public sealed class RunDirectory
         if (!Directory.Exists(full))
         {
             throw new ResultsException(File.Exists(path) && Path.GetFileName(path) != LatestName
-                ? $"'{path}' is no run directory but a file: name the directory."
-                : $"'{path}' is no run directory: there is no such directory.");
+                ? $"'{path}' is not a run directory but a file: specify the directory."
+                : $"'{path}' is not a run directory: there is no such directory.");
         }
 
         full = new DirectoryInfo(full).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? full;
         var dir = new RunDirectory(Path.TrimEndingDirectorySeparator(full));
         if (PartialFile.Existing(dir.ManifestPath) is null)
         {
-            throw new ResultsException($"'{path}' is no run directory: it has no manifest.json.");
+            throw new ResultsException($"'{path}' is not a run directory: it has no manifest.json.");
         }
 
         return dir;

@@ -51,7 +51,7 @@ internal sealed class ScratchFile : IDisposable
     {
         if (RandomAccess.Read(_file, bytes, offset) != bytes.Length)
         {
-            throw new ResultsException($"A scratch file in {_directory} is shorter than it was written.");
+            throw new ResultsException($"A scratch file in {_directory} was truncated.");
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed class EdnJson
         edn.SkipWhitespace();
         return edn._at == text.Length
             ? json
-            : throw new FormatException("a map is followed by something else");
+            : throw new FormatException("unexpected text after a map");
     }
 
     /// <summary>Where the first element of a text ends; throws <see cref="FormatException"/>.</summary>
@@ -49,7 +49,7 @@ internal sealed class EdnJson
 
     private char Current => _at < _text.Length
         ? _text[_at]
-        : throw new FormatException("no valid EDN: an element is missing its end");
+        : throw new FormatException("invalid EDN: unterminated element");
 
     private byte[] Element()
     {
@@ -66,7 +66,7 @@ internal sealed class EdnJson
     {
         if (++_depth > MaxDepth)
         {
-            throw new FormatException("no valid EDN: too many elements inside each other");
+            throw new FormatException("invalid EDN: elements are nested too deeply");
         }
 
         SkipWhitespace();
@@ -199,7 +199,7 @@ internal sealed class EdnJson
             _text.AsSpan(_at + 1, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture,
             out var code))
         {
-            throw new FormatException("no valid EDN: \\u needs four hexadecimal digits");
+            throw new FormatException("invalid EDN: \\u needs four hexadecimal digits");
         }
 
         _at += 4;
@@ -220,7 +220,7 @@ internal sealed class EdnJson
         _at = Math.Min(_at, _text.Length);
         return _at > start
             ? _text[start.._at]
-            : throw new FormatException($"no valid EDN: '{_text[start]}' stands where an element should");
+            : throw new FormatException($"invalid EDN: expected an element, found '{_text[start]}'");
     }
 
     private static void Atom(Utf8JsonWriter writer, string token)

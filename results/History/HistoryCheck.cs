@@ -80,7 +80,7 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
                 PassedOver = history.PassedOver,
                 Missing = check.Result.Counts.Operations == 0
                     ? "the history has no operations" + (history.Truncated ? " before it is cut off" : "")
-                    : history.Truncated ? "the history is cut off; only what comes before was checked"
+                    : history.Truncated ? "the history is cut off; only the part before that was checked"
                     : check.Missing,
             };
         }

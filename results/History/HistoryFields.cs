@@ -108,7 +108,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     {
         if (!_schema.IsEmpty && Word(_schema, "schema") is var schema && schema != HistoryLine.Schema)
         {
-            throw new FormatException($"schema is '{schema}', this version reads '{HistoryLine.Schema}'");
+            throw new FormatException($"schema is '{schema}', but this version reads '{HistoryLine.Schema}'");
         }
 
         values.TakeModel(_model);
@@ -142,7 +142,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             : isKnown ? invocation.Kind : throw new FormatException("'f' is missing");
         if (_value.IsEmpty && _result is not null && kind == HistoryKind.Read && type == HistoryEventType.Ok)
         {
-            throw new FormatException($"what the read returned must be called 'value', not '{_result}'");
+            throw new FormatException($"the result of a read must be called 'value', not '{_result}'");
         }
 
         var value = _value;
@@ -194,7 +194,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             : JsonNumber.Canonical(Encoding.UTF8.GetString(_process));
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
             : isText ? values.Texts.Process(text)
-            : throw new FormatException("'process' must be an integer in range, or a text");
+            : throw new FormatException("'process' must be an integer in range, or a string");
     }
 
     private readonly HistoryEventType Type() =>
@@ -206,7 +206,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             "fail" => HistoryEventType.Fail,
             "info" => HistoryEventType.Info,
             var other => throw new FormatException(
-                $"'type' is '{other}', it must be invoke, ok, fail or info"),
+                $"'type' is '{other}'; it must be invoke, ok, fail or info"),
         };
 
     /// <summary>
@@ -220,7 +220,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         {
             return (values.HaveKeys ??= true)
                 ? values.Key(_key)
-                : throw new FormatException("'key' is given here, and was not in the lines before");
+                : throw new FormatException("'key' is given here, but not in earlier lines");
         }
 
         if (type == HistoryEventType.Invoke && (values.HaveKeys ??= false))
@@ -233,14 +233,14 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         if (type == HistoryEventType.Invoke && (values.HaveKeysInValues ??= isPair) != isPair)
         {
             throw new FormatException(isPair
-                ? "'value' is [key, value] here, and was a value alone in the lines before"
-                : "'value' was [key, value] in the lines before, and is not here");
+                ? "'value' is [key, value] here, but a single value in earlier lines"
+                : "'value' was [key, value] in earlier lines, but not here");
         }
 
         if (values.HaveKeysInValues != true || !isPair)
         {
             return type == HistoryEventType.Ok && values.HaveKeysInValues == true && kind == HistoryKind.Read
-                ? throw new FormatException("'value' must be [key, value], as in the lines before")
+                ? throw new FormatException("'value' must be [key, value], as in earlier lines")
                 : invoked ?? 0;
         }
 
@@ -278,7 +278,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         if ((values.HaveTimes ??= !IsMissing(_time)) == IsMissing(_time))
         {
             throw new FormatException(values.HaveTimes == true
-                ? "'time' is missing" : "'time' is given here, and was not in the lines before");
+                ? "'time' is missing" : "'time' is given here, but not in earlier lines");
         }
 
         if (IsMissing(_time))
@@ -296,8 +296,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
 
         return values.MayRoundTimes || time == decimal.Truncate(time)
             ? (long)decimal.Floor(time * values.NanosPerUnit)
-            : throw new FormatException("'time' has a fraction, so it is hardly in nanoseconds; say its unit "
-                + "in a line before all others: {\"time_unit\":\"s\"} (or ms, us, ns)");
+            : throw new FormatException("'time' has a fraction, so it is probably not in nanoseconds; declare its unit "
+                + "in a first line: {\"time_unit\":\"s\"} (or ms, us, ns)");
     }
 
     /// <summary>A name in small letters; EDN's keywords begin with a colon.</summary>

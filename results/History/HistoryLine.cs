@@ -130,11 +130,11 @@ internal static class HistoryLine
         }
         catch (JsonException e)
         {
-            throw new FormatException("no valid JSON: " + e.Message.Split(". ")[0], e);
+            throw new FormatException("invalid JSON: " + e.Message.Split(". ")[0], e);
         }
         catch (InvalidOperationException e)
         {
-            throw new FormatException("a text holds half a character (a lone surrogate)", e);
+            throw new FormatException("a string contains invalid Unicode (a lone surrogate)", e);
         }
     }
 

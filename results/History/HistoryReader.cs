@@ -132,7 +132,7 @@ public sealed class HistoryReader
     public static History Read(string path, HistoryReading? reading = null)
     {
         var existing = PartialFile.Existing(path)
-            ?? throw new ResultsException($"There is no history {path}.");
+            ?? throw new ResultsException($"There is no history at {path}.");
         reading ??= HistoryReading.Default;
         try
         {
@@ -201,7 +201,7 @@ public sealed class HistoryReader
         var transactions = _values.Transactions;
         if (transactions is not null && (initial is not null || _values is not { Initial.Count: 0, InitialForAll: 0 }))
         {
-            throw new ResultsException("In the model list-append every list begins empty; give no initial value.");
+            throw new ResultsException("In the list-append model every list begins empty; remove the initial value.");
         }
 
         foreach (var invocation in _open.Values.OrderBy(e => e.TimeNanos))
@@ -298,7 +298,7 @@ public sealed class HistoryReader
             // Completions alone are enough for all levels but the strict one.
             transactions.End(e.Type != HistoryEventType.Invoke
                 ? new Transaction(e.Process, long.MinValue, e.TimeNanos, e.Outcome, e.Node)
-                : throw new FormatException("here is an invocation, and the transactions before it had none"));
+                : throw new FormatException("this is an invocation, but earlier transactions had none"));
             return;
         }
 
@@ -322,12 +322,12 @@ public sealed class HistoryReader
         if (invocation.Kind != e.Kind || invocation.Key != e.Key)
         {
             throw new FormatException(
-                $"process {Process(e)} ends another operation than it began ('f' or 'key' differ)");
+                $"process {Process(e)} ends a different operation than it began ('f' or 'key' differ)");
         }
 
         if (e.TimeNanos < invocation.TimeNanos)
         {
-            throw new FormatException($"process {Process(e)} ends an operation before its invocation's time");
+            throw new FormatException($"process {Process(e)} ends an operation before its invocation time");
         }
 
         if (transactions is not null)
@@ -335,7 +335,7 @@ public sealed class HistoryReader
             var node = e.Node ?? invocation.Node;
             if (!transactions.End(new Transaction(e.Process, invocation.TimeNanos, e.TimeNanos, e.Outcome, node)))
             {
-                throw new FormatException($"process {Process(e)} ends a transaction with other steps than it began");
+                throw new FormatException($"process {Process(e)} ends a transaction with different steps than it began with");
             }
 
             return;
@@ -348,7 +348,7 @@ public sealed class HistoryReader
             invocation = IsJepsens
                 ? invocation with { Value = e.Value, Expected = e.Expected }
                 : throw new FormatException(
-                    $"process {Process(e)} ends a write with another value than it began with");
+                    $"process {Process(e)} ends a write with a different value than it began with");
         }
 
         var value = e.Kind == HistoryKind.Read

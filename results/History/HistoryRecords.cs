@@ -45,7 +45,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
         {
             Line = 1;
             throw new FormatException(
-                "this is no history: it must be JSON lines, EDN or a log of Jepsen (docs/reference/history-format.md)");
+                "this is not a history: it must be JSON lines, EDN or a Jepsen log (docs/reference/history-format.md)");
         }
 
         return End(take) || damaged;
@@ -184,7 +184,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
                 case (byte)'{' or (byte)'#':
                     return i;
                 default:
-                    throw new FormatException("a history is a list of objects, and here is something else");
+                    throw new FormatException("unexpected text; a history is a list of objects");
             }
         }
 
@@ -204,7 +204,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
 
         return discards == 0 || text is [(byte)'{' or (byte)'[' or (byte)'(' or (byte)'#', ..]
             ? discards
-            : throw new FormatException("#_ leaves out an object, and here is something else");
+            : throw new FormatException("#_ must be followed by an object");
     }
 
     /// <summary>Length of the object a text begins with; 0 when its end is not there.</summary>

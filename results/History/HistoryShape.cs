@@ -22,7 +22,7 @@ internal static class HistoryShapes
         HistoryShape.JsonLines => "JSON lines",
         HistoryShape.Json => "JSON",
         HistoryShape.Edn => "EDN",
-        _ => "a log of Jepsen",
+        _ => "a Jepsen log",
     };
 
     /// <summary>The form; null where this much of the text shows none.</summary>

@@ -91,7 +91,7 @@ internal sealed class HistorySource : IDisposable
                 : peeked;
         }
 
-        throw new ResultsException($"{name} is compressed more than {MaxLayers - 1} times over.");
+        throw new ResultsException($"{name} is compressed more than {MaxLayers - 1} times; decompress it first.");
     }
 
     /// <summary>The first bytes, which stay to be read: also of a pipe.</summary>
@@ -118,14 +118,14 @@ internal sealed class HistorySource : IDisposable
             if (head.StartsWith(magic))
             {
                 throw new ResultsException(
-                    $"{name} is compressed with {packing}, which is not read here: "
+                    $"{name} is compressed with {packing}, which is not supported; use: "
                     + $"{unpack} {name} | harness check -");
             }
         }
 
         if (head.Length > 262 && head[257..262].SequenceEqual("ustar"u8))
         {
-            throw new ResultsException($"{name} is a tar archive: take the history out of it first.");
+            throw new ResultsException($"{name} is a tar archive: extract the history first.");
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class HistorySource : IDisposable
             return files is [var only]
                 ? only.Open()
                 : throw new ResultsException(
-                    $"{name} is a zip archive with {files.Count} files: take the history out of it first.");
+                    $"{name} is a zip archive with {files.Count} files: extract the history first.");
         }
         catch (InvalidDataException e)
         {

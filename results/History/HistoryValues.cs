@@ -64,7 +64,7 @@ internal sealed class HistoryValues(HistoryModel model)
             "cas" => HistoryKind.Cas,
             "append" => HistoryKind.Append,
             "txn" => throw new FormatException("'f' is 'txn': transactions need --model list-append"),
-            _ => throw new FormatException($"'f' is '{name}', it must be read, write, delete, cas or append"),
+            _ => throw new FormatException($"'f' is '{name}'; it must be read, write, delete, cas or append"),
         };
         var fits = kind switch
         {
@@ -73,7 +73,7 @@ internal sealed class HistoryValues(HistoryModel model)
             _ => true,
         };
         return fits ? kind : throw new FormatException(
-            $"'f' is '{name}', which the model {ModelName} does not have; it needs --model "
+            $"'f' is '{name}', which the {ModelName} model does not support; it needs --model "
             + (kind == HistoryKind.Cas ? "cas-register" : "kv"));
     }
 
@@ -92,7 +92,7 @@ internal sealed class HistoryValues(HistoryModel model)
             case [(byte)'[' or (byte)'{' or (byte)'t' or (byte)'f', ..]:
                 return model != HistoryModel.Kv
                     ? Texts.InternStructure(JsonStructure.Canonical(json), Encoding.UTF8.GetString(json))
-                    : throw new FormatException("'value' must be null or a string in the model kv");
+                    : throw new FormatException("'value' must be null or a string in the kv model");
             default:
                 return OfNumber(json);
         }
@@ -178,7 +178,7 @@ internal sealed class HistoryValues(HistoryModel model)
             "us" or "µs" or "microseconds" => 1_000,
             "ms" or "milliseconds" => 1_000_000,
             "s" or "seconds" => 1_000_000_000,
-            _ => throw new FormatException($"'time_unit' is '{unit}', it must be ns, us, ms or s"),
+            _ => throw new FormatException($"'time_unit' is '{unit}'; it must be ns, us, ms or s"),
         };
     }
 

@@ -39,7 +39,7 @@ internal sealed class OperationList : IOperationBlocks
         var here = AvailableBytes / 1e9;
         var needed = Math.Max(here, millions * each / 1e3);
         return string.Create(CultureInfo.InvariantCulture,
-            $"{name} does not fit into the {here:F1} GB of memory here: its "
+            $"{name} does not fit into the {here:F1} GB of memory available: "
             + $"{(share > 0 ? "about" : "more than")} {millions:F1} million {things} need "
             + $"{needed:F1} GB or more.");
     }

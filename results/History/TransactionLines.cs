@@ -41,7 +41,7 @@ internal sealed class TransactionLines(HistoryValues values)
             var name = reader.GetString()!.Trim().TrimStart(':').ToLowerInvariant();
             if (name is not ("append" or "r" or "read"))
             {
-                throw new FormatException($"a step is '{name}', and the model list-append has only append and r");
+                throw new FormatException($"a step is '{name}', but the list-append model has only append and r");
             }
 
             Steps.Add(Element(ref reader, json, "a step needs a key"));
