@@ -5,14 +5,14 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// CSV of the run directory: RFC 4180, UTF-8 without mark, LF, invariant culture, snake_case headers, empty for
-/// missing. Read is also what a spreadsheet makes of it, but for numbers with a comma.
+/// Reads and writes a run's CSV files: RFC 4180, UTF-8 without a BOM, LF, invariant culture, snake_case headers, and
+/// empty cells for missing values. Files re-saved by a spreadsheet are also accepted, unless numbers contain commas.
 /// </summary>
 public static partial class CsvRows
 {
     /// <summary>
-    /// Reads all rows; none when the file does not exist. The torn last line of an unfinished file is left
-    /// out.
+    /// Reads all rows, ignoring an incomplete last line in a partial file. Returns an empty list if the file does not
+    /// exist.
     /// </summary>
     public static IReadOnlyList<T> Read<T>(string path)
     {
@@ -56,7 +56,7 @@ public static partial class CsvRows
         return rows;
     }
 
-    /// <summary>Names of the columns that a file has; none when it does not exist or is empty.</summary>
+    /// <summary>Returns a file's column names, or an empty list if the file is missing or empty.</summary>
     public static IReadOnlyList<string> Columns(string path)
     {
         var text = PartialFile.Existing(path) is { } existing ? SavedText.Read(existing) : "";
@@ -89,7 +89,9 @@ public static partial class CsvRows
         TrackLineNumbers = true,
     };
 
-    /// <summary>True for what spreadsheets write for rows that somebody emptied: separators alone.</summary>
+    /// <summary>
+    /// Returns true if the row contains only separators, which is how spreadsheets save a cleared row.
+    /// </summary>
     private static bool IsBlank(CsvRow row)
     {
         for (var i = 0; i < row.FieldCount; i++)
@@ -112,8 +114,7 @@ public static partial class CsvRows
     }
 
     /// <summary>
-    /// Invariant, but "2,5" is an error and not twenty-five: the invariant culture takes the comma for
-    /// grouping.
+    /// Returns the invariant culture without the comma as group separator, so that "2,5" is an error rather than 25.
     /// </summary>
     private static CultureInfo Strict()
     {
@@ -129,19 +130,19 @@ public static partial class CsvRows
         WriteByteOrderMark = false,
     };
 
-    // The message names each as TrendRow.Time ('time').
+    // The exception message lists each missing column in the form TrendRow.Time ('time').
     [GeneratedRegex(@"(?<=\(')[^']+(?='\))")]
     private static partial Regex ColumnName();
 }
 
-/// <summary>Appends rows to a CSV file while a run goes on. One thread at a time.</summary>
+/// <summary>Appends rows to a CSV file during a run. Not thread-safe.</summary>
 public sealed class CsvAppender<T> : IDisposable
 {
     private readonly PartialFile _file;
     private readonly CsvWriter _writer;
     private bool _closed;
 
-    /// <summary>Begins the file and writes its header.</summary>
+    /// <summary>Creates the file and writes its header.</summary>
     public CsvAppender(string path)
     {
         _file = new PartialFile(path);
@@ -153,7 +154,7 @@ public sealed class CsvAppender<T> : IDisposable
     /// <summary>Appends a row; it may stay in memory until <see cref="Flush"/>.</summary>
     public void Append(T row) => _writer.WriteRecord(row);
 
-    /// <summary>Hands everything to the operating system.</summary>
+    /// <summary>Flushes buffered rows to the operating system.</summary>
     public void Flush()
     {
         _writer.Flush();
@@ -167,7 +168,7 @@ public sealed class CsvAppender<T> : IDisposable
         _file.Complete();
     }
 
-    /// <summary>Closes the file; unless completed it stays partial.</summary>
+    /// <summary>Closes the file. It remains partial unless <c>Complete</c> was called.</summary>
     public void Dispose()
     {
         try
@@ -176,7 +177,7 @@ public sealed class CsvAppender<T> : IDisposable
         }
         catch (IOException)
         {
-            // As for every partial file: what did not fit is missing.
+            // The file is marked as partial, so losing the rows that did not fit on the disk is acceptable.
         }
 
         _file.Dispose();

@@ -6,8 +6,8 @@ using CsvHelper;
 namespace Testbed.Results;
 
 /// <summary>
-/// Every text cell of every CSV file. One that a spreadsheet would take for a formula stands behind an apostrophe.
-/// CsvHelper's own escape cannot be undone in reading, and would also mark an option's value such as -5.
+/// Converts the text cells of all CSV files, prefixing an apostrophe to any that a spreadsheet would treat as a
+/// formula. CsvHelper's own escaping cannot be reversed on reading, and would also escape option values such as -5.
 /// </summary>
 internal sealed class CsvText : ICsvConverter<string>
 {
@@ -19,7 +19,10 @@ internal sealed class CsvText : ICsvConverter<string>
 
     public void Write(CsvWriter writer, string? value) => writer.WriteField(NeedsEscape(value) ? "'" + value : value);
 
-    /// <summary>A formula behind apostrophes of its own gets one more, so that it is read back as it was.</summary>
+    /// <summary>
+    /// Returns true if the text looks like a formula. Leading apostrophes are ignored, so that text which already has
+    /// them gets one more and round-trips.
+    /// </summary>
     private static bool NeedsEscape(ReadOnlySpan<char> text)
     {
         var rest = text.TrimStart('\'').TrimStart();

@@ -1,15 +1,15 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// Writes and reads files of a run. One that fails must not end the run: the first reason is kept, and the
-/// rest of what was measured too.
+/// Runs file operations and records the first error instead of throwing, so that an I/O failure neither aborts the run
+/// nor loses its other measurements.
 /// </summary>
 public sealed class DiskGuard
 {
-    /// <summary>Why files of the run are not whole; null when they are.</summary>
+    /// <summary>The first I/O error, or null if there was none.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>The result; the default where the file failed.</summary>
+    /// <summary>Runs a file operation and returns its result, or the default value if it fails.</summary>
     public T? Try<T>(Func<T> file)
     {
         try
@@ -23,13 +23,13 @@ public sealed class DiskGuard
         }
     }
 
-    /// <summary>The same without a result.</summary>
+    /// <summary>Runs a file operation and records the error if it fails.</summary>
     public void Try(Action file) => Try(() =>
     {
         file();
         return true;
     });
 
-    /// <summary>A file failed elsewhere.</summary>
+    /// <summary>Records an I/O error that was caught elsewhere.</summary>
     public void Note(Exception failure) => Problem ??= ResultsException.Reason(failure);
 }

@@ -4,12 +4,12 @@ using System.Text.RegularExpressions;
 namespace Testbed.Results;
 
 /// <summary>
-/// JSON of a run directory as people save it again: with comments or trailing commas. What is wrong with it is
-/// said in one line.
+/// Validates a run's JSON files and explains errors in one line. Comments and trailing commas are accepted, because
+/// users may edit the files.
 /// </summary>
 internal static partial class JsonText
 {
-    /// <summary>Objects whose members are texts by name; a null among them is nobody's value.</summary>
+    /// <summary>The names of the objects that are string dictionaries, in which null values are not allowed.</summary>
     private static readonly HashSet<string> TextsByName =
         ["options", "environment", "cluster_facts", "workload_properties", "versions", "machine"];
 
@@ -19,8 +19,8 @@ internal static partial class JsonText
     };
 
     /// <summary>
-    /// The schema the text names; throws <see cref="JsonException"/> for malformed text and for nulls where
-    /// the form has none.
+    /// Returns the value of the <c>schema</c> property. Throws <see cref="JsonException"/> if the JSON is malformed or
+    /// contains a null where none is allowed.
     /// </summary>
     public static string Schema(string text)
     {

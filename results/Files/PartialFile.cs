@@ -1,8 +1,8 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// A file that is being written: it is called <c>name.partial</c> until <see cref="Complete"/> gives it its
-/// name. What an interrupted run leaves is therefore recognisable, and still readable.
+/// A file that is written as <c>name.partial</c> until <see cref="Complete"/> renames it. The files of an interrupted
+/// run are therefore recognizable and still readable.
 /// </summary>
 public sealed class PartialFile : IDisposable
 {
@@ -11,7 +11,7 @@ public sealed class PartialFile : IDisposable
     private readonly string _path;
     private bool _closed;
 
-    /// <summary>Begins the file; throws <see cref="ResultsException"/> when it cannot be created.</summary>
+    /// <summary>Creates the file. Throws <see cref="ResultsException"/> on failure.</summary>
     public PartialFile(string path)
     {
         _path = path;
@@ -24,7 +24,7 @@ public sealed class PartialFile : IDisposable
 
     public FileStream Stream { get; }
 
-    /// <summary>Closes the file and gives it its name, in place of an older one.</summary>
+    /// <summary>Closes the file and renames it to its final name, replacing any existing file.</summary>
     public void Complete()
     {
         if (_closed)
@@ -40,9 +40,7 @@ public sealed class PartialFile : IDisposable
         });
     }
 
-    /// <summary>
-    /// Closes the file; unless completed it stays partial, so that a disk that is full is no news here.
-    /// </summary>
+    /// <summary>Closes the file, ignoring I/O errors. It remains partial unless <c>Complete</c> was called.</summary>
     public void Dispose()
     {
         if (_closed)
@@ -57,11 +55,13 @@ public sealed class PartialFile : IDisposable
         }
         catch (IOException)
         {
-            // What did not fit is missing from a file whose name says that it is not whole.
+            // The file's name already marks it as incomplete, so a failed flush is acceptable.
         }
     }
 
-    /// <summary>The finished file, else the unfinished one, else null.</summary>
+    /// <summary>
+    /// Returns the path of the finished file if it exists, otherwise of the partial file, otherwise null.
+    /// </summary>
     public static string? Existing(string path) =>
         File.Exists(path) ? path : File.Exists(path + Suffix) ? path + Suffix : null;
 

@@ -1,27 +1,26 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// Results cannot be written or read. The message is one line for people and says what to do about it.
+/// Thrown when results cannot be written or read. The message is a single line that tells the user what to do.
 /// </summary>
 public sealed class ResultsException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>
-    /// True when what was asked is right but the disk gave out: it is full, or the directory is gone.
+    /// True if the cause is an I/O error, such as a full disk or a deleted directory, rather than a user error.
     /// </summary>
     public bool IsDisk { get; private init; }
 
-    /// <summary>A file that cannot be written.</summary>
+    /// <summary>Creates the exception for a file that cannot be written.</summary>
     public static ResultsException Writing(string path, Exception why) =>
         new($"Cannot write {path}: {Reason(why)}", why) { IsDisk = why is IOException };
 
-    /// <summary>The cause alone: the system's own words name the path again.</summary>
+    /// <summary>Returns the cause of an error without the path, which the system's message would repeat.</summary>
     public static string Reason(Exception why) =>
         why is FileNotFoundException or DirectoryNotFoundException ? "its directory is gone"
             : why.Message.Split(" : '")[0].ReplaceLineEndings(" ");
 
     /// <summary>
-    /// Does what writes files; when it fails for the disk or for missing rights, that is one line about the
-    /// path.
+    /// Runs a write operation, and converts I/O and permission errors into a one-line message that names the path.
     /// </summary>
     public static T Guard<T>(string path, Func<T> write)
     {

@@ -5,7 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Testbed.Results;
 
-/// <summary>JSON of the run directory: indented, snake_case, LF, written by generated code.</summary>
+/// <summary>
+/// The source-generated serializer for a run's JSON files: indented, snake_case, with LF line endings.
+/// </summary>
 [JsonSourceGenerationOptions(
     WriteIndented = true, NewLine = "\n", PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     DefaultIgnoreCondition = JsonIgnoreCondition.Never, AllowTrailingCommas = true,
@@ -18,8 +20,8 @@ namespace Testbed.Results;
 internal sealed partial class ResultsJson : JsonSerializerContext
 {
     /// <summary>
-    /// For writing: signs such as &lt; stay readable. These texts go into files and to standard output, never
-    /// into a page.
+    /// The context for writing, which leaves characters such as &lt; unescaped. This is safe because the JSON goes to
+    /// files and standard output, never into HTML.
     /// </summary>
     public static ResultsJson Readable => Writing.Context;
 
@@ -30,7 +32,8 @@ internal sealed partial class ResultsJson : JsonSerializerContext
     }
 
     /// <summary>
-    /// Reads a file; null when it does not exist, <see cref="ResultsException"/> when it is something else.
+    /// Reads a file, or returns null if it does not exist. Throws <see cref="ResultsException"/> if it is malformed or
+    /// has a different schema.
     /// </summary>
     public static T? Read<T>(string path, JsonTypeInfo<T> type, string schema)
         where T : class
@@ -54,7 +57,7 @@ internal sealed partial class ResultsJson : JsonSerializerContext
         }
     }
 
-    /// <summary>A class of its own, since <c>Default</c> has to be there before.</summary>
+    /// <summary>A separate class ensures that <c>Default</c> is initialized before this context.</summary>
     private static class Writing
     {
         public static readonly ResultsJson Context = new(new JsonSerializerOptions(Default.Options)

@@ -6,11 +6,11 @@ using System.Text.Json;
 namespace Testbed.Results;
 
 /// <summary>
-/// The directory of one run, see docs/reference/results-format.md. The only thing that passes from a run to a report.
+/// The directory of one run, which is the only input to its report. See docs/reference/results-format.md.
 /// </summary>
 public sealed class RunDirectory
 {
-    /// <summary>Name of the link, or of the text file, that names the newest run.</summary>
+    /// <summary>The name of the symbolic link or text file that points to the newest run.</summary>
     public const string LatestName = "latest";
 
     private RunDirectory(string path)
@@ -26,7 +26,7 @@ public sealed class RunDirectory
 
     public string SummaryPath => In("summary.json");
 
-    /// <summary>summary.txt: what the terminal showed.</summary>
+    /// <summary>The path of the summary as it was printed to the terminal.</summary>
     public string SummaryTextPath => In("summary.txt");
 
     public string WindowsPath => In("windows.csv");
@@ -50,10 +50,10 @@ public sealed class RunDirectory
 
     public string VerdictPath => In("checks", "verdict.json");
 
-    /// <summary>checks/timeline.html: counterexamples as pictures; only of invalid runs.</summary>
+    /// <summary>The path of the page that visualizes counterexamples. Only invalid runs have it.</summary>
     public string TimelinePath => In("checks", "timeline.html");
 
-    /// <summary>logs/, one file per node.</summary>
+    /// <summary>The log directory, with one file per node.</summary>
     public string LogDirectory => In("logs");
 
     public string ReportDirectory => In("report");
@@ -94,8 +94,8 @@ public sealed class RunDirectory
         $"{when}-{Word(strategy)}-{Word(workload)}-{Word(faults)}-{id}";
 
     /// <summary>
-    /// Opens a run: a directory, or a link or text file that names one. Throws <see cref="ResultsException"/>
-    /// when it is none.
+    /// Opens a run, given its directory or a link or text file that points to it. Throws <see cref="ResultsException"/>
+    /// if the path is not a run.
     /// </summary>
     public static RunDirectory Open(string path)
     {
@@ -137,8 +137,8 @@ public sealed class RunDirectory
     }
 
     /// <summary>
-    /// Removes a run, or a directory of runs, as far as that is possible. If <c>latest</c> beside it named that,
-    /// it then names the newest that is left, if any.
+    /// Removes a run or a directory of runs, on a best-effort basis. If <c>latest</c> pointed to it, it is updated to
+    /// the newest remaining run, if any.
     /// </summary>
     public static void Remove(string path)
     {
@@ -151,7 +151,7 @@ public sealed class RunDirectory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Somebody looks at it.
+            // Another process may have the directory open.
         }
     }
 
@@ -205,7 +205,9 @@ public sealed class RunDirectory
         ResultsJson.Read(ManifestPath, ResultsJson.Default.Manifest, "testbed.manifest/1")
         ?? throw new ResultsException($"'{FullPath}' has no manifest.json.");
 
-    /// <summary>Reads summary.json; null when the run never got so far (its harness was killed).</summary>
+    /// <summary>
+    /// Reads summary.json. Returns null if it was never written, for example because the harness was killed.
+    /// </summary>
     public Summary? ReadSummary() =>
         ResultsJson.Read(SummaryPath, ResultsJson.Default.Summary, "testbed.summary/1");
 
@@ -215,22 +217,22 @@ public sealed class RunDirectory
 
     public bool IsComplete() => ReadSummary() is { Complete: true };
 
-    /// <summary>Rows of windows.csv; empty when there is none.</summary>
+    /// <summary>Reads windows.csv. Returns an empty list if the file is missing.</summary>
     public IReadOnlyList<WindowRow> ReadWindows() => CsvRows.Read<WindowRow>(WindowsPath);
 
-    /// <summary>Rows of latency.csv; empty when there is none.</summary>
+    /// <summary>Reads latency.csv. Returns an empty list if the file is missing.</summary>
     public IReadOnlyList<LatencyRow> ReadLatency() => CsvRows.Read<LatencyRow>(LatencyPath);
 
-    /// <summary>Rows of faults.csv; empty when there is none.</summary>
+    /// <summary>Reads faults.csv. Returns an empty list if the file is missing.</summary>
     public IReadOnlyList<FaultRow> ReadFaults() => CsvRows.Read<FaultRow>(FaultsPath);
 
-    /// <summary>Rows of nodes.csv; empty when there is none.</summary>
+    /// <summary>Reads nodes.csv. Returns an empty list if the file is missing.</summary>
     public IReadOnlyList<NodeRow> ReadNodes() => CsvRows.Read<NodeRow>(NodesPath);
 
-    /// <summary>Rows of budget.csv; empty when there is none.</summary>
+    /// <summary>Reads budget.csv. Returns an empty list if the file is missing.</summary>
     public IReadOnlyList<BudgetRow> ReadBudget() => CsvRows.Read<BudgetRow>(BudgetPath);
 
-    /// <summary>What the text file names that serves where links are not allowed; else the path.</summary>
+    /// <summary>Resolves a text file that substitutes for a symbolic link. Returns any other path unchanged.</summary>
     private static string Named(string path) =>
         new FileInfo(path) is { Exists: true, LinkTarget: null, Length: < 4096 }
             ? Path.Combine(Path.GetDirectoryName(path)!, File.ReadAllText(path).Trim())
@@ -264,20 +266,19 @@ public sealed class RunDirectory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Where links are not allowed (Windows without developer mode), or two runs race: a text file
-            // serves.
+            // Fall back to a text file if links are not allowed (Windows without developer mode) or two runs race.
             try
             {
                 File.WriteAllText(link, name + "\n");
             }
             catch (Exception inner) when (inner is IOException or UnauthorizedAccessException)
             {
-                // A convenience only; the run itself can go on.
+                // The link is only a convenience, so the run continues without it.
             }
         }
     }
 
-    /// <summary>Removes the link or text file; a directory of somebody's own stays.</summary>
+    /// <summary>Removes the <c>latest</c> link or text file. A real directory with that name is left alone.</summary>
     private static void RemoveLatest(string root)
     {
         var link = Path.Combine(root, LatestName);

@@ -3,17 +3,15 @@ using System.Text.Unicode;
 
 namespace Testbed.Results;
 
-/// <summary>
-/// The text of files that people write or save again, in whatever encoding their program likes.
-/// </summary>
+/// <summary>Reads text files that users write or edit, detecting the encoding.</summary>
 public static class SavedText
 {
-    // Java takes property files for Latin-1; this is that, with the dashes and quotes that Windows adds.
+    // Java reads property files as Latin-1. Windows-1252 is Latin-1 plus typographic dashes and quotes.
     private static readonly Encoding OfWindows = CodePagesEncodingProvider.Instance.GetEncoding(1252)!;
 
     /// <summary>
-    /// A file that somebody wrote by hand. Throws <see cref="IOException"/> or its like when it cannot be
-    /// read, and what <paramref name="wrong"/> makes of a phrase when it is no such file.
+    /// Reads a small hand-written file. I/O errors such as <see cref="IOException"/> propagate. If the file is too
+    /// large or is an unusable pipe, throws the exception that <paramref name="wrong"/> creates from the reason.
     /// </summary>
     public static string ReadShort(
         string path, int maxKibibytes, Func<string, Exception> wrong, bool takesPipes = true)
@@ -29,9 +27,12 @@ public static class SavedText
                 : FormattableString.Invariant($"{maxKibibytes / 1024} MiB")));
     }
 
-    /// <summary>By the byte-order mark, else by where zeros stand, else as UTF-8, else as Latin-1.</summary>
-    /// <param name="bytes">The whole file, which begins with an ASCII character or a mark.</param>
-    /// <param name="mayBeCut">Its last line may end in half a character.</param>
+    /// <summary>
+    /// Decodes text, detecting the encoding from the byte-order mark or the position of zero bytes. Otherwise uses
+    /// UTF-8 if it is valid, and Windows-1252 if not.
+    /// </summary>
+    /// <param name="bytes">The whole file, which must begin with an ASCII character or a byte-order mark.</param>
+    /// <param name="mayBeCut">True if the last line may be truncated in the middle of a character.</param>
     public static string Decode(byte[] bytes, bool mayBeCut = false)
     {
         var whole = mayBeCut ? bytes.AsSpan(..(bytes.AsSpan().LastIndexOf((byte)'\n') + 1)) : bytes;
@@ -45,7 +46,7 @@ public static class SavedText
         return reader.ReadToEnd().TrimStart('\uFEFF');
     }
 
-    /// <summary>A file of a run. Throws <see cref="ResultsException"/> when it cannot be read.</summary>
+    /// <summary>Reads one of a run's files. Throws <see cref="ResultsException"/> on failure.</summary>
     internal static string Read(string path)
     {
         try

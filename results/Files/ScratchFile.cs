@@ -3,8 +3,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Testbed.Results;
 
 /// <summary>
-/// Disk space for data that would not fit into memory. The file has no name, so nothing stays behind even when the
-/// process is killed. One thread appends; afterwards many may read.
+/// A temporary file for data that does not fit in memory. It is unlinked immediately, so nothing is left behind even if
+/// the process is killed. One thread appends; afterwards many may read.
 /// </summary>
 internal sealed class ScratchFile : IDisposable
 {
@@ -12,10 +12,8 @@ internal sealed class ScratchFile : IDisposable
     private readonly string _directory;
     private long _length;
 
-    /// <param name="directory">
-    /// Preferred to the temporary directory, which lies in memory on many systems. That one is taken if this one is
-    /// null or read-only.
-    /// </param>
+    /// <param name="directory">The preferred directory. The temporary directory is used only if this one is null or
+    /// read-only, because it is memory-backed on many systems.</param>
     public ScratchFile(string? directory)
     {
         _directory = directory ?? Path.GetTempPath();

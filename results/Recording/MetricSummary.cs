@@ -129,7 +129,7 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             Histograms.MicrosAt(service, 99), degraded, Offered(990), Offered(500), Offered(900),
             Offered(999), Offered(950)) { Aborted = Count(Outcome.Aborted) };
 
-        // Whatever got no answer takes for ever; null: for ever.
+        // Unanswered operations count as infinitely slow. Null stands for an infinite percentile.
         double? Offered(int perMille) => Histograms.MicrosOfRank(latency, LatencyPoint.Rank(all, perMille));
     }
 

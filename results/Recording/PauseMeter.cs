@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Results;
 
 /// <summary>
-/// Finds the pauses of the harness by their effect, whether a garbage collection, the compiler or the scheduler made
-/// them. A thread that watched for them would itself take a CPU from the load a thousand times a second.
+/// Detects harness pauses from operations that are sent late, whether the cause is the GC, the JIT or the scheduler. A
+/// watchdog thread is not used, because it would preempt the load a thousand times per second.
 /// </summary>
 internal sealed class PauseMeter
 {

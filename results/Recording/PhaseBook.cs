@@ -31,11 +31,11 @@ internal sealed class PhaseCell
 }
 
 /// <summary>
-/// The phases of a run, and what was recorded in each. A phase name may come more than once.
+/// Holds the phases of a run with their counts and histograms. A phase name may occur more than once.
 /// </summary>
 internal sealed class PhaseBook
 {
-    /// <summary>The phase of operations before any phase was set.</summary>
+    /// <summary>The phase name used until the first phase is set.</summary>
     public const string Unnamed = "run";
 
     private readonly List<(string Name, long Start)> _spans = [];
@@ -58,7 +58,9 @@ internal sealed class PhaseBook
         Cells(name);
     }
 
-    /// <summary>The phase of a time; the first one for times before it.</summary>
+    /// <summary>
+    /// Returns the phase that contains a time. Times before the first phase belong to the first phase.
+    /// </summary>
     public string At(long nanos)
     {
         for (var i = _spans.Count - 1; i >= 0; i--)

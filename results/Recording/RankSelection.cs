@@ -1,19 +1,19 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// Finds the exact values of single ranks without sorting all: windows are written ten times a second, and
-/// three values are wanted of each.
+/// Finds the value at a rank by quickselect with a median-of-three pivot. This avoids a full sort: windows are written
+/// ten times per second, and each needs only three order statistics.
 /// </summary>
 internal static class RankSelection
 {
     private const int Few = 32;
 
-    /// <summary>Cuts after which the rest is sorted, so that no order of values can make it slow.</summary>
+    /// <summary>The number of partitioning rounds after which the rest is sorted, to bound the worst case.</summary>
     private const int MaxRounds = 64;
 
     /// <summary>
-    /// The value that sorting would put at <paramref name="rank"/>. It lies there afterwards; none before it
-    /// is larger, and none behind it smaller.
+    /// Returns the value that sorting would put at <paramref name="rank"/>, and moves it there. Afterwards, no earlier
+    /// value is larger and no later value is smaller.
     /// </summary>
     public static long Select(Span<long> values, int rank)
     {
@@ -42,7 +42,7 @@ internal static class RankSelection
                 }
             }
 
-            // What may lie between right and left equals the pivot.
+            // Any element between right and left equals the pivot.
             if (rank <= right)
             {
                 high = right;

@@ -1,41 +1,45 @@
 namespace Testbed.Results;
 
-/// <summary>What the recorder found, ready for the summary.</summary>
+/// <summary>The recorder's aggregated results, from which the summary is built.</summary>
 public sealed record RunMetrics
 {
     /// <summary>Phases in order.</summary>
     public required IReadOnlyList<PhaseSpan> Phases { get; init; }
 
-    /// <summary>Time of the phases that count as measured.</summary>
+    /// <summary>The total duration of the measured phases.</summary>
     public required long MeasuredNs { get; init; }
 
-    /// <summary>Per phase and operation; then phase <see cref="PhaseNames.Measured"/>.</summary>
+    /// <summary>Metrics per phase and operation, followed by those for <see cref="PhaseNames.Measured"/>.</summary>
     public required IReadOnlyList<OperationSummary> Operations { get; init; }
 
-    /// <summary>Time without answers, per measured phase and over all of them.</summary>
+    /// <summary>The downtime in each measured phase and in total.</summary>
     public IReadOnlyList<DowntimeMetrics> Downtime { get; init; } = [];
 
-    /// <summary>Every operation by itself, until the recorder is disposed; null where it did not keep them.</summary>
+    /// <summary>
+    /// The timings of individual operations, valid until the recorder is disposed. Null if they were not kept.
+    /// </summary>
     public OperationTimes? Times { get; init; }
 
     /// <summary>Schedule lag p99 over the measured phases; null when nothing was sent.</summary>
     public required long? ScheduleLagP99Ns { get; init; }
 
-    /// <summary>Operations of the measured phases that were sent.</summary>
+    /// <summary>The number of operations sent in the measured phases.</summary>
     public required long Attempted { get; init; }
 
-    /// <summary>Operations of the measured phases, shed ones included.</summary>
+    /// <summary>The number of operations scheduled in the measured phases, including those that were shed.</summary>
     public required long Offered { get; init; }
 
-    /// <summary>Reads of any phase whose value was corrupt.</summary>
+    /// <summary>The number of reads, in any phase, that returned a corrupt value.</summary>
     public required long Corrupt { get; init; }
 
-    /// <summary>How often each reason was given, of any phase, most frequent first.</summary>
+    /// <summary>The count of each failure reason across all phases, most frequent first.</summary>
     public required IReadOnlyList<KeyValuePair<string, long>> Reasons { get; init; }
 
     /// <summary>Times that were negative or above one hour and were clamped.</summary>
     public required long Clamped { get; init; }
 
-    /// <summary>Null, or why the files of the recorder are not whole (disk full).</summary>
+    /// <summary>
+    /// The reason why the recorder's files are incomplete, such as a full disk. Null if they are complete.
+    /// </summary>
     public required string? Problem { get; init; }
 }

@@ -6,11 +6,9 @@ namespace Testbed.Results;
 /// Records a run: workers hand over completed operations, one collector thread turns them into windows,
 /// histograms per phase and the status line, and streams <c>windows.csv</c> and <c>histograms.hlog</c>.
 /// </summary>
-/// <remarks>
-/// A window is written once it is <see cref="HoldNanos"/> old; until then its operations are kept one by one,
-/// so that a phase may be set a little after it began (a fault is known once it is applied). Operations that
-/// end later than that get further rows for their window, at the end of the file.
-/// </remarks>
+/// <remarks>A window is written once it is <see cref="HoldNanos"/> old. Until then its operations are kept
+/// individually, so that a phase can be set shortly after it began (a fault is reported only once it has been applied).
+/// Operations that complete even later get additional rows at the end of the file.</remarks>
 public sealed class RunRecorder : IDisposable
 {
     /// <summary>Age at which a window is written.</summary>
@@ -34,7 +32,7 @@ public sealed class RunRecorder : IDisposable
     private readonly OperationTimes _times = new();
     private readonly Dictionary<string, long> _reasons = [];
 
-    // By type of operation.
+    // Indexed by operation type.
     private readonly long[] _successes = new long[OperationNames.Count];
     private readonly long[] _failures = new long[OperationNames.Count];
     private readonly ManualResetEventSlim _stop = new(false, spinCount: 0);
@@ -45,8 +43,8 @@ public sealed class RunRecorder : IDisposable
     private long _clamped;
     private bool _finished;
 
-    /// <summary>Begins the files of the directory.</summary>
-    /// <param name="startedUtc">When the run's clock was 0.</param>
+    /// <summary>Creates the recorder's files in the run directory.</summary>
+    /// <param name="startedUtc">The wall-clock time at which the run's clock was 0.</param>
     public RunRecorder(RunDirectory directory, DateTimeOffset startedUtc, Func<long> nowNanos)
     {
         _nowNanos = nowNanos;
@@ -56,15 +54,15 @@ public sealed class RunRecorder : IDisposable
         _live = _meter.Metrics;
     }
 
-    /// <summary>The newest metrics for a status line; any thread may ask.</summary>
+    /// <summary>The latest metrics for the status line. Thread-safe.</summary>
     public LiveMetrics Live => Volatile.Read(ref _live);
 
     /// <summary>
-    /// Keeps when each operation was due and how long it took, for <see cref="RunMetrics.Times"/>.
+    /// Whether to keep each operation's scheduled time and duration for <see cref="RunMetrics.Times"/>.
     /// </summary>
     public bool KeepsOperations { get; init; }
 
-    /// <summary>A recorder for one worker; any thread may ask for one at any time.</summary>
+    /// <summary>Creates a recorder for one worker. May be called from any thread at any time.</summary>
     public WorkerRecorder CreateWorker()
     {
         var worker = new WorkerRecorder();
@@ -76,7 +74,9 @@ public sealed class RunRecorder : IDisposable
         return worker;
     }
 
-    /// <summary>Operations that have succeeded up to now; <see cref="Live"/> is a little behind.</summary>
+    /// <summary>
+    /// Returns the current number of successful operations. <see cref="Live"/> lags slightly behind this.
+    /// </summary>
     public long CountSuccesses()
     {
         lock (_gate)
@@ -86,7 +86,9 @@ public sealed class RunRecorder : IDisposable
         }
     }
 
-    /// <summary>The kinds of operation that have failed so often, and never succeeded.</summary>
+    /// <summary>
+    /// Returns the operation types that failed at least <c>minFailures</c> times and never succeeded.
+    /// </summary>
     public IReadOnlyList<OperationType> AlwaysFailing(int minFailures)
     {
         lock (_gate)
@@ -117,8 +119,8 @@ public sealed class RunRecorder : IDisposable
     }
 
     /// <summary>
-    /// Writes the windows so far without holding them back, as is possible while no operation is in flight. After
-    /// loading, this keeps the work, and the compilation of its code, out of the measured time.
+    /// Writes all elapsed windows immediately, which is safe while no operation is in flight. Calling this after the
+    /// load phase keeps that work, and its JIT compilation, out of the measured time.
     /// </summary>
     public void WriteEndedWindows()
     {
@@ -131,7 +133,7 @@ public sealed class RunRecorder : IDisposable
     }
 
     /// <summary>
-    /// Takes in everything that workers recorded (they must have stopped), writes the rest, and sums up.
+    /// Drains the workers, completes the files and returns the run's metrics. The workers must have stopped.
     /// </summary>
     public RunMetrics Finish(long endNanos)
     {
@@ -160,7 +162,7 @@ public sealed class RunRecorder : IDisposable
     }
 
     /// <summary>
-    /// Stops the collector; unless finished the files stay partial, with all that was collected.
+    /// Stops the collector. If <c>Finish</c> was not called, the files get all collected data but remain partial.
     /// </summary>
     public void Dispose()
     {
@@ -283,7 +285,7 @@ public sealed class RunRecorder : IDisposable
     private void AddToPhases(Window window)
     {
         var start = window.Index * WindowRow.LengthNanos;
-        // Nearly always the whole window lies in one phase.
+        // The whole window is almost always in a single phase.
         var first = _phases.At(start);
         var whole = first == _phases.At(start + WindowRow.LengthNanos - 1);
         for (var i = 0; i < Window.CellCount; i++)
@@ -293,7 +295,7 @@ public sealed class RunRecorder : IDisposable
                 continue;
             }
 
-            // Looked up by name: once for all operations if possible.
+            // The lookup is by name, so do it only once per cell when possible.
             var only = whole ? _phases.Cell(first, i) : null;
             var isTimed = Window.OutcomeOf(i) != Outcome.Shed;
             foreach (var sample in cell)
@@ -351,7 +353,7 @@ public sealed class RunRecorder : IDisposable
             max = Math.Max(max, values[i]);
         }
 
-        // The higher rank first: then the lower one is among those before it.
+        // Select p99 first, so that p50 only needs to be searched for among the values before it.
         var high = (int)Math.Ceiling(values.Length * 0.99) - 1;
         var p99 = RankSelection.Select(values, high);
         var p50 = RankSelection.Select(values[..(high + 1)], (int)Math.Ceiling(values.Length * 0.50) - 1);
@@ -359,7 +361,8 @@ public sealed class RunRecorder : IDisposable
     }
 
     /// <summary>
-    /// A file that cannot be written must not end the run: the metrics in memory are still whole.
+    /// Performs a write unless an earlier one failed. A write error must not abort the run, because the metrics in
+    /// memory are still complete.
     /// </summary>
     private void Guard(Action write)
     {

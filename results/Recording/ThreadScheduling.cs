@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Results;
 
 /// <summary>
-/// Tells the scheduler which threads may wait. On Linux, <see cref="Thread.Priority"/> does nothing, so this uses
-/// sched_setattr(2), which needs no privilege for it. Where that is refused, the thread stays as it is.
+/// Marks threads as background work for the OS scheduler. On Linux, <see cref="Thread.Priority"/> has no effect, so
+/// this calls sched_setattr(2), which needs no privileges here. If the call fails, the thread is unchanged.
 /// </summary>
 public static class ThreadScheduling
 {
@@ -12,9 +12,9 @@ public static class ThreadScheduling
     private const ulong LongSliceNanos = 10_000_000;
 
     /// <summary>
-    /// The calling thread preempts nobody when it wakes. From Linux 6.12 on, its long time slice also lets any other
-    /// thread preempt it. It keeps its share of the CPUs: a starved thread would hold up the history, and with it the
-    /// load, and every garbage collection would wait for it.
+    /// Stops the calling thread from preempting others when it wakes. On Linux 6.12 and later, its long time slice also
+    /// lets any other thread preempt it. The thread keeps its CPU share: if it starved, it would block the history and
+    /// thus the load, and every garbage collection would wait for it.
     /// </summary>
     public static void GiveWay()
     {

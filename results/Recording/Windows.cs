@@ -3,22 +3,24 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>One operation inside a window.</summary>
-/// <param name="OffsetNanos">Intended start behind the window's beginning.</param>
-/// <param name="LatencyNanos">Latency; lag is the difference to the service time.</param>
+/// <param name="OffsetNanos">The intended start, relative to the start of the window.</param>
+/// <param name="LatencyNanos">The latency, which is the schedule lag plus the service time.</param>
 internal readonly record struct WindowSample(
     int OffsetNanos, bool Degraded, long LatencyNanos, long ServiceNanos);
 
-/// <summary>100 ms of operations by intended start, kept until the window is written.</summary>
+/// <summary>
+/// Holds the operations whose intended start falls in one 100 ms window, until the window is written.
+/// </summary>
 internal sealed class Window
 {
     private readonly List<WindowSample>?[] _cells = new List<WindowSample>?[CellCount];
 
     public const int CellCount = OperationNames.Count * OutcomeNames.Count;
 
-    /// <summary>Its number since the run's start.</summary>
+    /// <summary>The window's sequence number, counted from the start of the run.</summary>
     public long Index { get; set; }
 
-    /// <summary>Cells by type and outcome; null or empty when there was none.</summary>
+    /// <summary>The samples by operation type and outcome. A cell without samples is null or empty.</summary>
     public ReadOnlySpan<List<WindowSample>?> Cells => _cells;
 
     public static int CellOf(OperationType type, Outcome outcome) =>
@@ -30,7 +32,9 @@ internal sealed class Window
 
     public void Add(int cell, in WindowSample sample) => (_cells[cell] ??= []).Add(sample);
 
-    /// <summary>A window with room for what this one holds: lists that grow touch three times the memory.</summary>
+    /// <summary>
+    /// Creates an empty window sized from this one. Growing the lists instead would touch three times as much memory.
+    /// </summary>
     public Window Successor()
     {
         var next = new Window();
@@ -73,8 +77,8 @@ internal sealed class OpenWindows
     }
 
     /// <summary>
-    /// Takes out the windows that end at or before the time, oldest first; give them back with <see
-    /// cref="Recycle"/>.
+    /// Removes and yields the windows that end at or before the given time, oldest first. The caller passes each to
+    /// <see cref="Recycle"/> when done.
     /// </summary>
     public IEnumerable<Window> TakeUntil(long endNanos)
     {
@@ -88,7 +92,7 @@ internal sealed class OpenWindows
         }
     }
 
-    /// <summary>At the end: everything that is left, late ones last.</summary>
+    /// <summary>Removes and yields all remaining windows at the end of the run, with the late ones last.</summary>
     public IEnumerable<Window> TakeAll()
     {
         foreach (var window in TakeUntil(long.MaxValue))

@@ -1,12 +1,12 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// Takes the completed operations of one worker. The collector of <see cref="RunRecorder"/> swaps its list for an
-/// empty one, so the worker never waits while operations are summed up.
+/// Buffers the completed operations of one worker. The collector of <see cref="RunRecorder"/> swaps the buffer for an
+/// empty one, so the worker never waits for aggregation.
 /// </summary>
 public sealed class WorkerRecorder
 {
-    /// <summary>Operations that may wait for the collector; then the worker waits.</summary>
+    /// <summary>The maximum number of buffered operations. The worker blocks when the buffer is full.</summary>
     private const int MaxWaiting = 2 << 20;
 
     private readonly DoubleBuffer<CompletedOperation> _waiting = new(MaxWaiting);
@@ -20,6 +20,9 @@ public sealed class WorkerRecorder
         }
     }
 
-    /// <summary>Collector only: everything recorded since the last call, good until the next.</summary>
+    /// <summary>
+    /// Returns the operations recorded since the last call. The span is valid until the next call. Only the collector
+    /// may call this.
+    /// </summary>
     internal ReadOnlySpan<CompletedOperation> Drain() => _waiting.Take();
 }
