@@ -2,19 +2,19 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>A violation with what happened to its key at that time: what a timeline draws.</summary>
-/// <param name="Operations">Operations of the key around it, by invocation.</param>
-/// <param name="Omitted">Operations of the key that are not among them.</param>
+/// <summary>A violation together with the surrounding operations on its key, as shown in a timeline.</summary>
+/// <param name="Operations">The key's operations around the violation, ordered by invocation time.</param>
+/// <param name="Omitted">The number of the key's operations that are not included.</param>
 public sealed record Counterexample(
     Violation Violation, IReadOnlyList<HistoryOperation> Operations, int Omitted, HistoryTexts? Texts)
 {
     public const int MaxOperations = 2_000;
 
-    /// <summary>Maximum counterexamples taken from one history, each of another key.</summary>
+    /// <summary>The maximum number of counterexamples per history. Each is for a different key.</summary>
     public const int MaxKeys = 4;
 
     /// <summary>
-    /// The smallest counterexample of each of the first offending keys, with the operations at the same time.
+    /// Returns the smallest counterexample for each of the first few violating keys, with concurrent operations.
     /// </summary>
     internal static IReadOnlyList<Counterexample> From(
         Func<long, IEnumerable<HistoryOperation>> ofKey, IReadOnlyList<Violation> violations, HistoryTexts? texts) =>

@@ -7,8 +7,8 @@ using System.Text.Json;
 namespace Testbed.Results;
 
 /// <summary>
-/// Writes elements of EDN as JSON, so that both are read in one way: keywords are texts with their colon (as
-/// names of fields without it), tags are left out, sets are sorted arrays, ratios and characters are texts.
+/// Converts EDN to JSON, so that one reader handles both. Keywords become strings and keep their colon, except as field
+/// names. Tags are dropped, sets become sorted arrays, and ratios and characters become strings.
 /// </summary>
 internal sealed class EdnJson
 {
@@ -27,7 +27,8 @@ internal sealed class EdnJson
     private EdnJson(string text) => _text = text;
 
     /// <summary>
-    /// One element as JSON; throws <see cref="FormatException"/> when it is malformed or not the only one.
+    /// Converts one EDN element to JSON. Throws <see cref="FormatException"/> if it is malformed or followed by more
+    /// text.
     /// </summary>
     public static byte[] Write(string text)
     {
@@ -39,7 +40,9 @@ internal sealed class EdnJson
             : throw new FormatException("unexpected text after a map");
     }
 
-    /// <summary>Where the first element of a text ends; throws <see cref="FormatException"/>.</summary>
+    /// <summary>
+    /// Returns the end offset of the first element. Throws <see cref="FormatException"/> if it is malformed.
+    /// </summary>
     public static int LengthOfFirst(string text)
     {
         var edn = new EdnJson(text);
@@ -143,7 +146,7 @@ internal sealed class EdnJson
         }
         else if (Current is '#' or '\'' or '"')
         {
-            // Vars and regular expressions are no EDN, but Jepsen writes with Clojure's printer.
+            // Vars and regular expressions are not valid EDN, but Jepsen writes histories with Clojure's printer.
             writer.WriteStringValue("#" + (Current == '"' ? Pattern() : Token()));
         }
         else
@@ -153,7 +156,7 @@ internal sealed class EdnJson
         }
     }
 
-    /// <summary>A regular expression with its quotes; its backslashes are its own.</summary>
+    /// <summary>Reads a regular expression literal, including its quotes, without unescaping it.</summary>
     private string Pattern()
     {
         var start = _at++;
@@ -206,11 +209,11 @@ internal sealed class EdnJson
         return (char)code;
     }
 
-    /// <summary>A keyword, symbol, number or character.</summary>
+    /// <summary>Reads a keyword, symbol, number or character.</summary>
     private string Token()
     {
         var start = _at;
-        // The character after a backslash may be any.
+        // Any character may follow a backslash, even a delimiter.
         _at += Current == '\\' ? 2 : 0;
         while (_at < _text.Length && !char.IsWhiteSpace(_text[_at]) && !"()[]{}\",;".Contains(_text[_at]))
         {

@@ -22,7 +22,7 @@ internal sealed class GzipPieces : IDisposable
         file.Write([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255]);
     }
 
-    /// <summary>A reader gets to the end of every piece, even if the file is never completed.</summary>
+    /// <summary>Compresses and flushes a piece, so that it is readable even if the file is never completed.</summary>
     public void Compress(ReadOnlySpan<byte> text)
     {
         Count(text);
@@ -30,15 +30,15 @@ internal sealed class GzipPieces : IDisposable
         _deflate ??= new DeflateStream(_piece, CompressionLevel.Fastest, leaveOpen: true);
         _deflate.Write(text);
 
-        // A flush ends on a byte boundary. The final block, which disposing adds, stays out of the file.
+        // A flush ends on a byte boundary. The final block that Dispose adds is never copied to the file.
         _deflate.Flush();
         _piece.WriteTo(_file);
     }
 
-    /// <summary>Adds a piece as it is, in stored blocks (RFC 1951, 3.2.4).</summary>
+    /// <summary>Appends a piece uncompressed, in stored blocks (RFC 1951, 3.2.4).</summary>
     public void Store(ReadOnlySpan<byte> text)
     {
-        // Deflate refers back by distance, so it must not go on across text that it has not seen.
+        // Restart the compressor, because its back-references would not account for the stored bytes.
         _deflate?.Dispose();
         _deflate = null;
         Count(text);

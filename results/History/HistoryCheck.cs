@@ -4,31 +4,38 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>From a history to its verdict, on all cores.</summary>
-/// <param name="CorruptReads">Reads whose value was not what its identity says; each makes the history
-/// invalid.</param>
-/// <param name="Truncated">True when the history's file ended in the middle.</param>
+/// <summary>
+/// Checks a history and holds the result. Linearizability is compositional, so the history is split by key and the keys
+/// are checked in parallel. A history too large for memory is checked one partition at a time. Transaction histories go
+/// to the isolation checker instead.
+/// </summary>
+/// <param name="CorruptReads">The number of reads whose value did not match its identity. Any such read makes the
+/// history invalid.</param>
+/// <param name="Truncated">True if the history file was truncated.</param>
 public sealed record HistoryCheck(CheckResult Result, double Seconds, long CorruptReads, bool Truncated)
 {
-    /// <summary>Texts of values, for people.</summary>
+    /// <summary>The display text of the history's values.</summary>
     public HistoryTexts? Texts { get; init; }
 
-    /// <summary>The first counterexamples with what else happened to their keys.</summary>
+    /// <summary>The first few counterexamples, with the surrounding operations on their keys.</summary>
     public IReadOnlyList<Counterexample> Counterexamples { get; init; } = [];
 
-    /// <summary>The same of each weaker promise that was broken.</summary>
+    /// <summary>A counterexample for each weaker promise that was broken.</summary>
     public IReadOnlyDictionary<Promise, Counterexample> Examples { get; init; } =
         new Dictionary<Promise, Counterexample>();
 
     public IReadOnlyList<StalenessRow> Staleness { get; init; } = [];
 
-    /// <summary>When stale reads and lost writes happened.</summary>
+    /// <summary>The windows in which stale reads and lost writes occurred.</summary>
     public IReadOnlyList<AnomalyRow> Anomalies { get; init; } = [];
 
     /// <summary>The first read of each node whose value was corrupt, or never written to its key.</summary>
     public IReadOnlyList<Violation> WrongData { get; init; } = [];
 
-    /// <summary>Null unless the history is one of transactions. No level holds where a part is missing.</summary>
+    /// <summary>
+    /// The result of the isolation check, or null if the history has no transactions. No isolation level is reported if
+    /// part of the history was not checked.
+    /// </summary>
     public IsolationFinding? Isolation
     {
         get => field is not null && Missing is not null ? field with { Strongest = null } : field;
@@ -43,15 +50,15 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
 
     public string? Form { get; init; }
 
-    /// <summary>Events of a nemesis, which are no operations.</summary>
+    /// <summary>The number of nemesis events, which were skipped.</summary>
     public long PassedOver { get; init; }
 
-    /// <summary>What of the history was not judged; null when all of it was.</summary>
+    /// <summary>Describes the part of the history that was not checked. Null if all of it was checked.</summary>
     public string? Missing { get; init; }
 
     /// <summary>
-    /// valid, invalid or unknown; corrupt reads make it invalid. Never valid where a part of the history is
-    /// missing.
+    /// The verdict: valid, invalid or unknown. Corrupt reads make it invalid. It is never valid if part of the history
+    /// was not checked.
     /// </summary>
     public VerdictKind Verdict => CorruptReads > 0 ? VerdictKind.Invalid : Result.Verdict switch
     {
@@ -146,7 +153,10 @@ public sealed record HistoryCheck(CheckResult Result, double Seconds, long Corru
         };
     }
 
-    /// <summary>The history of the offending keys as it stood at a time, whatever came later.</summary>
+    /// <summary>
+    /// Returns the history of the violating keys up to a time. Writes still in flight at that time get an unknown
+    /// outcome.
+    /// </summary>
     public History Before(History history, long nanos)
     {
         var keys = Result.Violations.Select(violation => violation.Key).ToHashSet();

@@ -11,10 +11,10 @@ public enum HistoryEventType : byte
 
     Ok = 1,
 
-    /// <summary>It certainly had no effect.</summary>
+    /// <summary>The operation definitely had no effect.</summary>
     Fail = 2,
 
-    /// <summary>Whether it had an effect is not known.</summary>
+    /// <summary>The operation may or may not have taken effect.</summary>
     Info = 3,
 }
 
@@ -25,7 +25,7 @@ public enum HistoryEventType : byte
 public readonly record struct HistoryEvent(
     int Process, HistoryEventType Type, HistoryKind Kind, long Key, ulong Value, long TimeNanos)
 {
-    /// <summary>Identity a compare-and-set expects; 0 for absent.</summary>
+    /// <summary>The identity of the value that a compare-and-set expects, or 0 for an absent value.</summary>
     public ulong Expected { get; init; }
 
     /// <inheritdoc cref="HistoryOperation.Session"/>
@@ -37,10 +37,12 @@ public readonly record struct HistoryEvent(
     /// <inheritdoc cref="HistoryOperation.IsCorrupt"/>
     public bool IsCorrupt { get; init; }
 
-    /// <summary>A transaction, in place of key and value; null: it is none.</summary>
+    /// <summary>
+    /// The steps of a transaction, which replace the key and value. Null if the event is not a transaction.
+    /// </summary>
     public IReadOnlyList<ListStep>? Steps { get; init; }
 
-    /// <summary>How the operation ended; unknown while it has only begun.</summary>
+    /// <summary>The operation's outcome. It is unknown for an invocation.</summary>
     public Outcome Outcome => Type switch
     {
         HistoryEventType.Ok => Outcome.Ok,

@@ -5,10 +5,10 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>The fields of one line as they stand there, and the event they make.</summary>
+/// <summary>Collects the raw JSON fields of one history line and converts them to an event.</summary>
 internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
 {
-    /// <summary>What other tools call the value that a read returned.</summary>
+    /// <summary>Field names that other tools use for the result of a read.</summary>
     private static readonly string[] ResultNames = ["output", "result", "response"];
 
     private readonly ReadOnlySpan<byte> _line = line;
@@ -27,17 +27,17 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     private ReadOnlySpan<byte> _model;
     private string? _result;
 
-    /// <summary>True when the line describes the history and is no event.</summary>
+    /// <summary>True if the line is a header rather than an event.</summary>
     public readonly bool IsHeader =>
         !_schema.IsEmpty
         || (_process.IsEmpty && _type.IsEmpty && !(_initial.IsEmpty && _unit.IsEmpty && _model.IsEmpty));
 
-    /// <summary>True for an event of what disturbs the system under test: no operation.</summary>
+    /// <summary>True if the line records a fault injection (a nemesis event) rather than an operation.</summary>
     public readonly bool IsNemesis =>
         _process is [(byte)'"', ..]
         && Word(_process, "process").StartsWith("nemesis", StringComparison.Ordinal);
 
-    /// <summary>Takes the field whose name the reader stands on; others are allowed.</summary>
+    /// <summary>Reads the property at the reader's position. Unknown properties are skipped.</summary>
     public void Take(ref Utf8JsonReader reader)
     {
         if (reader.ValueTextEquals("process"u8))
@@ -103,7 +103,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         }
     }
 
-    /// <summary>Takes what the line says of the whole history.</summary>
+    /// <summary>Applies a header line's settings to the whole history.</summary>
     public readonly void Describe()
     {
         if (!_schema.IsEmpty && Word(_schema, "schema") is var schema && schema != HistoryLine.Schema)
@@ -124,8 +124,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
     }
 
     /// <summary>
-    /// The event; throws <see cref="FormatException"/> when something is missing. A completion may leave out
-    /// what the invocation of its process said.
+    /// Converts the fields to an event. Throws <see cref="FormatException"/> if a required field is missing. A
+    /// completion may omit fields that its invocation gave.
     /// </summary>
     public readonly HistoryEvent ToEvent(IReadOnlyDictionary<int, HistoryEvent>? open)
     {
@@ -155,13 +155,16 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         };
     }
 
-    /// <summary>Its steps say what it is, so 'f' is not asked. Examples for Elle leave out the process, too.</summary>
+    /// <summary>
+    /// Converts the fields to a transaction event. 'f' is ignored, because the steps define the transaction. 'process'
+    /// is optional, because Elle's examples omit it.
+    /// </summary>
     private readonly HistoryEvent ToTransaction(
         TransactionLines transactions, IReadOnlyDictionary<int, HistoryEvent>? open)
     {
         var (process, type) = (IsMissing(_process) ? 0 : Process(), Type());
 
-        // What did not end well may give a reason in place of the steps.
+        // A fail or info event may contain an error instead of the steps.
         if (type is HistoryEventType.Invoke or HistoryEventType.Ok || open?.ContainsKey(process) != true)
         {
             transactions.Read(_value, type);
@@ -170,7 +173,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         return new HistoryEvent(process, type, default, 0, 0, Time()) { Node = Node(_node) };
     }
 
-    // Other tools have fields of these names, too, which were always ignored: no form of them is an error.
+    // Other tools also write 'session' and 'node', and earlier releases ignored them, so no value is an error.
     private readonly int? Session() => IsMissing(_session) ? null
         : int.TryParse(_session, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : values.Texts.Process(Encoding.UTF8.GetString(_session).Trim('"'));
@@ -210,8 +213,8 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
         };
 
     /// <summary>
-    /// The key: a field of its own, or the first of two parts of the value (Jepsen's independent keys), or
-    /// none, for a history of one register. All lines of a history are alike in this.
+    /// Returns the key, from the 'key' field or from a [key, value] pair (Jepsen's independent keys). A single-register
+    /// history has neither. All lines of a history must use the same form.
     /// </summary>
     private readonly long Key(
         HistoryEventType type, HistoryKind kind, long? invoked, ref ReadOnlySpan<byte> value)
@@ -265,7 +268,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
             return (values.Value(written), values.Value(expected));
         }
 
-        // What did not end well may give a reason in place of the values.
+        // A fail or info event may contain an error instead of the values.
         return begins || (type == HistoryEventType.Ok && !IsMissing(value))
             ? throw new FormatException(value is [(byte)'[', ..]
                 ? "'value' must have two elements, [old,new]"
@@ -300,7 +303,7 @@ internal ref struct HistoryFields(HistoryValues values, ReadOnlySpan<byte> line)
                 + "in a first line: {\"time_unit\":\"s\"} (or ms, us, ns)");
     }
 
-    /// <summary>A name in small letters; EDN's keywords begin with a colon.</summary>
+    /// <summary>Returns a string in lower case, without the leading colon of an EDN keyword.</summary>
     private static string Word(ReadOnlySpan<byte> json, string field) => json[0] == (byte)'"'
         ? JsonFields.Text(json).Trim().TrimStart(':').ToLowerInvariant()
         : throw new FormatException($"'{field}' must be a string");

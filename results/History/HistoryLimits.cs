@@ -1,6 +1,6 @@
 namespace Testbed.Results;
 
-/// <summary>How much of a history is in memory at a time, and where the rest lies.</summary>
+/// <summary>Limits how much of a history is held in memory, and specifies where the rest is stored.</summary>
 public sealed record HistoryLimits
 {
     public static HistoryLimits Default { get; } = new();
@@ -10,12 +10,14 @@ public sealed record HistoryLimits
 
     public int Parts { get; init; } = 4096;
 
-    /// <summary>In such a history, a key with more operations is checked in segments of about this length.</summary>
+    /// <summary>
+    /// In an on-disk history, a key with more operations than this is checked in segments of about this length.
+    /// </summary>
     public int SegmentLength { get; init; } = 1 << 16;
 
-    /// <summary>The memory for a key that has to be checked at once.</summary>
+    /// <summary>The memory available for a key that cannot be checked in segments.</summary>
     public long MemoryBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
-    /// <summary>Null: the temporary directory.</summary>
+    /// <summary>The directory for the scratch file, or null for the temporary directory.</summary>
     public string? ScratchDirectory { get; init; }
 }

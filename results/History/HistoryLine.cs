@@ -14,34 +14,35 @@ internal enum LineKind
 
     Header,
 
-    /// <summary>What was done to the system under test.</summary>
+    /// <summary>A fault injection event.</summary>
     Nemesis,
 }
 
-/// <summary>The lines of a history: events in JSON, see docs/reference/history-format.md.</summary>
+/// <summary>Reads and writes history events as JSON lines. See docs/reference/history-format.md.</summary>
 internal static class HistoryLine
 {
     public const string Schema = "testbed.history/1";
 
-    /// <summary>Bytes that suffice for any event that is written, but for its steps.</summary>
+    /// <summary>The maximum size of a written event, excluding transaction steps.</summary>
     public const int MaxBytes = 256;
 
     private static readonly JsonReaderOptions Lenient = new() { AllowTrailingCommas = true };
 
-    /// <summary>The first line.</summary>
     public static ReadOnlySpan<byte> Header => "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\"}\n"u8;
 
     public static ReadOnlySpan<byte> TransactionsHeader =>
         "{\"schema\":\"testbed.history/1\",\"time_unit\":\"ns\",\"model\":\"list-append\"}\n"u8;
 
-    /// <summary>A number has at most 20 characters.</summary>
+    /// <summary>Returns an upper bound on an event's size, given that a number has at most 20 characters.</summary>
     public static int MaxBytesOf(in HistoryEvent e) =>
         MaxBytes + (e.Steps?.Sum(step => 64 + (21 * (step.Found?.Count ?? 0))) ?? 0);
 
-    /// <summary>Writes an event into at least <see cref="MaxBytesOf"/>; returns how many it took.</summary>
+    /// <summary>
+    /// Writes an event into a buffer of at least <see cref="MaxBytesOf"/> bytes. Returns the number of bytes written.
+    /// </summary>
     public static int Write(in HistoryEvent e, Span<byte> line)
     {
-        // The usual parts are named as constants, which are copied without a call.
+        // Pass the common cases as constants, so that the JIT inlines the copies.
         var rest = line.Add("{\"process\":"u8).Add(e.Process);
         rest = e.Type switch
         {
@@ -76,7 +77,7 @@ internal static class HistoryLine
         _ => ",\"type\":\"info\""u8,
     };
 
-    /// <summary>The part that says what was done, up to the key.</summary>
+    /// <summary>Returns the JSON fragment from the 'f' field up to the key's value.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Part(HistoryKind kind) => kind switch
     {
@@ -88,8 +89,8 @@ internal static class HistoryLine
     };
 
     /// <summary>
-    /// Reads a line; null with <paramref name="about"/> saying what it is when it is no event. Throws <see
-    /// cref="FormatException"/>.
+    /// Parses a line. Returns null if it is not an event; <paramref name="about"/> then gives its kind. Throws
+    /// <see cref="FormatException"/> if it is malformed.
     /// </summary>
     public static HistoryEvent? Read(
         ReadOnlySpan<byte> line, HistoryValues values, out LineKind about,

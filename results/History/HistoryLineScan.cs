@@ -3,23 +3,23 @@ using Testbed.Checker;
 namespace Testbed.Results;
 
 /// <summary>
-/// Reads lines in exactly the form in which ours are written, several times as fast as JSON in general. Gives
-/// up at the slightest difference: then the general way decides, also about what is wrong.
+/// A fast path for lines in exactly the format that the harness writes, several times faster than general JSON parsing.
+/// Any other line is left to the general parser, which also reports errors.
 /// </summary>
 internal ref struct HistoryLineScan(ReadOnlySpan<byte> line)
 {
-    /// <summary>Digits of the longest number read here; the largest of so many fits.</summary>
+    /// <summary>The maximum number of digits. Every 19-digit number fits in a <c>ulong</c>.</summary>
     private const int MaxDigits = 19;
 
     private ReadOnlySpan<byte> _rest = line;
 
-    /// <summary>The event of a line; false when the line is in any other form.</summary>
+    /// <summary>Parses an event. Returns false if the line is not in the harness's exact format.</summary>
     public static bool TryRead(ReadOnlySpan<byte> line, HistoryModel model, out HistoryEvent e)
     {
         e = default;
         if (model == HistoryModel.Kv)
         {
-            // There all values are texts.
+            // The kv model treats all values as strings.
             return false;
         }
 
@@ -83,9 +83,7 @@ internal ref struct HistoryLineScan(ReadOnlySpan<byte> line)
         return true;
     }
 
-    /// <summary>
-    /// What a line tells. Two letters say which part it can be, then all of that must be there.
-    /// </summary>
+    /// <summary>Parses the event type. Two bytes select the candidate, which must then match in full.</summary>
     private bool Type(out HistoryEventType type)
     {
         type = HistoryEventType.Info;
@@ -104,7 +102,9 @@ internal ref struct HistoryLineScan(ReadOnlySpan<byte> line)
         return Skip(HistoryLine.Part(type));
     }
 
-    /// <summary>What was done, up to the key; but for appends, whose model is not read here.</summary>
+    /// <summary>
+    /// Parses the operation kind, up to the key. Appends are not handled, because the kv model bypasses this parser.
+    /// </summary>
     private bool Kind(out HistoryKind kind)
     {
         kind = HistoryKind.Read;
@@ -131,7 +131,7 @@ internal ref struct HistoryLineScan(ReadOnlySpan<byte> line)
         return isThere && digits < long.MaxValue && !(isNegative && digits == 0);
     }
 
-    /// <summary>A whole number. JSON knows neither a plus sign nor leading zeros.</summary>
+    /// <summary>Parses an unsigned integer. JSON allows neither a plus sign nor leading zeros.</summary>
     private bool Digits(out ulong number)
     {
         var rest = _rest;

@@ -3,7 +3,9 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>All operations of some keys of a long history, on disk, in the order in which they were added.</summary>
+/// <summary>
+/// One on-disk partition of a long history: all operations on a subset of the keys, in insertion order.
+/// </summary>
 internal sealed class HistoryPart(ScratchFile file) : IEnumerable<HistoryOperation>
 {
     private readonly List<int> _pageNumbers = [];
@@ -12,7 +14,10 @@ internal sealed class HistoryPart(ScratchFile file) : IEnumerable<HistoryOperati
 
     public long Count { get; private set; }
 
-    /// <summary>The longest time from an operation's start to the latest end among it and those before it.</summary>
+    /// <summary>
+    /// Bounds how far out of order the operations are: the largest gap between an operation's start and the latest
+    /// completion time seen up to and including that operation.
+    /// </summary>
     public long MaxDelayNanos { get; private set; }
 
     public void Add(in HistoryOperation operation)

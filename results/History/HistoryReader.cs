@@ -6,29 +6,32 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>A history as read from a file.</summary>
-/// <param name="Operations">Its operations, in order of completion; those without one at the end, as
-/// indefinite. Those of a long history lie in a scratch file until it is disposed, and come part by part.</param>
-/// <param name="Truncated">True when the file ended in the middle (a crash): what came before is
-/// there.</param>
-/// <param name="Open">Operations that had no completion.</param>
+/// <param name="Operations">The operations in completion order, followed by the uncompleted ones with an unknown
+/// outcome. A long history is stored in a scratch file until it is disposed, and is enumerated one partition at a
+/// time.</param>
+/// <param name="Truncated">True if the file was truncated, as by a crash. The events before that point are
+/// included.</param>
+/// <param name="Open">The number of operations without a completion.</param>
 public sealed record History(IEnumerable<HistoryOperation> Operations, bool Truncated, int Open) : IDisposable
 {
     public HistoryLimits Limits { get; init; } = HistoryLimits.Default;
 
-    /// <summary>The operations in parts that share no key.</summary>
+    /// <summary>The operations, partitioned by key.</summary>
     public IEnumerable<IEnumerable<HistoryOperation>> Parts =>
         Operations is OperationStore { InMemory: null } store ? store.Parts : new[] { Operations };
 
-    /// <summary>Of the model list-append, which has no <see cref="Operations"/>; else null.</summary>
+    /// <summary>
+    /// The transactions of a list-append history, whose <see cref="Operations"/> is empty. Null for other models.
+    /// </summary>
     public TransactionHistory? Transactions { get; init; }
 
     /// <summary>Values that are neither identities nor plain numbers.</summary>
     public HistoryTexts Texts { get; init; } = new();
 
-    /// <summary>What keys began with, by key.</summary>
+    /// <summary>The initial values of individual keys.</summary>
     public IReadOnlyDictionary<long, ulong> InitialValues { get; init; } = new Dictionary<long, ulong>();
 
-    /// <summary>What all other keys began with; 0 is absent.</summary>
+    /// <summary>The initial value of all other keys. Zero means absent.</summary>
     public ulong InitialForAll { get; init; }
 
     /// <inheritdoc cref="CheckOptions.AllowsMisses"/>
@@ -36,13 +39,15 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
 
     public string Form { get; init; } = "";
 
-    /// <summary>Events of a nemesis, which are no operations.</summary>
+    /// <summary>The number of nemesis events, which were skipped.</summary>
     public long PassedOver { get; init; }
 
-    /// <summary>The phases of its run; none where it has no run.</summary>
+    /// <summary>The phases of the run that produced the history. Empty for a standalone history.</summary>
     public IReadOnlyList<PhaseSpan> Phases { get; init; } = [];
 
-    /// <summary>Why it proves nothing even if it is linearizable; null: it does.</summary>
+    /// <summary>
+    /// Explains why the history proves nothing even if it is linearizable. Returns null if it is meaningful.
+    /// </summary>
     public string? WhyNoProof()
     {
         if (Transactions is { } all)
@@ -85,24 +90,26 @@ public sealed record History(IEnumerable<HistoryOperation> Operations, bool Trun
 
 public sealed record HistoryReading
 {
-    /// <summary>Registers with compare-and-set.</summary>
+    /// <summary>The default options, which use the compare-and-set register model.</summary>
     public static HistoryReading Default { get; } = new();
 
     public HistoryModel Model { get; init; } = HistoryModel.CasRegister;
 
-    /// <summary>What all keys began with, as text; null: what the first line says, else absent.</summary>
+    /// <summary>
+    /// The initial value of all keys, as text. If null, the header's value applies, or else keys start absent.
+    /// </summary>
     public string? Initial { get; init; }
 
     public HistoryLimits Limits { get; init; } = HistoryLimits.Default;
 
-    /// <summary>Ends the reading, with <see cref="OperationCanceledException"/>.</summary>
+    /// <summary>Cancels reading with an <see cref="OperationCanceledException"/>.</summary>
     public CancellationToken Cancel { get; init; }
 }
 
-/// <summary>Reads histories, ours or from elsewhere, see docs/reference/history-format.md.</summary>
+/// <summary>Reads histories written by the harness or by other tools. See docs/reference/history-format.md.</summary>
 public sealed class HistoryReader
 {
-    /// <summary>Messages quote the file, which may hold anything.</summary>
+    /// <summary>Limits error messages, since they quote arbitrary content from the file.</summary>
     private const int MaxMessageLength = 300;
 
     private readonly Dictionary<int, HistoryEvent> _open = [];
@@ -126,8 +133,8 @@ public sealed class HistoryReader
     private bool IsJepsens => _records.Shape is HistoryShape.Edn or HistoryShape.JepsenLog;
 
     /// <summary>
-    /// Reads a file, compressed or not; or of a run directory's path the finished, else the unfinished history.
-    /// Throws <see cref="ResultsException"/> with the line number and what is wrong there.
+    /// Reads a history file, which may be compressed, falling back to the partial file of an unfinished run. Throws
+    /// <see cref="ResultsException"/> with the line number if it is malformed.
     /// </summary>
     public static History Read(string path, HistoryReading? reading = null)
     {
@@ -138,7 +145,7 @@ public sealed class HistoryReader
         {
             using var file = PartialFile.OpenRead(existing);
 
-            // A path such as /dev/stdin says nothing of where there is room.
+            // Put scratch files next to the history, unless it is a device such as /dev/stdin.
             var directory = Path.GetDirectoryName(Path.GetFullPath(existing));
             var limits = reading.Limits with { ScratchDirectory = directory == "/dev" ? null : directory };
             return Read(file, existing, reading with { Limits = limits });
@@ -150,7 +157,7 @@ public sealed class HistoryReader
     }
 
     /// <summary>
-    /// Reads a stream, packed as a file may be; <paramref name="name"/> stands in error messages.
+    /// Reads a history from a stream, which may be compressed. <paramref name="name"/> is used in error messages.
     /// </summary>
     public static History Read(Stream stream, string name, HistoryReading? reading = null)
     {
@@ -192,7 +199,9 @@ public sealed class HistoryReader
         }
     }
 
-    /// <summary>How much of a file was read; 0 of a pipe. Asked before the file is closed.</summary>
+    /// <summary>
+    /// Returns the fraction of the file read so far, or 0 for a pipe. Must be called before the file is closed.
+    /// </summary>
     private static double ShareRead(Stream stream) =>
         stream is { CanSeek: true, Length: > 0 and var length } ? (double)stream.Position / length : 0;
 
@@ -282,7 +291,8 @@ public sealed class HistoryReader
     }
 
     /// <summary>
-    /// Without times, and in histories of Jepsen, the order of the events is what counts.
+    /// Returns an event's effective time. In Jepsen histories and those without timestamps, file order determines event
+    /// order.
     /// </summary>
     private long Time(long nanos) =>
         _values.HaveTimes == false ? _events
@@ -295,7 +305,7 @@ public sealed class HistoryReader
         var transactions = _values.Transactions;
         if (transactions is not null && !(_hasInvocations ??= e.Type == HistoryEventType.Invoke))
         {
-            // Completions alone are enough for all levels but the strict one.
+            // Completions alone are enough to check every level except strict serializability.
             transactions.End(e.Type != HistoryEventType.Invoke
                 ? new Transaction(e.Process, long.MinValue, e.TimeNanos, e.Outcome, e.Node)
                 : throw new FormatException("this is an invocation, but earlier transactions had none"));
@@ -344,7 +354,7 @@ public sealed class HistoryReader
         if (e is { Type: HistoryEventType.Ok, Kind: HistoryKind.Write or HistoryKind.Cas } && e.Value != 0
             && (e.Value != invocation.Value || e.Expected != invocation.Expected))
         {
-            // As in Knossos: clients of stores with revisions fill these in when the write ends.
+            // Accept this as Knossos does: clients of versioned stores fill in the revision when the write completes.
             invocation = IsJepsens
                 ? invocation with { Value = e.Value, Expected = e.Expected }
                 : throw new FormatException(

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Testbed.Results;
 
-/// <summary>Cuts the text of a history into its records: lines, or objects of a list.</summary>
+/// <summary>Splits the text of a history into records, which are either lines or objects in a list.</summary>
 internal sealed class HistoryRecords(HistorySource text, CancellationToken cancel)
 {
     private const int MaxRecordMebibytes = 64;
@@ -15,15 +15,15 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
 
     public delegate void Taker(ReadOnlySpan<byte> record);
 
-    /// <summary>The form of the history, known before the first record is taken.</summary>
+    /// <summary>The format of the history, detected before the first record is delivered.</summary>
     public HistoryShape Shape { get; private set; }
 
-    /// <summary>The line the record taken last began on.</summary>
+    /// <summary>The line number on which the most recent record began.</summary>
     public long Line { get; private set; }
 
     private bool HasLines => Shape is HistoryShape.JsonLines or HistoryShape.JepsenLog;
 
-    /// <summary>Hands over every record; true when the text ends in the middle.</summary>
+    /// <summary>Passes every record to the callback. Returns true if the text is truncated.</summary>
     public bool Read(Taker take)
     {
         var damaged = false;
@@ -52,8 +52,8 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
     }
 
     /// <summary>
-    /// Fills the buffer to its end, so that a long record is searched once for each doubling and not for each
-    /// piece that a stream gives. False when nothing more came.
+    /// Fills the buffer completely, so that a long record is scanned once per doubling of the buffer rather than once
+    /// per read. Returns false if there was no more data.
     /// </summary>
     private bool Fill(out bool damaged)
     {
@@ -88,7 +88,9 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
         return _held > before;
     }
 
-    /// <summary>False where the form is not known yet: other lines may precede the first event of a log.</summary>
+    /// <summary>
+    /// Detects the format. Returns false if more text is needed, since other lines may precede a log's first event.
+    /// </summary>
     private bool TryBegin()
     {
         if (_buffer.AsSpan(0, _held).StartsWith("\uFEFF"u8))
@@ -154,7 +156,9 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
         }
     }
 
-    /// <summary>Bytes between objects: whitespace, commas, the list's brackets, and EDN's comments.</summary>
+    /// <summary>
+    /// Returns the number of bytes before the next object: whitespace, commas, list brackets and EDN comments.
+    /// </summary>
     private int Skip(ReadOnlySpan<byte> text)
     {
         for (var i = 0; i < text.Length; i++)
@@ -192,7 +196,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
     }
 
     /// <summary>
-    /// How many of EDN's <c>#_</c> an object begins with: each leaves out one more of those that follow.
+    /// Counts the leading EDN discard markers (<c>#_</c>). Each one discards one of the following objects.
     /// </summary>
     private static int Discards(ReadOnlySpan<byte> text)
     {
@@ -207,7 +211,7 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
             : throw new FormatException("#_ must be followed by an object");
     }
 
-    /// <summary>Length of the object a text begins with; 0 when its end is not there.</summary>
+    /// <summary>Returns the length of the object at the start of the text, or 0 if it is incomplete.</summary>
     private static int ObjectLength(ReadOnlySpan<byte> text, bool isEdn)
     {
         var depth = 0;
@@ -246,14 +250,15 @@ internal sealed class HistoryRecords(HistorySource text, CancellationToken cance
     }
 
     /// <summary>
-    /// What is left at the end: a last line without its end is either whole, or where a crash cut the file.
+    /// Handles the text left at the end of the file. An unterminated last line is either a complete record or was cut
+    /// off by a crash. Returns true if the history is truncated.
     /// </summary>
     private bool End(Taker take)
     {
         var rest = _buffer.AsSpan(0, _held).Trim(" \t\r\n\0"u8);
         if (!HasLines || rest.IsEmpty)
         {
-            // A comment of EDN may be the last line.
+            // The last line may be an EDN comment.
             return rest is not ([] or [(byte)';', ..]) || _lists > 0;
         }
 

@@ -14,7 +14,7 @@ internal enum HistoryShape
     JepsenLog,
 }
 
-/// <summary>Tells the form of a history from its beginning.</summary>
+/// <summary>Detects the format of a history from its first bytes.</summary>
 internal static class HistoryShapes
 {
     public static string Name(HistoryShape shape) => shape switch
@@ -25,7 +25,7 @@ internal static class HistoryShapes
         _ => "a Jepsen log",
     };
 
-    /// <summary>The form; null where this much of the text shows none.</summary>
+    /// <summary>Returns the format, or null if it cannot be determined from this text.</summary>
     public static HistoryShape? Of(ReadOnlySpan<byte> text)
     {
         var rest = Significant(text);
@@ -37,7 +37,7 @@ internal static class HistoryShapes
         var isList = rest[0] is (byte)'[' or (byte)'(';
         var first = isList ? Significant(rest[1..]) : rest;
 
-        // A log may begin like a list or a tag: with a time in brackets, a prompt or a remark.
+        // A log may look like a list or a tag if it starts with a bracketed timestamp, a prompt or a comment.
         var isEdnOrJson = first is [(byte)'{', ..] or [(byte)'#', not ((byte)' ' or (byte)'#'), ..];
         if (!isEdnOrJson && JepsenLog.HasEvent(rest))
         {
@@ -64,7 +64,7 @@ internal static class HistoryShapes
         return text.IndexOf("jepsen"u8) >= 0 || text.IndexOf(":invoke"u8) >= 0 ? HistoryShape.JepsenLog : null;
     }
 
-    /// <summary>Where the line ends on which a text begins; -1: not in this text.</summary>
+    /// <summary>Returns the index of the first line break, or -1 if there is none.</summary>
     public static int EndOfLine(ReadOnlySpan<byte> text) => text.IndexOfAny((byte)'\n', (byte)'\r');
 
     private static bool EndsOnItsLine(ReadOnlySpan<byte> text)
@@ -73,7 +73,7 @@ internal static class HistoryShapes
         return end < 0 ? text.IndexOf((byte)'\r') < 0 : text[..end].TrimEnd(" \t\r"u8) is [.., (byte)'}'];
     }
 
-    /// <summary>The text from where something stands: behind spaces and the comments of EDN.</summary>
+    /// <summary>Skips leading whitespace, commas and EDN comments.</summary>
     private static ReadOnlySpan<byte> Significant(ReadOnlySpan<byte> text)
     {
         text = text.TrimStart(" \t\r\n,"u8);

@@ -6,8 +6,8 @@ using System.Text;
 namespace Testbed.Results;
 
 /// <summary>
-/// Text in UTF-8 from whatever a history is packed in, told by its first bytes and not by its name. What
-/// cannot be unpacked here is refused by name.
+/// Decompresses a history and converts it to UTF-8. The format is detected from the first bytes, not the file name.
+/// Unsupported formats are rejected with a message that names the format.
 /// </summary>
 internal sealed class HistorySource : IDisposable
 {
@@ -28,8 +28,8 @@ internal sealed class HistorySource : IDisposable
     private readonly Task _unpacking;
 
     /// <summary>
-    /// Reads a few pieces ahead: to unpack a long history keeps one CPU busy, and to understand its lines another.
-    /// Throws <see cref="ResultsException"/> for what cannot be read.
+    /// Starts reading ahead in the background, since decompression and parsing each keep one CPU busy. Throws
+    /// <see cref="ResultsException"/> if the format is not supported.
     /// </summary>
     public HistorySource(Stream raw, string name)
     {
@@ -52,7 +52,9 @@ internal sealed class HistorySource : IDisposable
         });
     }
 
-    /// <summary>What the file threw is thrown in its place, behind all that came before.</summary>
+    /// <summary>
+    /// Reads decompressed text. A background error is rethrown after all preceding data has been returned.
+    /// </summary>
     public int Read(byte[] buffer, int offset)
     {
         var count = _text.Read(buffer, offset, buffer.Length - offset);
@@ -94,7 +96,7 @@ internal sealed class HistorySource : IDisposable
         throw new ResultsException($"{name} is compressed more than {MaxLayers - 1} times; decompress it first.");
     }
 
-    /// <summary>The first bytes, which stay to be read: also of a pipe.</summary>
+    /// <summary>Peeks at the first bytes without consuming them, which also works for a pipe.</summary>
     private static byte[] Head(PipeReader reader)
     {
         try
@@ -106,7 +108,7 @@ internal sealed class HistorySource : IDisposable
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {
-            // The file is damaged; who reads on is told again.
+            // The file is damaged. The next read reports the error again.
             return [];
         }
     }
@@ -145,7 +147,9 @@ internal sealed class HistorySource : IDisposable
         }
     }
 
-    /// <summary>The encoding by its mark, or by where the zeros stand; null for UTF-8.</summary>
+    /// <summary>
+    /// Detects the encoding from the byte-order mark or the position of zero bytes. Returns null for UTF-8.
+    /// </summary>
     private static Encoding? EncodingOf(ReadOnlySpan<byte> head) => head switch
     {
         [0xff, 0xfe, 0, 0, ..] => Encoding.UTF32,

@@ -7,9 +7,9 @@ using Testbed.Checker;
 namespace Testbed.Results;
 
 /// <summary>
-/// What the values, keys and operations of one history mean, given its model. Two values are the same when
-/// they are equal in JSON: numbers by what they are worth, texts by their characters, arrays in order,
-/// objects in any order. A number also equals the text that spells it the shortest way, so 5 is <c>"5"</c>.
+/// Interprets the values, keys and operation names of a history according to its model. Values are compared as JSON:
+/// numbers by value, strings by their characters, arrays in order, and objects regardless of order. A number also
+/// equals the string with its canonical spelling, so 5 equals <c>"5"</c>.
 /// </summary>
 internal sealed class HistoryValues(HistoryModel model)
 {
@@ -18,13 +18,13 @@ internal sealed class HistoryValues(HistoryModel model)
     /// <summary>Names of values and keys that are neither identities nor plain numbers.</summary>
     public HistoryTexts Texts { get; } = new();
 
-    /// <summary>What keys began with, by key.</summary>
+    /// <summary>The initial values of individual keys.</summary>
     public IReadOnlyDictionary<long, ulong> Initial => _initial;
 
-    /// <summary>What all other keys began with.</summary>
+    /// <summary>The initial value of all other keys.</summary>
     public ulong InitialForAll { get; set; }
 
-    /// <summary>True when the empty text means absent.</summary>
+    /// <summary>True if the empty string stands for an absent value.</summary>
     public bool EmptyIsAbsent => model == HistoryModel.Kv;
 
     /// <summary>Null unless the model is list-append.</summary>
@@ -33,12 +33,14 @@ internal sealed class HistoryValues(HistoryModel model)
     public long NanosPerUnit { get; private set; } = 1;
 
     /// <summary>
-    /// Whether times may be rounded down to nanoseconds: the history says what its unit is, or the order of
-    /// its lines counts. Else a fraction tells that the unit is a larger one.
+    /// True if times may be rounded down to nanoseconds, because the history declares its unit or is ordered by line.
+    /// Otherwise a fractional time suggests an undeclared larger unit.
     /// </summary>
     public bool MayRoundTimes { get; set; }
 
-    /// <summary>Whether lines have keys; null until the first one, which the others must be like.</summary>
+    /// <summary>
+    /// Whether lines have a 'key' field. Null until the first event, which all later events must match.
+    /// </summary>
     public bool? HaveKeys { get; set; }
 
     public bool? HaveTimes { get; set; }
@@ -52,7 +54,7 @@ internal sealed class HistoryValues(HistoryModel model)
     };
 
     /// <summary>
-    /// An operation by name; throws <see cref="FormatException"/> when the model has no such.
+    /// Parses an operation name. Throws <see cref="FormatException"/> if the model does not support it.
     /// </summary>
     public HistoryKind Kind(string name)
     {
@@ -77,7 +79,7 @@ internal sealed class HistoryValues(HistoryModel model)
             + (kind == HistoryKind.Cas ? "cas-register" : "kv"));
     }
 
-    /// <summary>The identity of a value in JSON; 0 for null and for nothing at all.</summary>
+    /// <summary>Returns the identity of a JSON value, or 0 if it is null or missing.</summary>
     public ulong Value(ReadOnlySpan<byte> json)
     {
         switch (json)
@@ -98,7 +100,9 @@ internal sealed class HistoryValues(HistoryModel model)
         }
     }
 
-    /// <summary>The identity of a value as typed on a command line: JSON, else a text.</summary>
+    /// <summary>
+    /// Returns the identity of a command-line value, parsed as JSON if possible and otherwise as a string.
+    /// </summary>
     public ulong Parse(string text)
     {
         try
@@ -111,13 +115,13 @@ internal sealed class HistoryValues(HistoryModel model)
         }
         catch (JsonException)
         {
-            // Then it is the text itself.
+            // Not JSON, so treat it as a plain string.
         }
 
         return OfText(text);
     }
 
-    /// <summary>The number of a key: itself when it is a whole number, also in quotes.</summary>
+    /// <summary>Returns a key's numeric ID. An integer key, quoted or not, is its own ID.</summary>
     public long Key(ReadOnlySpan<byte> json)
     {
         if (Utf8Parser.TryParse(json, out long number, out var used) && used == json.Length
@@ -140,7 +144,7 @@ internal sealed class HistoryValues(HistoryModel model)
             : Texts.Keys.Of(text);
 
     /// <summary>
-    /// The first line's <c>initial</c>: one value for all keys, or an object with values by key.
+    /// Applies the header's <c>initial</c> field: one value for all keys, or an object with a value per key.
     /// </summary>
     public void TakeInitial(ReadOnlySpan<byte> json)
     {
@@ -159,7 +163,7 @@ internal sealed class HistoryValues(HistoryModel model)
         }
     }
 
-    /// <summary>The first line's <c>model</c>, which stands in for the default one.</summary>
+    /// <summary>Applies the header's <c>model</c> field, which overrides only the default model.</summary>
     public void TakeModel(ReadOnlySpan<byte> json)
     {
         if (model == HistoryModel.CasRegister && HaveTimes is null && json.SequenceEqual("\"list-append\""u8))
@@ -168,7 +172,7 @@ internal sealed class HistoryValues(HistoryModel model)
         }
     }
 
-    /// <summary>The first line's <c>time_unit</c>.</summary>
+    /// <summary>Applies the header's <c>time_unit</c> field.</summary>
     public void TakeUnit(string unit)
     {
         MayRoundTimes = true;
@@ -206,8 +210,8 @@ internal sealed class HistoryValues(HistoryModel model)
         : Texts.Intern(text);
 
     /// <summary>
-    /// The identity of <c>writer.sequence</c> and of whole numbers. Only of the one spelling that is written
-    /// back: any other text ("1.05", "007") is a value of its own.
+    /// Parses <c>writer.sequence</c> or an integer as an identity. Only the canonical spelling is accepted; other
+    /// strings, such as "1.05" and "007", are distinct values.
     /// </summary>
     private static bool TryIdentity(ReadOnlySpan<byte> text, out ulong identity)
     {
@@ -237,7 +241,7 @@ internal sealed class HistoryValues(HistoryModel model)
         return true;
     }
 
-    /// <summary>True when a text begins with digits that have no zero too many.</summary>
+    /// <summary>Returns true if the text starts with a number that has no leading zeros.</summary>
     private static bool IsPlain(ReadOnlySpan<byte> text) =>
         text is [>= (byte)'1' and <= (byte)'9', ..]
         || (text is [(byte)'0', ..] && text is not [_, >= (byte)'0' and <= (byte)'9', ..]);

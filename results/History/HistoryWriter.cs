@@ -1,24 +1,24 @@
 namespace Testbed.Results;
 
 /// <summary>
-/// Streams a history to <c>history.jsonl.gz</c>. Any thread may add; the events of one process must come from
-/// one thread at a time, so that their lines stay in order. A thread of its own formats and compresses.
+/// Streams a history to <c>history.jsonl.gz</c>. Any thread may add events, but those of one process must be added by
+/// one thread at a time to stay in order. A dedicated thread formats and compresses them.
 /// </summary>
-/// <remarks>
-/// At most <see cref="QueueLength"/> events wait. Compression takes most of the writer's time, so a writer that falls
-/// behind stores lines as they are. When the queue is full the producer waits until there is room: nothing is
-/// dropped, but the load then runs late, which shows as schedule lag.
-/// </remarks>
+/// <remarks>The queue holds at most <see cref="QueueLength"/> events. Compression takes most of the writer's time, so
+/// it stores lines uncompressed when it falls behind. If the queue is full, producers block: nothing is dropped, but
+/// the load runs late, which shows up as schedule lag.</remarks>
 public sealed class HistoryWriter : IDisposable
 {
-    /// <summary>Events that may wait.</summary>
+    /// <summary>The maximum number of queued events.</summary>
     public const int QueueLength = 1 << 16;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly DoubleBuffer<HistoryEvent> _queue = new(QueueLength);
 
-    /// <summary>Keeps an event from being added behind the last batch. The writer never takes it.</summary>
+    /// <summary>
+    /// Prevents events from being added after the last batch. The writer thread never takes this lock.
+    /// </summary>
     private readonly Lock _adding = new();
     private readonly AutoResetEvent _work = new(false);
     private readonly IHistoryWatch? _watch;
@@ -32,7 +32,7 @@ public sealed class HistoryWriter : IDisposable
     private volatile Exception? _failure;
 
     /// <summary>
-    /// Begins the file; throws <see cref="ResultsException"/> when it cannot be created. A watch sees every
+    /// Creates the file, or throws <see cref="ResultsException"/>. The optional observer <c>watch</c> receives every
     /// event within about 50 ms.
     /// </summary>
     public HistoryWriter(string path, IHistoryWatch? watch = null, bool hasTransactions = false)
@@ -47,8 +47,8 @@ public sealed class HistoryWriter : IDisposable
     public long Written => Volatile.Read(ref _written);
 
     /// <summary>
-    /// Adds an event. Throws <see cref="ResultsException"/> once the file could not be written (disk full): a
-    /// run without its history cannot be judged.
+    /// Adds an event. Throws <see cref="ResultsException"/> after a write has failed, for example on a full disk,
+    /// because a run cannot be checked without its history.
     /// </summary>
     public void Add(in HistoryEvent e) => Add(new ReadOnlySpan<HistoryEvent>(in e));
 
@@ -68,7 +68,7 @@ public sealed class HistoryWriter : IDisposable
                 ThrowIfFailed();
             }
 
-            // Below this the writer comes by itself: waking it for every event would cost more than the event.
+            // The writer polls, so wake it only when the queue is half full. A wake-up costs more than an event.
             if (before < QueueLength / 2 && before + events.Length >= QueueLength / 2)
             {
                 _work.Set();
@@ -76,7 +76,7 @@ public sealed class HistoryWriter : IDisposable
         }
     }
 
-    /// <summary>Writes what is left, ends the file and gives it its name.</summary>
+    /// <summary>Writes the remaining events, closes the file and renames it to its final name.</summary>
     public void Complete()
     {
         Stop();
@@ -84,7 +84,7 @@ public sealed class HistoryWriter : IDisposable
         _file.Complete();
     }
 
-    /// <summary>Writes what is left; unless completed the file stays partial.</summary>
+    /// <summary>Writes the remaining events. The file remains partial unless <c>Complete</c> was called.</summary>
     public void Dispose()
     {
         Stop();
@@ -132,7 +132,7 @@ public sealed class HistoryWriter : IDisposable
                 Write(batch, zip);
                 _watch?.Take(batch);
 
-                // A reader gets this far even when the harness is killed.
+                // Flush so that this batch is readable even if the harness is killed.
                 _file.Stream.Flush();
             }
 
@@ -182,7 +182,8 @@ public sealed class HistoryWriter : IDisposable
             return;
         }
 
-        // A batch begins at half the queue, so compression gets a quarter of the time at most.
+        // Compress only while the queue is under 1/8 full. Under heavy load a batch starts at 1/2 full, so compression
+        // takes at most a quarter of the time.
         if (_queue.Count >= QueueLength / 8)
         {
             zip.Store(lines);

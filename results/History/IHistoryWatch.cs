@@ -1,8 +1,8 @@
 namespace Testbed.Results;
 
-/// <summary>Sees the events of a history as they are written, on the writer's thread.</summary>
+/// <summary>Observes the events of a history as they are written. Called on the writer's thread.</summary>
 public interface IHistoryWatch
 {
-    /// <summary>The next events, in the order in which they were added.</summary>
+    /// <summary>Receives the next events, in the order in which they were added.</summary>
     void Take(ReadOnlySpan<HistoryEvent> events);
 }

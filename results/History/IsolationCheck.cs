@@ -5,10 +5,13 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>From a history of transactions to its verdict, with the anomalies as reports show them.</summary>
+/// <summary>Checks a transaction history and formats its anomalies for reports.</summary>
 internal static class IsolationCheck
 {
-    /// <summary>Its result is that of strict serializability, as that of operations is linearizability.</summary>
+    /// <summary>
+    /// Checks the history. The verdict refers to strict serializability, the transactional counterpart of
+    /// linearizability.
+    /// </summary>
     public static HistoryCheck Run(
         TransactionHistory history, HistoryTexts texts, long corruptReads, CancellationToken cancel)
     {

@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Testbed.Results;
 
 /// <summary>
-/// Lines of Jepsen's log and of its history.txt: process, type, f, value and perhaps an error, with tabs or spaces in
-/// between, in the log behind the name of the logger.
+/// Parses lines of Jepsen's log and history.txt: process, type, f, value and an optional error, separated by tabs or
+/// spaces. In the log, these follow the logger name.
 /// </summary>
 internal static partial class JepsenLog
 {
@@ -22,7 +22,7 @@ internal static partial class JepsenLog
         return false;
     }
 
-    /// <summary>The event as a map of EDN; null when the line tells of something else.</summary>
+    /// <summary>Converts a line to an EDN map. Returns null if the line is not an event.</summary>
     public static string? ToEdn(string line)
     {
         var match = Event().Match(line);
@@ -35,12 +35,14 @@ internal static partial class JepsenLog
         var type = match.Groups["type"].Value;
         var rest = line[(match.Index + match.Length)..].Trim();
 
-        // A nemesis prints what it likes, and is passed over.
+        // Nemesis values are free-form and are ignored.
         var value = rest.Length == 0 || process == "nemesis" ? "nil" : ValueOf(rest, type);
         return $"{{:process {process}, :type {type}, :f {match.Groups["f"]}, :value {value}}}";
     }
 
-    /// <summary>The value is one element. What follows is the error of a completion, in any words.</summary>
+    /// <summary>
+    /// Returns the value, which is the first EDN element. In a completion, free-form error text may follow it.
+    /// </summary>
     private static string ValueOf(string rest, string type)
     {
         var length = EdnJson.LengthOfFirst(rest);

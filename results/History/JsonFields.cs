@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Testbed.Results;
 
-/// <summary>Parts of a JSON text as they stand there.</summary>
+/// <summary>Extracts raw slices of JSON text.</summary>
 internal static class JsonFields
 {
     public static ReadOnlySpan<byte> Next(scoped ref Utf8JsonReader reader, ReadOnlySpan<byte> json)
@@ -20,7 +20,7 @@ internal static class JsonFields
         return reader.GetString()!;
     }
 
-    /// <summary>The elements of an array with two; false for anything else.</summary>
+    /// <summary>Splits a two-element array into its elements. Returns false for any other value.</summary>
     public static bool IsPair(
         ReadOnlySpan<byte> json, out ReadOnlySpan<byte> first, out ReadOnlySpan<byte> second)
     {

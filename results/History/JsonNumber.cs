@@ -3,16 +3,16 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Results;
 
-/// <summary>Numbers as JSON spells them, of any size and exactness.</summary>
+/// <summary>Validates and normalizes JSON numbers of any magnitude and precision.</summary>
 internal static partial class JsonNumber
 {
-    /// <summary>Zeros written out at most; beyond them an exponent is shorter.</summary>
+    /// <summary>The maximum number of padding zeros. Numbers that need more are written with an exponent.</summary>
     private const int MaxZeros = 40;
 
     public static bool IsNumber(string text) => Form().IsMatch(text);
 
     /// <summary>
-    /// The one spelling that all spellings of a number share: 1, 1.0 and 10e-1 are <c>1</c>. Never rounds.
+    /// Returns the canonical spelling of a number, without rounding. For example, 1, 1.0 and 10e-1 all become <c>1</c>.
     /// </summary>
     public static string Canonical(string number)
     {

@@ -4,10 +4,10 @@ using System.Text.Json;
 
 namespace Testbed.Results;
 
-/// <summary>One text for all spellings of a JSON value, and another for every other value.</summary>
+/// <summary>Maps JSON values to strings that are equal if and only if the values are equal.</summary>
 internal static class JsonStructure
 {
-    /// <summary>The text; scalars carry their length, so that none can be taken for another.</summary>
+    /// <summary>Returns the canonical string. Scalars are length-prefixed to avoid ambiguity.</summary>
     public static string Canonical(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);

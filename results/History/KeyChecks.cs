@@ -7,16 +7,22 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>Spreads the keys of one history over the cores, and adds up what is found.</summary>
+/// <summary>
+/// Checks the keys of a history in parallel and aggregates the results. An in-memory history is grouped by key. An
+/// on-disk history is loaded a few partitions at a time, and its hot keys are streamed through a segment checker. A hot
+/// key that this cannot prove valid is then checked as a whole, or left undecided if it does not fit in memory.
+/// </summary>
 internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> phases)
 {
     private const long MinStepsPerKey = 20_000;
     private const long MaxStepsInAll = MinStepsPerKey * OperationStore.MaxCountedKeys;
 
-    /// <summary>Each thread holds a part, and memory must not grow with the cores either.</summary>
+    /// <summary>
+    /// Each thread holds one partition in memory, so this limit keeps memory independent of the core count.
+    /// </summary>
     private const int MaxPartsAtOnce = 4;
 
-    /// <summary>The memory for each operation of a key that is checked at once and has anomalies.</summary>
+    /// <summary>The memory needed per operation to check a key with anomalies as a whole.</summary>
     private const int BytesPerOperation = 400;
 
     private readonly Lock _gate = new();
@@ -25,23 +31,25 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
 
     public List<KeyTally> Tallies { get; } = [];
 
-    /// <summary>Without the single anomalies, which <see cref="Staleness"/> has summed up.</summary>
+    /// <summary>
+    /// The promise violations, without the individual anomalies, which <see cref="Staleness"/> aggregates.
+    /// </summary>
     public Breaches Breaches { get; } = new();
 
     public StalenessMeter Staleness { get; } = new(phases);
 
     public long CorruptReads { get; private set; }
 
-    /// <summary>The first corrupt read of each node, by time.</summary>
+    /// <summary>The first corrupt read from each node, in chronological order.</summary>
     public IEnumerable<HistoryOperation> FirstCorruptReads => _firstCorruptByNode.Values.OrderBy(Rank);
 
-    /// <summary>Why a key was not checked; null if all were.</summary>
+    /// <summary>The reason why a key was not checked, or null if all keys were checked.</summary>
     public string? Missing { get; private set; }
 
-    /// <summary>Checks a history that is in memory, and returns it cut into its keys.</summary>
+    /// <summary>Checks an in-memory history and returns it grouped by key.</summary>
     public HistoryByKey CheckAtOnce(IReadOnlyList<HistoryOperation> operations)
     {
-        // Beside the grouping, which leaves a core idle.
+        // Count reads in parallel with the grouping, which leaves a core idle.
         var counting = Task.Run(() =>
         {
             foreach (var operation in operations)
@@ -53,7 +61,7 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
         counting.GetAwaiter().GetResult();
         LimitSearch(byKey.Count);
 
-        // Ranges, not single keys: a key may take less than handing it over does.
+        // Distribute ranges of keys, since checking a single key can cost less than dispatching it.
         var length = Math.Max(1, byKey.Count / (Environment.ProcessorCount * 16));
         InParallel((byKey.Count + length - 1) / length, Environment.ProcessorCount, (worker, range) =>
         {
@@ -73,7 +81,7 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
         var threads = Math.Min(Environment.ProcessorCount, MaxPartsAtOnce);
         InParallel(parts.Count, threads, (worker, i) => CheckPart(worker, parts[i], limits.SegmentLength));
 
-        // One at a time and the largest first, whose memory then serves the others.
+        // Check these keys one at a time, largest first, so that the others reuse its buffers.
         var keys = _unproved.OrderByDescending(key => key.Count).ToList();
         InParallel(keys.Count, threads: 1, (worker, i) =>
         {
@@ -93,7 +101,7 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
 
     private static (long, int) Rank(HistoryOperation read) => (read.CompleteNanos, read.Process);
 
-    /// <summary>The keys with more operations than a segment, and how many each has.</summary>
+    /// <summary>Returns the operation count of each key that has more operations than fit in one segment.</summary>
     private static Dictionary<long, long> HotKeys(HistoryPart part, int segmentLength)
     {
         if (part.Count <= segmentLength)
@@ -157,7 +165,9 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
             + $"run harness check on a machine with {Math.Ceiling(count * BytesPerOperation / 1e9)} GB");
     }
 
-    /// <summary>Many hard keys together must not take for ever either.</summary>
+    /// <summary>
+    /// Divides the search budget among the keys, to bound the total time if many keys are hard to check.
+    /// </summary>
     private void LimitSearch(int keys)
     {
         var share = Math.Max(MaxStepsInAll / Math.Max(1, keys), MinStepsPerKey);
@@ -196,7 +206,8 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
             ExceptionDispatchInfo.Throw(e.InnerExceptions[0]);
         }
 
-        // A worker for each thread. Thread-local ones are made anew several times a second, each with its memory.
+        // Use one worker per thread. Parallel.For's thread-local state would be recreated, along with its buffers,
+        // several times per second.
         void Run(int thread, ParallelLoopState loop)
         {
             var worker = new Worker(new KeyChecker(options), new StalenessMeter(phases));
@@ -220,7 +231,7 @@ internal sealed class KeyChecks(CheckOptions options, IReadOnlyList<PhaseSpan> p
         }
     }
 
-    /// <summary>What one thread has found, and the memory that it uses again for each job.</summary>
+    /// <summary>One thread's results, and the buffers that it reuses across jobs.</summary>
     private sealed record Worker(KeyChecker Checker, StalenessMeter Reads)
     {
         public KeyTally Tally { get; } = new();

@@ -6,12 +6,13 @@ using Testbed.Checker;
 namespace Testbed.Results;
 
 /// <summary>
-/// A list that grows by blocks: one that doubled its array would hold long histories almost three times over.
+/// A list that grows in fixed-size blocks. Doubling an array would temporarily need almost three times the memory of a
+/// long history.
 /// </summary>
 internal sealed class OperationList : IOperationBlocks
 {
     /// <summary>
-    /// Memory that an operation takes until it is judged, about; more where one key has most of them.
+    /// The approximate memory per operation during a check. It is higher if one key has most of the operations.
     /// </summary>
     private const int BytesEach = 68;
 
@@ -28,8 +29,8 @@ internal sealed class OperationList : IOperationBlocks
         : throw new ArgumentOutOfRangeException(nameof(index));
 
     /// <summary>
-    /// What to tell whose history does not fit; <paramref name="share"/> is how much of it was read, 0 when
-    /// that is not known.
+    /// Returns the error message for a history that does not fit in memory. <paramref name="share"/> is the fraction
+    /// that was read, or 0 if unknown.
     /// </summary>
     public static string DoesNotFit(string name, long count, double share, TransactionHistory? transactions = null)
     {

@@ -4,8 +4,8 @@ using Testbed.Operations;
 namespace Testbed.Results;
 
 /// <summary>
-/// Operations packed into a page of a scratch file, as variable-length differences to the operation before. They take
-/// about 20 bytes each, and 56 in memory. An instance either writes or reads.
+/// A scratch file page of operations, each encoded as varint deltas from the previous one. An operation takes about 20
+/// bytes, compared with 56 in memory. An instance either writes or reads.
 /// </summary>
 internal sealed class OperationPage(byte[] bytes)
 {
@@ -13,7 +13,7 @@ internal sealed class OperationPage(byte[] bytes)
 
     private const int MaxOperationBytes = 72;
 
-    // Flags beside the kind (bits 0 to 2) and the outcome (from bit 5 on). A page ends with flags of zero.
+    // The flags share a number with the kind (bits 0 to 2) and the outcome (bits 5 and up). A zero ends the page.
     private const int IsPresent = 1 << 3;
     private const int IsCorrupt = 1 << 4;
     private const int KindMask = IsPresent - 1;

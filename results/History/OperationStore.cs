@@ -4,8 +4,8 @@ using Testbed.Checker;
 namespace Testbed.Results;
 
 /// <summary>
-/// The operations of a history: in memory while they are few, then on disk, partitioned by a hash of the key. From
-/// then on only the operations of each key keep their order.
+/// Stores the operations of a history in memory up to a limit, then spills them to disk, partitioned by key hash. On
+/// disk, order is preserved only within each key.
 /// </summary>
 internal sealed class OperationStore(HistoryLimits limits) : IEnumerable<HistoryOperation>, IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class OperationStore(HistoryLimits limits) : IEnumerable<History
     /// <summary>Null once the operations are on disk.</summary>
     public OperationList? InMemory { get; private set; } = new();
 
-    /// <summary>None while the operations are in memory.</summary>
+    /// <summary>The on-disk partitions. Empty while the operations are in memory.</summary>
     public IEnumerable<HistoryPart> Parts => _parts.OfType<HistoryPart>();
 
     public long Count { get; private set; }

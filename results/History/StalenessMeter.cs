@@ -4,16 +4,19 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>Sums up reads and their ages by phase and node.</summary>
-/// <param name="phases">In order; none where the history is not of a run, so that all of it is measured.</param>
+/// <summary>Aggregates read counts and the ages of stale reads by phase and node.</summary>
+/// <param name="phases">The run's phases, in order. Empty for a standalone history, all of which counts as
+/// measured.</param>
 internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
 {
-    /// <summary>A place for each node that a history can name, and the first for none.</summary>
+    /// <summary>The cells per phase: cell 0 for an unknown node, and one for each possible node number.</summary>
     private const int Places = 256;
 
     private readonly long[] _starts = [.. phases.Select(phase => phase.StartNs)];
 
-    /// <summary>Phases of one name share the cells of the first, for each cell has a histogram.</summary>
+    /// <summary>
+    /// Maps each phase to the first phase with the same name. They share cells, because histograms are large.
+    /// </summary>
     private readonly int[] _firstOfName =
         [.. phases.Select(phase => phases.TakeWhile(other => other.Name != phase.Name).Count()).DefaultIfEmpty()];
 
@@ -22,7 +25,7 @@ internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
 
     public void AddRead(long nanos, int? node) => At(nanos, node).Reads++;
 
-    /// <summary>Adds the reads that a meter of the same phases has counted.</summary>
+    /// <summary>Adds the read counts of another meter that has the same phases.</summary>
     public void AddReads(StalenessMeter other)
     {
         for (var i = 0; i < _cells.Length; i++)
@@ -59,7 +62,9 @@ internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
             window.Key.Window * WindowRow.LengthNanos, HistoryNames.OfNode(window.Key.Node), window.Value.Stale,
             window.Value.MaxAge, window.Value.Lost))];
 
-    /// <summary>For each phase, and then for the measured time: all nodes together, and each.</summary>
+    /// <summary>
+    /// Returns a total row and one row per node, for each phase and then for the whole measured time.
+    /// </summary>
     public IReadOnlyList<StalenessRow> Rows()
     {
         var cells = _cells.OfType<Cell>().ToList();
@@ -92,7 +97,8 @@ internal sealed class StalenessMeter(IReadOnlyList<PhaseSpan> phases)
 
     private Cell At(long nanos, int? node)
     {
-        // The last phase that has begun, else the first. A long run with faults has thousands.
+        // Find the last phase that has begun, or else the first. Use binary search, because a long run with faults has
+        // thousands of phases.
         var phase = 0;
         var last = _starts.Length - 1;
         while (phase < last)

@@ -4,10 +4,10 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>Carries the steps of list-append transactions from the lines of a history to the checker.</summary>
+/// <summary>Parses the steps of list-append transactions and builds the history for the checker.</summary>
 internal sealed class TransactionLines(HistoryValues values)
 {
-    /// <summary>In place of a list's length: the step is an append, and one value follows.</summary>
+    /// <summary>A sentinel used instead of a list length. It marks an append step, and one value follows.</summary>
     public const int Append = -1;
 
     private const string Form = """'value' must be a list of steps such as ["append",1,2] and ["r",1,[2]]""";
@@ -17,7 +17,9 @@ internal sealed class TransactionLines(HistoryValues values)
 
     public TransactionHistory History { get; } = new();
 
-    /// <summary>Of the line at hand, for each step: its key, how many values it read, and those values.</summary>
+    /// <summary>
+    /// The steps of the current line, flattened. Each has its key, the number of values read, and those values.
+    /// </summary>
     public List<long> Steps { get; private set; } = [];
 
     /// <summary>Fills <see cref="Steps"/> from the value of a line; throws <see cref="FormatException"/>.</summary>
@@ -63,15 +65,18 @@ internal sealed class TransactionLines(HistoryValues values)
         }
     }
 
-    /// <summary>The line at hand is the invocation of a process.</summary>
+    /// <summary>Records the current line as the invocation of a process's transaction.</summary>
     public void Begin(int process)
     {
         _open[process] = Steps;
         Steps = _spare.TryPop(out var spare) ? spare : [];
     }
 
-    /// <summary>Only of a committed transaction does the line at hand count, for it has what was read.</summary>
-    /// <returns>False where it has other steps than its invocation.</returns>
+    /// <summary>
+    /// Adds a completed transaction. A committed one uses the current line's steps, which include the values read. Any
+    /// other uses the steps of its invocation.
+    /// </summary>
+    /// <returns>False if the steps differ from those of the invocation.</returns>
     public bool End(in Transaction transaction)
     {
         var isSame = true;
@@ -115,7 +120,7 @@ internal sealed class TransactionLines(HistoryValues values)
         return a.IsEmpty && b.IsEmpty;
     }
 
-    /// <summary>Leaves the reader behind the list. Null is a list that nobody has appended to.</summary>
+    /// <summary>Reads the list that a read returned, and advances past it. Null is treated as an empty list.</summary>
     private void ReadList(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, HistoryEventType type)
     {
         var length = Steps.Count;

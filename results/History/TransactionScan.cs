@@ -3,15 +3,15 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Results;
 
 /// <summary>
-/// Reads the usual line of a transaction, in JSON or in EDN, many times as fast as either in general. Gives up at
-/// anything else, such as a key that is no whole number: then the general way decides, also about what is wrong.
+/// A fast path for typical transaction lines in JSON or EDN, many times faster than the general parsers. Anything
+/// unusual, such as a non-integer key, is left to the general parser, which also reports errors.
 /// </summary>
 internal ref struct TransactionScan(ReadOnlySpan<byte> line, List<long> steps)
 {
     private readonly ReadOnlySpan<byte> _line = line;
     private int _at;
 
-    /// <param name="steps">Filled as <see cref="TransactionLines.Steps"/> is.</param>
+    /// <param name="steps">Receives the steps, in the layout of <see cref="TransactionLines.Steps"/>.</param>
     public static bool TryRead(ReadOnlySpan<byte> line, List<long> steps, bool hasTimes, out HistoryEvent e)
     {
         var scan = new TransactionScan(line, steps);
@@ -94,7 +94,7 @@ internal ref struct TransactionScan(ReadOnlySpan<byte> line, List<long> steps)
         return isThere;
     }
 
-    /// <summary>A whole number from 0, with no zero too many. Where there is none, nothing is passed.</summary>
+    /// <summary>Parses a non-negative integer without leading zeros. On failure, the token is not consumed.</summary>
     private bool Number(out long number)
     {
         var first = Next();
@@ -112,7 +112,9 @@ internal ref struct TransactionScan(ReadOnlySpan<byte> line, List<long> steps)
         return isThere;
     }
 
-    /// <summary>Small letters and digits, in quotes or as a keyword; empty for anything else.</summary>
+    /// <summary>
+    /// Parses a quoted string or keyword of lower-case letters and digits. Returns an empty span for anything else.
+    /// </summary>
     private ReadOnlySpan<byte> Word(bool isName = false)
     {
         var mark = (char)Next();
@@ -139,7 +141,7 @@ internal ref struct TransactionScan(ReadOnlySpan<byte> line, List<long> steps)
         return isThere;
     }
 
-    /// <summary>The next byte that is no space or comma, which stays to be read; 0 at the end.</summary>
+    /// <summary>Skips spaces and commas, and peeks at the next byte. Returns 0 at the end of the line.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private byte Next()
     {
