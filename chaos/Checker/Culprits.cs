@@ -163,7 +163,7 @@ internal sealed class Culprits(
     private static string Fate(ViolationKind kind, in ValueCluster newer, in HistoryOperation read) =>
         kind == ViolationKind.LostAcknowledgedWrite ? "was acknowledged and is not seen again"
         : newer.LastSeen >= read.InvokeNanos ? "is seen again later"
-        : newer.Acknowledged ? "is not seen again, but may have been overwritten in due order"
+        : newer.Acknowledged ? "is not seen again, but a later write may have replaced it"
         : "was never acknowledged";
 
     private void MissingDelete(ReadOnlySpan<HistoryOperation> operations, int index, int cause, int deletes)

@@ -27,7 +27,7 @@ internal sealed class Explain(HistoryTexts? texts)
         in HistoryOperation read, in HistoryOperation failed,
         IReadOnlyList<HistoryOperation> witness) => Make(
         ViolationKind.FailedWriteVisible, read, [read, failed, .. witness], null, null,
-        $"{Sentence(read)} The only operation that explains it had reported to have no effect: "
+        $"{Sentence(read)} The only operation that explains it was reported as failed: "
         + $"{Clause(failed)}.");
 
     public Violation Overwritten(
@@ -39,7 +39,7 @@ internal sealed class Explain(HistoryTexts? texts)
         var newer = newerWrite is { } overwrite && overwrite != newerDone
             ? $"{Clause(newerDone)}, the value of {Clause(overwrite)}"
             : Clause(newerDone);
-        var seen = read.Kind == HistoryKind.Cas ? "The value it replaced" : "That answer";
+        var seen = read.Kind == HistoryKind.Cas ? "The value it replaced" : "That result";
         return Make(kind, read, witness, staleNanos, versions,
             $"{Sentence(read)} {seen}{older} had been overwritten {Span(staleNanos)} before the {Noun(read)} "
             + $"began, and is {Count(versions, "version")} old: {newer} had already ended. "
@@ -51,10 +51,10 @@ internal sealed class Explain(HistoryTexts? texts)
         IReadOnlyList<HistoryOperation> witness, long? staleNanos, int deletes)
     {
         var why = present is { } seen
-            ? $"the key held a value: {Clause(seen)}" : "the key began with a value";
+            ? $"the key held a value: {Clause(seen)}" : "the key had an initial value";
         var other = deletes == 0
             ? "there is no delete of this key"
-            : $"no delete of this key ({Number(deletes)} in all) can have come in between";
+            : $"no delete of this key ({Number(deletes)} in total) could have occurred in between";
         return Make(kind, read, witness, staleNanos, null,
             $"{Sentence(read)} Before that {why}; {other}.",
             present?.InvokeNanos);
@@ -66,7 +66,7 @@ internal sealed class Explain(HistoryTexts? texts)
         kind, after, witness, staleNanos, 1,
         $"{Sentence(after)} But before it began, the key had been "
         + $"deleted: {Clause(delete)}; and the value"
-        + (before.Value == ValueSeenBy(after) ? "" : ", or one that compare-and-sets led from,")
+        + (before.Value == ValueSeenBy(after) ? "" : ", or an earlier one in its compare-and-set chain,")
         + $" was there before the delete began: {Clause(before)}. The delete "
         + $"ended {Span(staleNanos)} before the {Noun(after)} began"
         + (kind == ViolationKind.ResurrectedValue ? ", and its effect had been seen." : "."));
@@ -79,8 +79,8 @@ internal sealed class Explain(HistoryTexts? texts)
     public Violation FailedExpectation(
         in HistoryOperation cas, in HistoryOperation failed, IReadOnlyList<HistoryOperation> witness) => Make(
         ViolationKind.FailedWriteVisible, cas, [.. witness, failed], null, null,
-        $"{Sentence(cas)} The value it replaced was that of an operation that had "
-        + "reported to have no effect: "
+        $"{Sentence(cas)} The value it replaced came from an operation that was "
+        + "reported as failed: "
         + $"{Clause(failed)}.");
 
     public Violation LostUpdate(
@@ -88,14 +88,13 @@ internal sealed class Explain(HistoryTexts? texts)
         IReadOnlyList<HistoryOperation> witness) => Make(
         ViolationKind.LostUpdate, second, witness, null, null,
         $"{Sentence(second)} But the same value had been replaced by "
-        + $"another: {Clause(first)}. A value is in force "
+        + $"another operation: {Clause(first)}. A value can be replaced only "
         + "once, so only one of the two can have succeeded.");
 
     public Violation Circular(IReadOnlyList<HistoryOperation> circle) => Make(
         ViolationKind.FutureRead, circle[0], circle, null, null,
-        $"{Sentence(circle[0])} The value it replaced exists only after its own: the "
-        + "compare-and-sets need each "
-        + "other to come first.");
+        $"{Sentence(circle[0])} The value it replaced derives from the value it wrote: the "
+        + "compare-and-sets form a cycle.");
 
     public Violation ChainBroken(
         ViolationKind kind, in HistoryOperation early, in HistoryOperation late,
@@ -103,7 +102,7 @@ internal sealed class Explain(HistoryTexts? texts)
         kind, kind == ViolationKind.FutureRead ? early : late, witness,
         kind == ViolationKind.FutureRead ? null : late.InvokeNanos - early.CompleteNanos, null,
         kind == ViolationKind.FutureRead
-            ? $"{Sentence(early)} But what led to that value began only afterwards: {Clause(late)}."
+            ? $"{Sentence(early)} But an operation that this value depends on began only afterwards: {Clause(late)}."
             : $"{Sentence(late)} That value had been replaced by then: {Clause(early)}, "
             + $"{Span(late.InvokeNanos - early.CompleteNanos)} before it began.");
 
@@ -117,25 +116,25 @@ internal sealed class Explain(HistoryTexts? texts)
         Promise promise, HistoryOperation read, HistoryOperation? origin, HistoryOperation? newer,
         IReadOnlyList<HistoryOperation> witness, long? ageNanos)
     {
-        var proof = newer is { } shown ? Clause(shown) : "the key began with a value";
+        var proof = newer is { } shown ? Clause(shown) : "the key had an initial value";
         var (kind, why) = promise switch
         {
             Promise.ReadYourWrites => (ViolationKind.OwnWriteMissing, "Its own write was newer"),
             Promise.MonotonicReads => (ViolationKind.NonMonotonicRead, "It had already read something newer"),
             Promise.Staleness => (ViolationKind.StaleRead,
-                $"That answer had been overwritten {Span(ageNanos ?? 0)} before the read began"),
+                $"That result had been overwritten {Span(ageNanos ?? 0)} before the read began"),
             _ => (ViolationKind.LostAcknowledgedWrite, "That was the key's last read, and a newer write is gone"),
         };
         return Make(kind, read, witness, ageNanos, null, $"{Sentence(read)} {why}: {proof}. "
-            + (origin is { } write ? $"The answer is from earlier: {Clause(write)}."
-                : "The answer is the initial value."),
+            + (origin is { } write ? $"The result comes from an earlier operation: {Clause(write)}."
+                : "The result is the initial value."),
             newer?.InvokeNanos);
     }
 
     public Violation NoOrder(long key, IReadOnlyList<HistoryOperation> stuck) => new(
         key, ViolationKind.NoOrder, stuck, null, null,
         $"Key {Key(key)}: {Violation.Describe(ViolationKind.NoOrder)}. Every order was "
-        + "tried, and none explains all answers. The longest explained part ends before: "
+        + "tried, and none explains all results. The longest linearizable prefix ends before: "
         + string.Join("; ", stuck.Select(operation => Clause(operation))) + "."
         + (stuck is [var first, ..] ? Faults(first) : ""));
 
@@ -208,7 +207,7 @@ internal sealed class Explain(HistoryTexts? texts)
             HistoryKind.Append => "appended " + Value(operation.Value),
             _ => "deleted the key",
         };
-        var until = operation.Outcome == Outcome.Unknown ? "no answer by" : "to";
+        var until = operation.Outcome == Outcome.Unknown ? "with no response by" : "to";
         return $"{HistoryTexts.Client(texts, operation)} {what}{HistoryTexts.Where(operation)} "
             + $"from {Moment(operation.InvokeNanos)} {until} "
             + $"{Moment(operation.CompleteNanos)} ({HistoryNames.Of(operation.Outcome)})";

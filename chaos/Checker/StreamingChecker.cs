@@ -206,7 +206,7 @@ public sealed class StreamingChecker
         {
             if (cluster.Read)
             {
-                return "it reported to have no effect, but its value had been read";
+                return "it was reported as failed, but its value had been read";
             }
 
             _clusters.Remove(ref state.FirstCluster, at);
@@ -275,7 +275,7 @@ public sealed class StreamingChecker
     /// </summary>
     private string? Absent(ref StreamingKey state, long start)
     {
-        const string Why = "the key held a value before it began, and no delete can have come in between";
+        const string Why = "the key held a value before it began, and no delete could have occurred in between";
         if (!state.Deleted)
         {
             state.LatestAbsentStart = Math.Max(state.LatestAbsentStart, start);

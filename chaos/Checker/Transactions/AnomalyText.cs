@@ -10,17 +10,17 @@ public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly ano
     /// <summary>What the anomaly is, for whoever has not read the papers.</summary>
     public string Meaning => anomaly.Kind switch
     {
-        AnomalyKind.GarbageRead => "a read has a value that nobody appended",
+        AnomalyKind.GarbageRead => "a read returned a value that was never appended",
         AnomalyKind.DuplicateElements => "an append took effect twice",
         AnomalyKind.IncompatibleOrder => "two reads contradict each other",
-        AnomalyKind.SkippedAppend => "a transaction's appends are not in its order",
+        AnomalyKind.SkippedAppend => "a transaction's appends are missing or out of order",
         AnomalyKind.Internal => "a read contradicts its own transaction",
         AnomalyKind.G0 => "transactions wrote in different orders",
         AnomalyKind.G1a => "a read saw an aborted transaction",
-        AnomalyKind.G1b => "a read saw half of a transaction",
+        AnomalyKind.G1b => "a read saw only part of a transaction",
         AnomalyKind.G1c => "transactions saw each other's writes",
         AnomalyKind.LostUpdate => "two transactions read the same list, and both appended to it",
-        AnomalyKind.GSingle => "a transaction missed a write of one that it depends on",
+        AnomalyKind.GSingle => "a transaction missed a write by a transaction that it depends on",
         AnomalyKind.GNonadjacent => "transactions saw writes in different orders",
         AnomalyKind.G2Item => "transactions missed each other's writes",
         _ => "the order of the transactions contradicts real time",
@@ -81,9 +81,9 @@ public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly ano
         {
             AnomalyKind.GarbageRead => $"T1 read {value} in {key}, which no transaction appended.",
             AnomalyKind.DuplicateElements => $"T1 read {value} twice in {key}; {other} appended it once.",
-            AnomalyKind.IncompatibleOrder => $"T1 read {value} in {key}, in a place where {other} read another value.",
+            AnomalyKind.IncompatibleOrder => $"T1 read {value} in {key}, at a position where {other} read a different value.",
             AnomalyKind.SkippedAppend =>
-                $"T1 read {value} in {key}, but not before it the value that {other} had appended first.",
+                $"T1 read {value} in {key}, but it is not preceded by the value that {other} appended first.",
             AnomalyKind.Internal => $"T1's read of {key} does not agree with its own append of {value}.",
             AnomalyKind.G1a => $"T1 read {value} in {key}, but {other}, which appended it, was aborted.",
             _ => $"T1 read {key} up to {value}, but {other} went on to append more to it.",

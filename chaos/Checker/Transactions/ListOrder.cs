@@ -175,7 +175,7 @@ internal sealed class ListOrder
             }
             else
             {
-                Undecided ??= "a value is appended to the same key twice, so its reads do not tell who wrote it";
+                Undecided ??= "a value is appended to the same key twice, so reads cannot identify its writer";
                 return false;
             }
         }
