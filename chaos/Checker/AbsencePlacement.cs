@@ -3,17 +3,19 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Explains reads that found nothing. Forward clusters occupy their open interval (m, M); what is left is
-/// free space, the only place a delete can take effect. An absent read [s, f] needs a delete placed in
-/// [tau(s), f], tau(s) being the largest M among clusters with m before s: from then on absence can last
-/// until the read. Reads are served by right end, each by a delete placed already or else by the available
-/// one with the earliest deadline, placed as late as possible.
+/// Chooses linearization points for deletes so that they explain the reads that found the key absent.
 /// </summary>
 /// <remarks>
-/// Exact: (1) clusters that are no forward zone fit into a single point, and being outside each span of
-/// absence they are outside the union of spans and zones, which are disjoint open intervals. (2) A later read
-/// that the point already placed does not serve begins its window behind that point, so a later point, and a
-/// delete with a later deadline kept for later, never serve fewer reads.
+/// <para>A cluster is a write and the reads of its value; m is their earliest end and M their latest start. If m is
+/// before M, the key holds that value throughout the open interval (m, M), called a forward zone. A delete can only
+/// take effect outside these zones. An absent read [s, f] needs a delete in the window [tau(s), f], where tau(s) is the
+/// largest M among clusters with m before s, because only from then on can the key stay absent until the read. A greedy
+/// pass handles the windows in order of their ends. Each uses a delete that is already placed, or else the available
+/// delete with the earliest deadline, placed as late as possible.</para>
+/// <para>The result is exact for two reasons. (1) A cluster without a forward zone can be linearized at a single point.
+/// Zones and periods of absence are disjoint open intervals, so a cluster that fits outside each of them also fits
+/// outside their union. (2) If a placed delete does not explain a later read, that read's window starts after it.
+/// Placing deletes late and saving those with later deadlines therefore never explains fewer reads.</para>
 /// </remarks>
 internal sealed class AbsencePlacement
 {
@@ -28,18 +30,18 @@ internal sealed class AbsencePlacement
     private readonly record struct Candidate(long From, long To, int Delete, bool Indefinite);
 
     /// <summary>
-    /// Absent reads without a possible delete: the read, and the cluster that stands against it (-1:
-    /// initial).
+    /// The absent reads that no delete can explain, each with the cluster that contradicts it (-1 for the initial
+    /// value).
     /// </summary>
     public List<(int Read, int Cause)> Unexplained { get; } = [];
 
-    /// <summary>Acknowledged deletes that lie wholly inside the zone of a cluster.</summary>
+    /// <summary>The acknowledged deletes that fall entirely within a cluster's forward zone.</summary>
     public List<(int Delete, int Cluster)> Undone { get; } = [];
 
-    /// <summary>Indefinite deletes that some read needs.</summary>
+    /// <summary>The number of deletes with an unknown outcome that are needed to explain a read.</summary>
     public int IndefiniteUsed { get; private set; }
 
-    /// <summary>Begins a key whose clusters are sorted and without conflict.</summary>
+    /// <summary>Resets the state for a new key. Its clusters must be sorted and free of conflicts.</summary>
     public void Begin(ValueClusters clusters)
     {
         _clusters = clusters;
@@ -71,7 +73,7 @@ internal sealed class AbsencePlacement
         }
         else if (!indefinite)
         {
-            // An indefinite delete that fits nowhere simply had no effect.
+            // Only an acknowledged delete is a violation here. One with an unknown outcome may not have happened.
             Undone.Add((index, _zones[ZoneBefore(delete.CompleteNanos)].Cluster));
         }
     }
@@ -95,7 +97,7 @@ internal sealed class AbsencePlacement
         _windows.Add(new Window(from, to, index, _clusters.LatestStartBy(ended)));
     }
 
-    /// <summary>Places the deletes; fills <see cref="Unexplained"/>.</summary>
+    /// <summary>Places the deletes, and adds the reads that they cannot explain to <see cref="Unexplained"/>.</summary>
     public void Place()
     {
         _windows.Sort((a, b) => a.To.CompareTo(b.To));
@@ -115,8 +117,7 @@ internal sealed class AbsencePlacement
                 _open.Enqueue(next, _candidates[next].To);
             }
 
-            // A deadline before this window is of no use later either: windows not yet served begin later
-            // still.
+            // Discard deletes whose deadline is before this window. The remaining unexplained windows start even later.
             while (_open.TryPeek(out _, out var deadline) && deadline < window.From)
             {
                 _open.Dequeue();
@@ -134,7 +135,10 @@ internal sealed class AbsencePlacement
         }
     }
 
-    /// <summary>The free points of an interval lie between these; empty when from is behind to.</summary>
+    /// <summary>
+    /// Returns the first and last points of the interval that are outside all forward zones. If there are none,
+    /// <c>From</c> is greater than <c>To</c>.
+    /// </summary>
     public (long From, long To) FreePart(long from, long to)
     {
         var zone = ZoneBefore(from);
@@ -148,7 +152,8 @@ internal sealed class AbsencePlacement
     }
 
     /// <summary>
-    /// The last zone that begins before the time; zones are disjoint, so only this one can hold it.
+    /// Returns the index of the last zone that starts before the given time. Zones are disjoint, so no other zone can
+    /// contain that time.
     /// </summary>
     private int ZoneBefore(long time)
     {

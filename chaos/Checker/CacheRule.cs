@@ -3,8 +3,8 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// A cache is a register that may find any key absent at any time. So its history is checked as that of a register,
-/// without the claims that a key was absent. Deletes stay, since the value before one must not return.
+/// Reduces a cache history to a register history. A cache may evict any key at any time, so observations that a key was
+/// absent are ignored. Deletes are kept, because a deleted value must not reappear.
 /// </summary>
 internal static class CacheRule
 {
@@ -15,7 +15,7 @@ internal static class CacheRule
     {
         { Kind: HistoryKind.Read, Value: 0 } => operation with { Outcome = Outcome.Failed },
 
-        // After an eviction, "set if absent" rightly succeeds, whatever was written before.
+        // After an eviction, "set if absent" legitimately succeeds regardless of earlier writes.
         { Kind: HistoryKind.Cas, Expected: 0 } => operation with { Kind = HistoryKind.Write },
         _ => operation,
     };

@@ -2,36 +2,36 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
-/// <summary>What is wrong with a chain: operations by index, -1 where there is none.</summary>
+/// <summary>A violation within a compare-and-set chain. Operations are given by index, or -1 if unused.</summary>
 internal readonly record struct ChainFault(ChainFaultKind Kind, int First, int Second);
 
 internal enum ChainFaultKind
 {
     /// <summary>
-    /// First is a compare-and-set whose expected value no operation that may have happened wrote.
+    /// <c>First</c> is a compare-and-set whose expected value was never written, except by failed operations.
     /// </summary>
     NeverWritten,
 
-    /// <summary>First and second both replaced the same value.</summary>
+    /// <summary><c>First</c> and <c>Second</c> both replaced the same value.</summary>
     ReplacedTwice,
 
-    /// <summary>First, of a later value, ended before second, of an earlier value, began.</summary>
+    /// <summary><c>First</c> ended before <c>Second</c> began, although its value is later in the chain.</summary>
     OutOfOrder,
 
-    /// <summary>First is one of several compare-and-sets that each need another one to come first.</summary>
+    /// <summary><c>First</c> is part of a cycle of compare-and-sets that depend on each other.</summary>
     Circular,
 }
 
-/// <summary>
-/// Compare-and-sets with unique values. One from u to v makes v's cluster follow u's at once, so clusters
-/// form chains. Each chain is contracted to one block with the smallest m and the largest M of its clusters;
-/// between blocks the same condition holds as between clusters (m before M both ways is a contradiction, and
-/// any circle of blocks contains such a pair). Inside a chain the order is given: a later cluster must not
-/// have an operation that ended before one of an earlier cluster began.
-/// </summary>
+/// <summary>Extends the linearizability check to compare-and-sets with unique values.</summary>
 /// <remarks>
-/// An indefinite write or compare-and-set whose value is neither read nor replaced by one that counts can be
-/// removed from any order, so it is set aside; one that is needed keeps its end at infinity.
+/// <para>A compare-and-set from u to v forces v's cluster (its write and reads) to follow u's immediately, so clusters
+/// form chains. Each chain is contracted into one block with the earliest end m and the latest start M of its clusters.
+/// Blocks are then checked like clusters: two blocks conflict if each one's m is before the other's M, and every cycle
+/// of blocks contains such a pair. Within a chain the order is fixed, so no operation of a later cluster may end before
+/// an operation of an earlier cluster begins.</para>
+/// <para>A write or compare-and-set with an unknown outcome is ignored unless its value was read, or replaced by a
+/// compare-and-set that took effect, because it can be removed from any valid order. If it is kept, its end time is
+/// infinite.</para>
 /// </remarks>
 internal sealed class CasChains(ValueClusters clusters)
 {
@@ -48,7 +48,8 @@ internal sealed class CasChains(ValueClusters clusters)
     public bool Any { get; set; }
 
     /// <summary>
-    /// Links and contracts, reports what is impossible. Returns how many indefinite writes count.
+    /// Links clusters into chains, contracts the chains and reports violations. Returns the number of writes with an
+    /// unknown outcome that must have taken effect.
     /// </summary>
     public long Contract(ReadOnlySpan<HistoryOperation> operations, Culprits culprits)
     {
@@ -98,7 +99,8 @@ internal sealed class CasChains(ValueClusters clusters)
     }
 
     /// <summary>
-    /// Adds to a counterexample what gives a block its m and M, and the compare-and-sets in between.
+    /// Adds a block's earliest-ending and latest-starting operations to a counterexample, along with the
+    /// compare-and-sets between them.
     /// </summary>
     public void AddLinks(
         List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, in ValueCluster block)
@@ -116,8 +118,8 @@ internal sealed class CasChains(ValueClusters clusters)
     }
 
     /// <summary>
-    /// The part of a chain around a span of time: from its last operation that ended before the span to its first one
-    /// that began after it. A chain may be thousands of operations long, and only there did something go wrong.
+    /// Narrows a chain to the part around an interval: from the last operation that ended before the interval to the
+    /// first that began after it. A chain may have thousands of operations, and only this part shows the violation.
     /// </summary>
     public ValueCluster Around(ReadOnlySpan<HistoryOperation> operations, ValueCluster block, long from, long to)
     {
@@ -179,7 +181,7 @@ internal sealed class CasChains(ValueClusters clusters)
                 AddEvidence(witness, operations, fault.First);
                 AddEvidence(witness, operations, fault.Second);
                 AddWrite(witness, operations, clusters.Find(first.Expected));
-                // Which of the two is wrong nobody can say; told is the one that began later.
+                // Either operation could be the wrong one. Report the one that began later.
                 ref readonly var second = ref operations[fault.Second];
                 return first.InvokeNanos <= second.InvokeNanos
                     ? explain.LostUpdate(first, second, witness)
@@ -269,7 +271,7 @@ internal sealed class CasChains(ValueClusters clusters)
                     operations, new ChainFault(ChainFaultKind.OutOfOrder, cluster.FirstEndBy, latestBy));
             }
 
-            // The operation that came late is told once, not again for each cluster behind this one.
+            // Report the late operation only once, not again for every following cluster.
             if (broken || cluster.LastStart > latest)
             {
                 (latest, latestBy) = (cluster.LastStart, cluster.LastStartBy);
@@ -279,12 +281,12 @@ internal sealed class CasChains(ValueClusters clusters)
         }
     }
 
-    /// <summary>The cluster an operation belongs to by its own value.</summary>
+    /// <summary>Returns the cluster of the operation's value, or <c>otherwise</c> if the index is negative.</summary>
     private int ClusterOf(ReadOnlySpan<HistoryOperation> operations, int index, int otherwise) =>
         index >= 0 ? clusters.Find(operations[index].Value) : otherwise;
 
     /// <summary>
-    /// The writes of two clusters of a chain and of all between; and what shows that the last took effect.
+    /// Adds the writes on the chain between two clusters, inclusive, and the evidence that the last write took effect.
     /// </summary>
     private void AddPath(
         List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, int a, int b)
@@ -327,8 +329,8 @@ internal sealed class CasChains(ValueClusters clusters)
     }
 
     /// <summary>
-    /// A compare-and-set, and when it is indefinite the chain down to what shows that it took effect: a read
-    /// of a value, or a compare-and-set that was acknowledged.
+    /// Adds a compare-and-set to the counterexample. If its outcome is unknown, also adds the chain up to the read or
+    /// acknowledged compare-and-set that proves it took effect.
     /// </summary>
     private void AddEvidence(
         List<HistoryOperation> witness, ReadOnlySpan<HistoryOperation> operations, int write)

@@ -1,41 +1,42 @@
 namespace Testbed.Checker;
 
-/// <summary>What a check may assume and how much it may spend.</summary>
+/// <summary>The assumptions and resource limits of a check.</summary>
 public sealed record CheckOptions
 {
     public static CheckOptions Default { get; } = new();
 
     /// <summary>
-    /// Values present before the history began, by key; keys not named had <see cref="InitialForAll"/>.
+    /// The initial value of each key. Keys that are not listed start with <see cref="InitialForAll"/>.
     /// </summary>
     public IReadOnlyDictionary<long, ulong>? InitialValues { get; init; }
 
-    /// <summary>The value a key not named in <see cref="InitialValues"/> began with; 0 when absent.</summary>
+    /// <summary>The initial value of keys not listed in <see cref="InitialValues"/>. Zero means absent.</summary>
     public ulong InitialForAll { get; init; }
 
-    /// <summary>
-    /// Texts of values that are no identities; appends need them. Null when there are none.
-    /// </summary>
+    /// <summary>The strings that value identities stand for, needed to check appends. Null if there are none.</summary>
     public HistoryTexts? Texts { get; init; }
 
-    /// <summary>The history is that of a cache, and has no appends; see <see cref="CacheRule"/>.</summary>
+    /// <summary>True for a cache history, which must not contain appends. See <see cref="CacheRule"/>.</summary>
     public bool AllowsMisses { get; init; }
 
-    /// <summary>Maximum violations described per key; the counts still cover all.</summary>
+    /// <summary>
+    /// The maximum number of violations to describe per key. The counts still include all violations.
+    /// </summary>
     public int MaxViolationsPerKey { get; init; } = 4;
 
     /// <summary>
-    /// Steps the search may take on a key whose written values are not unique; then its verdict is unknown.
+    /// The step limit for the search on a key whose written values are not unique. If it is reached, the key's verdict
+    /// is unknown.
     /// </summary>
     public long SearchSteps { get; init; } = 2_000_000;
 
-    /// <summary>Bytes that search may remember; then the verdict is unknown.</summary>
+    /// <summary>The memory limit for the search, in bytes. If it is exceeded, the key's verdict is unknown.</summary>
     public long SearchBytes { get; init; } = 256L << 20;
 
-    /// <summary>Ends a search early, with <see cref="OperationCanceledException"/>.</summary>
+    /// <summary>Cancels the check, which then throws <see cref="OperationCanceledException"/>.</summary>
     public CancellationToken Cancel { get; init; }
 
-    /// <summary>The value a key began with; 0 when absent.</summary>
+    /// <summary>Returns the key's initial value, or 0 if it was absent.</summary>
     public ulong InitialValue(long key) =>
         InitialValues is not null && InitialValues.TryGetValue(key, out var value)
             ? value

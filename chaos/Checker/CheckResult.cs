@@ -2,17 +2,17 @@ namespace Testbed.Checker;
 
 public enum Verdict : byte
 {
-    /// <summary>Some order of the operations explains every answer.</summary>
+    /// <summary>Some order of the operations explains every result.</summary>
     Valid = 0,
 
-    /// <summary>The search ran out of its limit before it knew.</summary>
+    /// <summary>The check reached a limit before it could decide.</summary>
     Unknown = 1,
 
-    /// <summary>No order explains the answers.</summary>
+    /// <summary>No order of the operations explains all results.</summary>
     Invalid = 2,
 }
 
-/// <summary>Counts over a history or one key of it.</summary>
+/// <summary>Counts of operations, keys and violations, for a whole history or a single key.</summary>
 public struct CheckCounts
 {
     public long Operations { get; set; }
@@ -21,40 +21,44 @@ public struct CheckCounts
     /// <summary>Reads that returned a value. They are counted only where misses are allowed.</summary>
     public long Hits { get; set; }
 
-    /// <summary>Writes and deletes that ended ok.</summary>
+    /// <summary>The number of writes and deletes that succeeded.</summary>
     public long AcknowledgedWrites { get; set; }
 
     /// <summary>Writes and deletes of unknown outcome.</summary>
     public long IndefiniteWrites { get; set; }
 
-    /// <summary>Those of the indefinite ones whose effect some read needs.</summary>
+    /// <summary>The number of writes with an unknown outcome that must have taken effect to explain a read.</summary>
     public long IndefiniteSeen { get; set; }
 
     /// <summary>
-    /// Acknowledged writes and deletes that the last reads contradict, though nothing newer replaced them.
+    /// The number of acknowledged writes and deletes that the final reads do not reflect, although no later write
+    /// replaced them.
     /// </summary>
     public long LostWrites { get; set; }
 
-    /// <summary>When the latest read began that shows a lost write; 0 without one.</summary>
+    /// <summary>The start time of the latest read that reveals a lost write, or 0 if there is none.</summary>
     public long LastLossSeenNanos { get; set; }
 
     /// <summary>
-    /// Other acknowledged writes and deletes that nobody ever saw, while an older value was read after them.
-    /// A later write hides whether they were lost or only late. None in a linearizable history.
+    /// The number of acknowledged writes and deletes that were never observed and were followed by a read of an older
+    /// value, but are not proven lost. A later write hides whether they were lost or only delayed. Always zero in a
+    /// linearizable history.
     /// </summary>
     public long SuspectWrites { get; set; }
 
     /// <summary>
-    /// Other acknowledged writes that no read returned: had the store dropped them, nothing would show it.
+    /// The number of acknowledged writes, neither lost nor suspect, that no read returned. If the store had dropped
+    /// them, the check would not notice.
     /// </summary>
     public long UnreadWrites { get; set; }
 
     /// <summary>
-    /// Reads that began after their answer had provably been overwritten; those that show a lost write too.
+    /// The number of reads that began after their result had provably been overwritten, including reads that reveal a
+    /// lost write.
     /// </summary>
     public long StaleReads { get; set; }
 
-    /// <summary>Violations found, also those beyond the described ones.</summary>
+    /// <summary>The total number of violations, including those that are not described.</summary>
     public long Violations { get; set; }
 
     /// <summary>Keys that were written more than once, which can hide a loss.</summary>
@@ -64,11 +68,11 @@ public struct CheckCounts
     public long UnknownKeys { get; set; }
 
     /// <summary>
-    /// Keys settled by trying orders, which does not tell which indefinite writes were seen.
+    /// The number of keys checked by exhaustive search. These keys do not contribute to <c>IndefiniteSeen</c>.
     /// </summary>
     public long SearchedKeys { get; set; }
 
-    /// <summary>Those of them for which no order explains all answers; each is one violation.</summary>
+    /// <summary>The number of searched keys that have no valid order. Each counts as one violation.</summary>
     public long KeysWithoutOrder { get; set; }
 
     public void Add(in CheckCounts other)
@@ -96,13 +100,11 @@ public struct CheckCounts
 /// <summary>
 /// The verdict on one key. Keys are independent: a history is linearizable iff each of its keys is.
 /// </summary>
-/// <param name="Violations">The first of its violations; empty unless invalid.</param>
+/// <param name="Violations">The first violations found for the key. Empty unless the key is invalid.</param>
 public readonly record struct KeyResult(
     long Key, Verdict Verdict, CheckCounts Counts, IReadOnlyList<Violation> Violations);
 
-/// <summary>
-/// The verdicts on many keys, added up: of a key without a violation nothing else is kept.
-/// </summary>
+/// <summary>Accumulates the results of many keys, keeping only total counts and violations.</summary>
 public sealed class KeyTally
 {
     private readonly List<Violation> _violations = [];
@@ -121,7 +123,8 @@ public sealed class KeyTally
 }
 
 /// <summary>The verdict on a history.</summary>
-/// <param name="Verdict">Invalid when one key is, else unknown when one key is, else valid.</param>
+/// <param name="Verdict">Invalid if any key is invalid, otherwise unknown if any key is unknown, otherwise
+/// valid.</param>
 public sealed record CheckResult(Verdict Verdict, CheckCounts Counts, IReadOnlyList<Violation> Violations)
 {
     public Breaches Breaches { get; init; } = new();

@@ -3,8 +3,8 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// The slow path: once a key is known to be invalid, says which operations show it, and classifies.
-/// Never decides the verdict, only describes it.
+/// Builds counterexamples and classifies violations once a key is known to be invalid. This slow path only explains the
+/// verdict and never changes it.
 /// </summary>
 internal sealed class Culprits(
     ValueClusters clusters, AbsencePlacement absence, CasChains chains, LostWrites lost, Explain explain)
@@ -12,10 +12,12 @@ internal sealed class Culprits(
     private List<Violation> _violations = [];
     private int _limit;
 
-    /// <summary>Violations found, described or not.</summary>
+    /// <summary>The total number of violations, including those that are not described.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Other acknowledged deletes that a read contradicts and none confirms.</summary>
+    /// <summary>
+    /// The number of acknowledged deletes, not proven lost, that a read contradicts and no read confirms.
+    /// </summary>
     public long SuspectDeletes { get; private set; }
 
     public void Begin(int limit)
@@ -25,7 +27,7 @@ internal sealed class Culprits(
         SuspectDeletes = 0;
     }
 
-    /// <summary>The described violations; the list belongs to the caller.</summary>
+    /// <summary>Returns the described violations and transfers ownership of the list to the caller.</summary>
     public IReadOnlyList<Violation> Take()
     {
         if (_violations.Count == 0)
@@ -38,7 +40,7 @@ internal sealed class Culprits(
         return taken;
     }
 
-    /// <summary>A read whose value no write that may have happened wrote.</summary>
+    /// <summary>Reports a read of a value that was never written, or written only by a failed operation.</summary>
     public void Unwritten(ReadOnlySpan<HistoryOperation> operations, int read)
     {
         if (!Wanted())
@@ -59,7 +61,7 @@ internal sealed class Culprits(
         _violations.Add(explain.Phantom(operations[read]));
     }
 
-    /// <summary>What is wrong with a chain of compare-and-sets.</summary>
+    /// <summary>Reports a violation within a compare-and-set chain.</summary>
     public void Chain(ReadOnlySpan<HistoryOperation> operations, in ChainFault fault)
     {
         if (Wanted())
@@ -68,7 +70,7 @@ internal sealed class Culprits(
         }
     }
 
-    /// <summary>A read that ended before its write began.</summary>
+    /// <summary>Reports a read that ended before the write of its value began.</summary>
     public void FromTheFuture(ReadOnlySpan<HistoryOperation> operations, int read, int write)
     {
         if (Wanted())
@@ -78,15 +80,16 @@ internal sealed class Culprits(
     }
 
     /// <summary>
-    /// Clusters that must each precede the other. For the older one A (smaller m) the conflicting B have m
-    /// before M of A and M behind m of A; the last operation of A is then a read that came too late.
+    /// Reports pairs of clusters that must each precede the other. The older cluster A conflicts with B if B.FirstEnd
+    /// is before A.LastStart and B.LastStart is after A.FirstEnd. The last operation of A is then a stale read.
     /// </summary>
     public void Conflicts(ReadOnlySpan<HistoryOperation> operations)
     {
         var sorted = clusters.Sorted;
         for (var i = 0; i < sorted.Length; i++)
         {
-            // Those skipped have m of A inside [M, m]: as many as operations ran at once, not more.
+            // The loop skips only clusters whose operations were all in flight at A.FirstEnd, so its length is bounded
+            // by the number of concurrent operations.
             for (var j = i + 1; j < sorted.Length && sorted[j].FirstEnd < sorted[i].LastStart; j++)
             {
                 if (sorted[j].LastStart > sorted[i].FirstEnd)
@@ -98,7 +101,7 @@ internal sealed class Culprits(
         }
     }
 
-    /// <summary>What <see cref="AbsencePlacement"/> could not explain.</summary>
+    /// <summary>Reports the absent reads and deletes that <see cref="AbsencePlacement"/> could not explain.</summary>
     public void Absence(ReadOnlySpan<HistoryOperation> operations, long lastAbsent, int deletes)
     {
         foreach (var (read, cause) in absence.Unexplained)
@@ -156,7 +159,9 @@ internal sealed class Culprits(
             witness, read.InvokeNanos - b.FirstEnd, versions, Fate(kind, b, read)));
     }
 
-    /// <summary>The write or compare-and-set of a value; null: the key began with it, or nobody wrote it.</summary>
+    /// <summary>
+    /// Returns the operation that wrote a value, or null if it is the initial value or was never written.
+    /// </summary>
     private HistoryOperation? WriteOf(ReadOnlySpan<HistoryOperation> operations, ulong value) =>
         clusters.Find(value) is >= 0 and var cluster ? At(operations, clusters.Added(cluster).Write) : null;
 

@@ -3,7 +3,7 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
-/// <summary>Makes violations with their paragraph for people.</summary>
+/// <summary>Creates violations with human-readable explanations.</summary>
 internal sealed class Explain(HistoryTexts? texts)
 {
     /// <summary>The value that an operation found in the store.</summary>
@@ -109,9 +109,10 @@ internal sealed class Explain(HistoryTexts? texts)
     public Violation Corrupt(in HistoryOperation read) => Make(
         ViolationKind.CorruptRead, read, [read], null, null, $"{Sentence(read)} The value fails its checksum.");
 
-    /// <summary>A read that breaks a weaker promise.</summary>
-    /// <param name="origin">The write or delete of its answer; null: the key began so.</param>
-    /// <param name="newer">What shows a newer version; null: the key began with it.</param>
+    /// <summary>Describes a read that violates a guarantee weaker than linearizability.</summary>
+    /// <param name="origin">The write or delete that the read observed, or null for the initial value.</param>
+    /// <param name="newer">The operation that proves a newer version existed, or null if that is the initial
+    /// value.</param>
     public Violation Weaker(
         Promise promise, HistoryOperation read, HistoryOperation? origin, HistoryOperation? newer,
         IReadOnlyList<HistoryOperation> witness, long? ageNanos)
@@ -163,7 +164,8 @@ internal sealed class Explain(HistoryTexts? texts)
     }
 
     /// <summary>
-    /// A sentence on the faults during an operation; else on those since the write that it missed, or the last one.
+    /// Returns a sentence naming the faults that were active during an operation. If there were none, it names the
+    /// faults since the missed write or, failing that, the most recent fault.
     /// </summary>
     private string Faults(HistoryOperation operation, long? since = null)
     {

@@ -3,9 +3,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Checker;
 
 /// <summary>
-/// A history cut into its keys, in order of first appearance. Operations stay where they are, so that a long
-/// history is in memory once: only their places are sorted. Many threads may read it, as long as the history
-/// does not change.
+/// A history grouped by key, with keys in order of first appearance. Only indexes are sorted, so a long history is not
+/// duplicated in memory. Safe for concurrent reads as long as the history does not change.
 /// </summary>
 public sealed class HistoryByKey
 {
@@ -26,7 +25,7 @@ public sealed class HistoryByKey
 
     public long Key(int index) => _keys[index];
 
-    /// <summary>The operations of a key, without a copy.</summary>
+    /// <summary>Enumerates the operations on a key without copying them.</summary>
     public IEnumerable<HistoryOperation> Of(long key)
     {
         var index = Array.IndexOf(_keys, key);
@@ -34,8 +33,8 @@ public sealed class HistoryByKey
     }
 
     /// <summary>
-    /// Its operations, in the order given. They are copied side by side into <paramref name="room"/>, which
-    /// grows as needed and can be used again for the next key.
+    /// Returns a key's operations in history order. They are copied into the buffer <paramref name="room"/>, which
+    /// grows as needed and can be reused for the next key.
     /// </summary>
     public ReadOnlySpan<HistoryOperation> Operations(int index, ref HistoryOperation[] room)
     {
@@ -60,7 +59,7 @@ public sealed class HistoryByKey
         return room.AsSpan(0, places.Length);
     }
 
-    /// <summary>Cuts a history; a counting sort, O(n).</summary>
+    /// <summary>Groups a history by key with a counting sort, in O(n) time.</summary>
     public static HistoryByKey Group(IReadOnlyList<HistoryOperation> history)
     {
         var keys = new KeyNumbers(history.Count);
@@ -92,8 +91,8 @@ public sealed class HistoryByKey
     }
 
     /// <summary>
-    /// Numbers keys in order of appearance. Keys of our runs are record numbers, mostly below the number of
-    /// operations: those are looked up in an array.
+    /// Numbers keys in order of appearance. In Testbed's own runs, keys are record numbers and mostly smaller than the
+    /// operation count, so such keys use an array instead of a dictionary.
     /// </summary>
     private sealed class KeyNumbers(int operations)
     {
@@ -117,7 +116,7 @@ public sealed class HistoryByKey
             return Of(key, ref _small[key]);
         }
 
-        /// <summary>The entry of a key holds its number plus one; 0: not seen yet.</summary>
+        /// <summary>Returns the key's number. The entry stores that number plus one, so 0 marks a new key.</summary>
         private int Of(long key, ref int entry)
         {
             if (entry == 0)

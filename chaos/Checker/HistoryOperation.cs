@@ -10,15 +10,15 @@ public enum HistoryKind : byte
     Delete = 2,
 
     /// <summary>
-    /// Compare-and-set: writes its value if the key holds the expected one. Ok only when it did.
+    /// Compare-and-set: writes its value if the key holds the expected value. The outcome is Ok only if it wrote.
     /// </summary>
     Cas = 3,
 
-    /// <summary>Appends its text to the text the key holds; absent is the empty text.</summary>
+    /// <summary>Appends a string to the key's value. An absent key counts as the empty string.</summary>
     Append = 4,
 }
 
-/// <summary>How the parts of a history are called in its lines, in verdicts and in sentences.</summary>
+/// <summary>The names of operation kinds, nodes and outcomes in history files, verdicts and messages.</summary>
 public static class HistoryNames
 {
     public static string Of(HistoryKind kind) => kind switch
@@ -30,10 +30,10 @@ public static class HistoryNames
         _ => "delete",
     };
 
-    /// <summary>Empty where it is not known.</summary>
+    /// <summary>Returns the node's name, or an empty string if the node is unknown.</summary>
     public static string OfNode(int? node) => node is null ? "" : FormattableString.Invariant($"n{node}");
 
-    /// <summary>How it ended, in Jepsen's words.</summary>
+    /// <summary>Returns Jepsen's name for the outcome.</summary>
     public static string Of(Outcome outcome) => outcome switch
     {
         Outcome.Ok => "ok",
@@ -43,23 +43,23 @@ public static class HistoryNames
 }
 
 /// <summary>
-/// One operation on one key. Values are identities; 0 stands for "absent". The check is fast where every
-/// write and compare-and-set of a key has a non-zero value of its own.
+/// An operation on one key. Values are numeric identities, and 0 means absent. The check is fast if every write and
+/// compare-and-set on a key has a unique, non-zero value.
 /// </summary>
-/// <param name="Process">The logical client; one outstanding operation at a time; not used again after
-/// an unknown outcome.</param>
-/// <param name="Value">Identity written, read or appended; 0 for a delete, and for a read that found
-/// nothing.</param>
-/// <param name="InvokeNanos">Invocation, nanoseconds since the run's start.</param>
-/// <param name="CompleteNanos">Completion, same clock; for unknown the time it was given up.</param>
-/// <param name="Outcome">Ok: it took effect, or the read's answer counts, also where it found nothing. Failed:
-/// it certainly had no effect. Unknown: it may have taken effect at any time after its invocation.</param>
+/// <param name="Process">The logical client. It has one outstanding operation at a time, and is not reused after an
+/// unknown outcome.</param>
+/// <param name="Value">The identity written, read or appended. Zero for a delete or a read that found nothing.</param>
+/// <param name="InvokeNanos">The invocation time, in nanoseconds since the start of the run.</param>
+/// <param name="CompleteNanos">The completion time or, for an unknown outcome, the time the client gave up.</param>
+/// <param name="Outcome">Ok means that the write took effect or the read returned a result, possibly "absent". Failed
+/// means that it certainly had no effect. Unknown means that it may have taken effect at any time after its
+/// invocation.</param>
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct HistoryOperation(
     int Process, HistoryKind Kind, long Key, ulong Value, long InvokeNanos, long CompleteNanos,
     Outcome Outcome)
 {
-    // One more than the number, so that 0 is none: a history holds millions of these.
+    // Stored as the number plus one, with 0 for null, to save space: a history holds millions of operations.
     private readonly int _session;
     private readonly byte _node;
 
@@ -67,13 +67,15 @@ public readonly record struct HistoryOperation(
     public ulong Expected { get; init; }
 
     /// <summary>
-    /// The session: a process that lives on after an unknown outcome. Null: it belongs to none.
+    /// The client session, or null if there is none. Unlike a process, it continues after an unknown outcome.
     /// </summary>
     public int? Session { get => _session == 0 ? null : _session - 1; init => _session = value + 1 ?? 0; }
 
-    /// <summary>The node that answered or, without an answer, was asked; 0 to 254. Null: not known.</summary>
+    /// <summary>
+    /// The node (0 to 254) that responded or, without a response, was sent the request. Null if unknown.
+    /// </summary>
     public int? Node { get => _node == 0 ? null : _node - 1; init => _node = (byte)(value + 1 ?? 0); }
 
-    /// <summary>A read that counts as failed because its value fails its checksum.</summary>
+    /// <summary>True for a read that is treated as failed because its value has a bad checksum.</summary>
     public bool IsCorrupt { get; init; }
 }

@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Testbed.Checker;
 
 /// <summary>
-/// What a history calls things, where that is neither an identity nor a whole number: values, each with an
-/// identity of its own (of the highest writer), and keys. Compared by their whole text, never by a hash
-/// alone. Filled by one reader; afterwards many threads may look things up.
+/// Maps a history's non-numeric keys and values to numbers and back. Each distinct value gets an identity under the
+/// highest writer ID. Strings are compared in full, never by hash alone. One thread fills the table, after which it is
+/// safe for concurrent lookups.
 /// </summary>
 public sealed class HistoryTexts
 {
@@ -16,21 +16,23 @@ public sealed class HistoryTexts
     public NameTable Keys { get; } = new();
 
     /// <summary>
-    /// True when the history has no times, so that the order of its lines counts: "times" are then numbers of
-    /// events.
+    /// True if the history has no timestamps. The order of its lines is used instead, and times are event numbers.
     /// </summary>
     public bool CountsEvents { get; set; }
 
-    /// <summary>The time that explanations call 0: in a run, when the measured time began.</summary>
+    /// <summary>The time shown as 0 in explanations. For a run, this is the start of the measured time.</summary>
     public long OriginNanos { get; set; }
 
-    /// <summary>What the store calls the key of a number; null: that is not known.</summary>
+    /// <summary>Maps a key number to the key's name in the store. Null if the mapping is unknown.</summary>
     public Func<long, string>? StoredKey { get; set; }
 
-    /// <summary>The faults that were applied, by time; one never healed ends last of all. Null: not known.</summary>
+    /// <summary>
+    /// The applied faults in chronological order, or null if unknown. A fault that was never healed ends at
+    /// <c>long.MaxValue</c>.
+    /// </summary>
     public IReadOnlyList<(string Name, long From, long To)>? Faults { get; set; }
 
-    /// <summary>The number of a process that has a name: below 0.</summary>
+    /// <summary>Returns the number assigned to a named process, which is always negative.</summary>
     public int Process(string name) => (int)(_processes.Of(name) - NameTable.First + int.MinValue);
 
     public static string Process(HistoryTexts? texts, int process) =>
@@ -41,17 +43,19 @@ public sealed class HistoryTexts
         texts?.Keys.NameOf(key)
         ?? key.ToString(CultureInfo.InvariantCulture) + (texts?.StoredKey is { } name ? $" ({name(key)})" : "");
 
-    /// <summary>Who made an operation: its session, or else its process.</summary>
+    /// <summary>Names the client that issued an operation: its session if it has one, otherwise its process.</summary>
     public static string Client(HistoryTexts? texts, in HistoryOperation operation) => Printable(
         (operation.Session is null ? "process " : "session ") + Process(texts, operation.Session ?? operation.Process));
 
-    /// <summary>Where it was answered, to follow what it did; empty where that is not known.</summary>
+    /// <summary>
+    /// Returns a suffix such as " at n2" for the operation's node, or an empty string if the node is unknown.
+    /// </summary>
     public static string Where(in HistoryOperation operation) =>
         operation.Node is null ? "" : " at " + HistoryNames.OfNode(operation.Node);
 
     /// <summary>
-    /// Text of a history for people: on one line, cut where it is long, and with escapes for what a terminal
-    /// would take as a command. Escapes rather than spaces, so that two values that differ also look so.
+    /// Makes text from a history safe to print on one line, by truncating it and escaping control characters. They are
+    /// escaped rather than replaced with spaces so that different values still look different.
     /// </summary>
     public static string Printable(string text, int maxLength = 80)
     {
@@ -65,12 +69,12 @@ public sealed class HistoryTexts
             : string.Create(CultureInfo.InvariantCulture, $"{escaped}... ({text.Length} characters)");
     }
 
-    /// <summary>The identity of a text, new or known; the empty text is 0, absent.</summary>
+    /// <summary>Returns a string's identity, assigning one if needed. The empty string maps to 0 (absent).</summary>
     public ulong Intern(string text) => text.Length == 0 ? 0 : Identity(_values.Of(text));
 
     /// <summary>
-    /// The identity of a value that is no text: <paramref name="canonical"/> is the same for equal values
-    /// only.
+    /// Returns the identity of a non-string value. Only equal values may have the same <paramref name="canonical"/>
+    /// form.
     /// </summary>
     public ulong InternStructure(string canonical, string spelling)
     {
@@ -79,20 +83,22 @@ public sealed class HistoryTexts
         return identity;
     }
 
-    /// <summary>Remembers how the history first spells a value, where that is not the usual way.</summary>
+    /// <summary>
+    /// Records the first spelling of a value in the history, to be shown instead of the default format.
+    /// </summary>
     public void Spell(ulong identity, string spelling) => _spellings.TryAdd(identity, spelling);
 
-    /// <summary>The text of an identity of this table; null for others.</summary>
+    /// <summary>Returns the string for an identity, or null if the identity is not from this table.</summary>
     public string? TextOf(ulong identity) => ValueIdentity.Writer(identity) == ValueIdentity.MaxWriter
         ? _values.NameOf((long)ValueIdentity.Sequence(identity) + NameTable.First - 1) : null;
 
-    /// <summary>How the history spells a value; null for absent.</summary>
+    /// <summary>Returns a value as it is written in the history, or null for absent.</summary>
     public static string? Spelling(HistoryTexts? texts, ulong value) =>
         value == 0 ? null
         : texts is not null && texts._spellings.TryGetValue(value, out var spelling) ? spelling
         : texts?.TextOf(value) ?? ValueIdentity.Format(value);
 
-    /// <summary>True when a value is a text in the history, so that people see it in quotes.</summary>
+    /// <summary>Returns true if the value is a string in the history and should be shown in quotes.</summary>
     public bool IsText(ulong value) => !_spellings.ContainsKey(value) && TextOf(value) is not null;
 
     private static ulong Identity(long number) =>

@@ -1,8 +1,8 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// A long history that copies many operations in one call. The operations of a key lie far apart: in a tight loop
-/// their cache misses overlap, through an indexer they come one after the other.
+/// A long history that can copy many operations in one call. A key's operations are scattered in memory. A tight copy
+/// loop lets the CPU overlap the cache misses, whereas indexer calls incur them one at a time.
 /// </summary>
 public interface IOperationBlocks : IReadOnlyList<HistoryOperation>
 {

@@ -5,8 +5,14 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Checks one key at a time. Holds scratch memory that is used again, so one instance serves one thread.
+/// Checks the linearizability of one key at a time. Not thread-safe, because it reuses scratch buffers.
 /// </summary>
+/// <remarks>
+/// The check groups each write with the reads of its value into a cluster, contracts compare-and-set chains, sorts the
+/// clusters, and looks for two that must each precede the other. It then places the deletes to explain absent reads. If
+/// reads cannot be traced to unique writes, it falls back to an exhaustive search. Keys that are not proven
+/// linearizable are also checked against the weaker guarantees.
+/// </remarks>
 public sealed class KeyChecker
 {
     private readonly CheckOptions _options;
@@ -33,19 +39,21 @@ public sealed class KeyChecker
         _culprits = new Culprits(_clusters, _absence, _chains, _weaker.Lost, _explain);
     }
 
-    /// <summary>What the keys checked so far show of the weaker promises.</summary>
+    /// <summary>The violations of weaker guarantees in all keys checked so far.</summary>
     public Breaches Breaches => _weaker.Breaches;
 
-    /// <summary>How many indefinite deletes the reads of the last key need.</summary>
+    /// <summary>
+    /// The number of deletes with an unknown outcome that were needed to explain the last key's reads.
+    /// </summary>
     internal int IndefiniteDeletesSeen { get; private set; }
 
-    /// <summary>Checks one key of a history; <paramref name="index"/> is its place there.</summary>
+    /// <summary>Checks the key at <paramref name="index"/> in a grouped history.</summary>
     public KeyResult Check(HistoryByKey history, int index) =>
         Check(history.Key(index), history.Operations(index, ref _operations));
 
     /// <summary>
-    /// Checks the operations of one key; those of a session must be in their order. Throws
-    /// <see cref="ArgumentException"/> when an operation ends before it begins.
+    /// Checks the operations on one key. Each session's operations must be in the order they were issued. Throws
+    /// <see cref="ArgumentException"/> if an operation ends before it begins.
     /// </summary>
     public KeyResult Check(long key, ReadOnlySpan<HistoryOperation> operations)
     {
@@ -68,7 +76,7 @@ public sealed class KeyChecker
         return result with { Counts = result.Counts with { Hits = hits } };
     }
 
-    /// <summary>Checks the operations as those of a register, whatever the options say of misses.</summary>
+    /// <summary>Checks the operations against the register model, ignoring <c>AllowsMisses</c>.</summary>
     internal KeyResult Check(long key, ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {
         var result = CheckByTimes(key, operations, initial);
@@ -138,9 +146,9 @@ public sealed class KeyChecker
     }
 
     /// <summary>
-    /// False when two writes that may both have happened wrote the same value, or when something is of a kind
-    /// that only the search can settle: appends, and deletes beside compare-and-sets that expect or leave
-    /// "absent".
+    /// Creates a cluster for each write. Returns false if the key needs the exhaustive search: two writes that may have
+    /// taken effect have the same value, there are appends, a compare-and-set writes "absent", or one expects "absent"
+    /// and the key also has deletes.
     /// </summary>
     private bool CollectWrites(
         ReadOnlySpan<HistoryOperation> operations, ulong initial, ref CheckCounts counts)
@@ -208,7 +216,7 @@ public sealed class KeyChecker
             });
         }
 
-        // Without a delete "absent" is but the initial value, written once.
+        // Without deletes, "absent" can only be the initial value, so it is unique like any other value.
         _absentIsValue = onAbsent && _deletes == 0 && initial == 0;
         unique &= !_absentIsValue || AddInitial(0);
         return unique && !appends && (!onAbsent || _deletes == 0);
@@ -278,7 +286,7 @@ public sealed class KeyChecker
         }
     }
 
-    /// <summary>A compare-and-set that took effect saw the value it expected.</summary>
+    /// <summary>Marks the expected value of each compare-and-set that took effect as observed.</summary>
     private void MarkReplaced(ReadOnlySpan<HistoryOperation> operations)
     {
         foreach (ref readonly var operation in operations)
@@ -301,7 +309,7 @@ public sealed class KeyChecker
         }
     }
 
-    /// <summary>Counts the acknowledged writes that nobody saw and that are not known to be lost.</summary>
+    /// <summary>Counts the acknowledged writes that were never observed and are not known to be lost.</summary>
     private void CountUnseen(ReadOnlySpan<HistoryOperation> operations, ref CheckCounts counts)
     {
         var isInvalid = _culprits.Count > 0;
@@ -321,7 +329,10 @@ public sealed class KeyChecker
         }
     }
 
-    /// <summary>Without deletes, "absent" is older than every write.</summary>
+    /// <summary>
+    /// Returns true if an older value was read after the write completed. Without deletes, "absent" is older than every
+    /// write.
+    /// </summary>
     private bool IsOlderReadAfter(in HistoryOperation write) =>
         _clusters.LatestStart(_clusters.EndedBefore(write.InvokeNanos)) > write.CompleteNanos
         || (_deletes == 0 && _latestAbsentStart > write.CompleteNanos);
@@ -369,7 +380,7 @@ public sealed class KeyChecker
         return new KeyResult(key, Verdict.Invalid, counts, [_explain.NoOrder(key, found.Stuck)]);
     }
 
-    /// <summary>A delete, or what amounts to one: a write of "absent".</summary>
+    /// <summary>Returns true for a delete or the equivalent write of "absent".</summary>
     internal static bool IsDelete(in HistoryOperation operation) =>
         operation.Kind == HistoryKind.Delete || (operation.Kind == HistoryKind.Write && operation.Value == 0);
 

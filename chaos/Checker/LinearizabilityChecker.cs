@@ -1,14 +1,17 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// Decides whether a history of reads, writes and deletes is linearizable, key by key. Exact and O(n log n)
-/// where the values written to a key are unique (Gibbons and Korach 1997; zones of Golab, Li and Shah 2011;
-/// deletes by placement, see <see cref="AbsencePlacement"/>; compare-and-sets by contraction, see
-/// <see cref="CasChains"/>); a bounded exhaustive search otherwise.
+/// Decides whether a history of reads, writes and deletes is linearizable, checking each key separately.
 /// </summary>
 /// <remarks>
-/// Single-threaded; a host that wants more cores cuts the history with <see cref="HistoryByKey"/>, gives
-/// every thread its own <see cref="KeyChecker"/>, and joins with <see cref="Combine"/>.
+/// <para>If the values written to a key are unique, every read identifies its write. A write and its reads form a
+/// cluster, which must be contiguous in any linearization. One cluster must precede another if any of its operations
+/// ends before one of the other's begins. The key is linearizable if no read ends before its write begins and no two
+/// clusters must each precede the other. A sort and a sweep decide this exactly in O(n log n) time (Gibbons and Korach
+/// 1997; the zones of Golab, Li and Shah 2011). <see cref="AbsencePlacement"/> extends the method to deletes, and
+/// <see cref="CasChains"/> to compare-and-sets. All other keys get a bounded exhaustive search.</para>
+/// <para>This class is single-threaded. To use more cores, group the history with <see cref="HistoryByKey"/>, give each
+/// thread its own <see cref="KeyChecker"/>, and merge the results with <see cref="Combine"/>.</para>
 /// </remarks>
 public static class LinearizabilityChecker
 {
@@ -31,8 +34,8 @@ public static class LinearizabilityChecker
     }
 
     /// <summary>
-    /// Joins the verdicts on all keys, given in any order, and tells phantoms from values that were written
-    /// to another key.
+    /// Merges the results of all keys, given in any order, and reclassifies phantom reads whose value was written to
+    /// another key.
     /// </summary>
     public static CheckResult Combine(
         IEnumerable<HistoryOperation> history, IEnumerable<KeyTally> parts, CheckOptions? options = null)
@@ -71,7 +74,7 @@ public static class LinearizabilityChecker
 
         foreach (var operation in history)
         {
-            // Of several writes that of the lowest key is shown, in whatever order the keys come.
+            // If several writes match, report the one with the lowest key, so the result is independent of key order.
             if (operation.Kind is HistoryKind.Write or HistoryKind.Cas
                 && wanted.TryGetValue(operation.Value, out var other)
                 && (other is null || operation.Key < other.Value.Key))

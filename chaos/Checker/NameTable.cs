@@ -1,31 +1,31 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// Numbers for names that are no numbers, such as keys that are texts. They lie where no key of a history
-/// with numbers is, and are exact in every JSON reader.
+/// Assigns numbers to non-numeric names, such as string keys. The numbers come from a range that numeric keys do not
+/// use and that every JSON parser represents exactly.
 /// </summary>
 public sealed class NameTable
 {
-    /// <summary>Numbers from here on stand for names.</summary>
+    /// <summary>The start of the range reserved for names.</summary>
     public const long First = -(1L << 53) + 1;
 
-    /// <summary>Numbers below this one do.</summary>
+    /// <summary>The exclusive end of the range reserved for names.</summary>
     public const long End = First + int.MaxValue;
 
     private readonly Dictionary<string, long> _numbers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _structures = new(StringComparer.Ordinal);
     private readonly List<string> _names = [];
 
-    /// <summary>The number of a name, new or known.</summary>
+    /// <summary>Returns a name's number, assigning one if needed.</summary>
     public long Of(string name) => Of(_numbers, name, name);
 
     /// <summary>
-    /// The number of what is no text: <paramref name="canonical"/> is the same for equal things only, and the
-    /// first spelling is its name.
+    /// Returns the number of a non-string value, using its first spelling as its name. Only equal values may have the
+    /// same <paramref name="canonical"/> form.
     /// </summary>
     public long Of(string spelling, string canonical) => Of(_structures, canonical, spelling);
 
-    /// <summary>The name behind a number; null when it is only a number.</summary>
+    /// <summary>Returns the name for a number, or null if the number does not stand for a name.</summary>
     public string? NameOf(long number) =>
         number >= First && number - First < _names.Count ? _names[(int)(number - First)] : null;
 

@@ -3,9 +3,9 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// The events of a search in time order, beginnings of operations and ends of those that are ok, without
-/// those of operations already taken: a ring whose element 0 is head and tail. At equal times beginnings come
-/// before ends: they overlap.
+/// The invocations and successful completions of the operations that the search has not linearized yet, in time order.
+/// They form a circular doubly linked list with element 0 as the sentinel. At equal times, invocations sort before
+/// completions, so the operations count as concurrent.
 /// </summary>
 internal sealed class OpenEvents
 {
@@ -21,7 +21,7 @@ internal sealed class OpenEvents
         public bool Begins;
     }
 
-    /// <summary>All events of operations sorted by invocation.</summary>
+    /// <summary>Builds the event list. The operations must be sorted by invocation time.</summary>
     public OpenEvents(List<HistoryOperation> operations)
     {
         var order = new List<(long Time, bool Ends, int Operation)>();
@@ -58,10 +58,10 @@ internal sealed class OpenEvents
         }
     }
 
-    /// <summary>The first open event; 0 when there is none.</summary>
+    /// <summary>The first remaining event, or 0 if there is none.</summary>
     public int First => _events[0].Next;
 
-    /// <summary>The next one; 0 at the end.</summary>
+    /// <summary>Returns the next event, or 0 at the end of the list.</summary>
     public int Next(int at) => _events[at].Next;
 
     public bool Begins(int at) => at != 0 && _events[at].Begins;
@@ -77,7 +77,7 @@ internal sealed class OpenEvents
         Unlink(at);
     }
 
-    /// <summary>Puts the operation taken last back in.</summary>
+    /// <summary>Reinserts the events of the most recently removed operation.</summary>
     public void GiveBack(int operation)
     {
         var at = _begins[operation];

@@ -3,11 +3,16 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
+/// <summary>
+/// The backtracking search behind <c>WingGong</c>. It repeatedly linearizes an operation that began before the earliest
+/// remaining completion, and backtracks when no such operation fits the current state. Visited configurations are
+/// cached so that none is explored twice.
+/// </summary>
 internal sealed class OrderSearch
 {
     private const int StepsBetweenPolls = 1024;
 
-    /// <summary>Events that may be looked at for each step allowed.</summary>
+    /// <summary>The number of events that may be scanned per step of the search budget.</summary>
     private const int LooksPerStep = 64;
 
     private readonly List<HistoryOperation> _operations;
@@ -18,16 +23,22 @@ internal sealed class OrderSearch
     private readonly Stack<Step> _done = new();
     private readonly List<int> _open = [];
 
-    /// <summary>By operation: the state its answer shows, and the one it leaves.</summary>
+    /// <summary>
+    /// For each operation, the state it observed (<c>_shows</c>) and the state it produces (<c>_leaves</c>).
+    /// </summary>
     private readonly int[] _shows;
     private readonly int[] _leaves;
 
-    /// <summary>Operations with an answer that shows a state, by their end; and where each one is.</summary>
+    /// <summary>
+    /// The successful operations that observed a state, sorted by end time. <c>_answerOf</c> is the inverse mapping.
+    /// </summary>
     private readonly int[] _answers;
     private readonly int[] _answerOf;
     private readonly bool[] _taken;
 
-    /// <summary>By operation: what it does, as a number; and by when it must be taken.</summary>
+    /// <summary>
+    /// For each operation, an ID shared by operations with the same effect. <c>_ends</c> holds its deadline.
+    /// </summary>
     private readonly int[] _does;
     private readonly long[] _ends;
     private int _nextAnswer;
@@ -96,7 +107,7 @@ internal sealed class OrderSearch
                 continue;
             }
 
-            // An end of an operation not yet taken, or no event left: what was chosen last was wrong.
+            // We reached the completion of an operation that is not linearized, or ran out of events. Backtrack.
             if (_done.Count > deepest)
             {
                 deepest = _done.Count;
@@ -147,15 +158,15 @@ internal sealed class OrderSearch
     }
 
     /// <summary>
-    /// True when an indefinite operation was taken and no answer since: to overwrite its value now would be
-    /// the same as never having taken it.
+    /// Returns true if the last linearized operation has an unknown outcome and nothing has observed it. Overwriting
+    /// its value now would be equivalent to skipping it.
     /// </summary>
     private bool LastWasForNothing() => _done.TryPeek(out var last)
         && _operations[last.Operation].Outcome == Outcome.Unknown;
 
     /// <summary>
-    /// True when another operation that does the same could be taken as well and must end sooner, or is as
-    /// good and came first: any order with the two exchanged explains as much.
+    /// Returns true if another available operation has the same effect and an earlier deadline, or the same deadline
+    /// and a lower index. Swapping the two keeps any order valid, so only the other one needs to be tried.
     /// </summary>
     private bool HasBetterTwin(int operation)
     {
@@ -234,8 +245,8 @@ internal sealed class OrderSearch
     }
 
     /// <summary>
-    /// True when the open answer that ends first can never be right: the value held does not lead to it, and
-    /// no open write that began before its end does.
+    /// Returns true if the earliest-ending remaining observation can no longer be explained, either by the current
+    /// state or by a remaining write that began before the observation ended.
     /// </summary>
     private bool IsHopeless()
     {
@@ -270,7 +281,7 @@ internal sealed class OrderSearch
         return true;
     }
 
-    /// <summary>Open operations that began before the latest taken one.</summary>
+    /// <summary>Returns the remaining operations that began before the latest linearized operation.</summary>
     private ReadOnlySpan<int> Open()
     {
         _open.Clear();
@@ -292,7 +303,7 @@ internal sealed class OrderSearch
     }
 
     /// <summary>
-    /// The operation whose end came before it could be explained, and the first that are open.
+    /// Returns the operation that could not be linearized before its end, and the first few remaining operations.
     /// </summary>
     private List<HistoryOperation> Stuck(int end)
     {

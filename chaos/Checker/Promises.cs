@@ -1,6 +1,8 @@
 namespace Testbed.Checker;
 
-/// <summary>What a store may promise, in the order of reports: of single keys, then of transactions.</summary>
+/// <summary>
+/// The guarantees that a store can promise, in report order: single-key guarantees, then isolation levels.
+/// </summary>
 public enum Promise
 {
     Linearizable,
@@ -11,19 +13,21 @@ public enum Promise
     /// <summary>A session never reads anything older than what it has read.</summary>
     MonotonicReads,
 
-    /// <summary>No read returns what was overwritten longer ago than a bound.</summary>
+    /// <summary>No read returns a value that has been out of date for longer than a given bound.</summary>
     Staleness,
 
-    /// <summary>The last reads return every acknowledged write, or a later one.</summary>
+    /// <summary>The final reads reflect every acknowledged write, unless a later write replaced it.</summary>
     NoLostWrites,
 
-    /// <summary>The replicas agree in the end. Linearizability does not imply it: quorums hide differences.</summary>
+    /// <summary>
+    /// The replicas eventually agree. Linearizability does not imply this, because quorums hide differences.
+    /// </summary>
     Converges,
 
     /// <summary>Any read may miss, but a hit is current, or within the bound of <see cref="Staleness"/>.</summary>
     Cache,
 
-    // The levels of isolation, in their order.
+    // The isolation levels, from weakest to strongest.
     ReadCommitted,
     SnapshotIsolation,
     Serializable,
@@ -37,22 +41,24 @@ public sealed record Promises
 
     public static Promises Linearizable { get; } = Nothing.With(Promise.Linearizable);
 
-    /// <summary>The bound of <see cref="Promise.Staleness"/>; null: that is not promised.</summary>
+    /// <summary>The bound for <see cref="Promise.Staleness"/>, or null if bounded staleness is not promised.</summary>
     public long? MaxStalenessNanos { get; private init; }
 
     public IEnumerable<Promise> All => Enum.GetValues<Promise>().Where(Has);
 
-    /// <summary>The strongest level among them; null: none is about transactions.</summary>
+    /// <summary>The strongest promised isolation level, or null if none is promised.</summary>
     public Isolation? Isolation => All.Max(LevelOf);
 
-    /// <summary>The store may evict, so its other promises are only about the values that it returns.</summary>
+    /// <summary>
+    /// True if the store may evict keys. Its other promises then apply only to reads that return a value.
+    /// </summary>
     public bool AllowsMisses => Has(Promise.Cache);
 
     private int Made { get; init; }
 
     public static Promise Of(Isolation level) => Promise.ReadCommitted + (int)level;
 
-    /// <summary>Null for a promise about single keys.</summary>
+    /// <summary>Returns the promise's isolation level, or null for a single-key promise.</summary>
     public static Isolation? LevelOf(Promise promise) =>
         promise >= Promise.ReadCommitted ? (Isolation)(promise - Promise.ReadCommitted) : null;
 

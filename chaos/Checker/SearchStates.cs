@@ -1,15 +1,14 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// The values a key can hold, as far as answers can tell them apart. All that no answer shows are one:
-/// <see cref="Unseen"/>.
+/// Maps a key's values to search states. All values that no operation observes share the state <see cref="Unseen"/>.
 /// </summary>
 internal abstract class SearchStates
 {
-    /// <summary>Any value that no answer of the history shows, now or after appends.</summary>
+    /// <summary>The state of any value that is never observed, either directly or after further appends.</summary>
     public const int Unseen = -1;
 
-    /// <summary>The states of a key, given what its answers show.</summary>
+    /// <summary>Builds the states for a key from the values that its operations observed.</summary>
     public static SearchStates Of(List<HistoryOperation> operations, HistoryTexts? texts)
     {
         var shown = new HashSet<ulong>();
@@ -26,13 +25,13 @@ internal abstract class SearchStates
             : new ValueStates(shown);
     }
 
-    /// <summary>The state of a value that is written or expected.</summary>
+    /// <summary>Returns the state for a written or expected value.</summary>
     public abstract int Of(ulong value);
 
-    /// <summary>The state after an append.</summary>
+    /// <summary>Returns the state after an append.</summary>
     public abstract int Append(int state, ulong value);
 
-    /// <summary>Whether appends alone can lead from one state to another, or both are the same.</summary>
+    /// <summary>Returns true if the states are equal, or appends alone can turn the first into the second.</summary>
     public abstract bool LeadsTo(int state, int other);
 
     private sealed class ValueStates(HashSet<ulong> shown) : SearchStates

@@ -3,18 +3,18 @@ using System.Runtime.InteropServices;
 namespace Testbed.Checker;
 
 /// <summary>
-/// The positions a search has been in: which operations were taken, and the state they left. Exact: sets are
-/// compared, not hashes. A set is kept as its highest member and the few below that are not in it.
+/// The configurations that a search has visited, each a set of linearized operations and the resulting state. Sets are
+/// compared in full, not by hash. A set is stored as its highest index plus the few lower indexes that it lacks.
 /// </summary>
 internal sealed class SeenPositions
 {
-    // The open ones as a string of their bytes, which is compared and hashed by its content.
+    // The missing indexes are packed into a string to get equality and hashing by content.
     private readonly HashSet<(int Highest, int State, string Open)> _positions = [];
 
-    /// <summary>Bytes held, about.</summary>
+    /// <summary>The approximate memory use, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>False when the position has been seen.</summary>
+    /// <summary>Records a configuration. Returns false if it was already visited.</summary>
     public bool Add(int highest, int state, ReadOnlySpan<int> open)
     {
         var isNew = _positions.Add((highest, state, new string(MemoryMarshal.Cast<int, char>(open))));

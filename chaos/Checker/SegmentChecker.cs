@@ -4,18 +4,22 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Proves a hot key linearizable without holding all its operations: cuts them into segments, and checks each by
-/// itself. It never finds a key invalid. Where the proof fails, the key has to be checked at once.
+/// Proves a hot key linearizable without holding all its operations in memory, by splitting them into segments and
+/// checking each separately. It never reports a key as invalid. If the proof fails, the caller must check the key's
+/// full history.
 /// </summary>
 /// <remarks>
-/// The proof does not rest on how <see cref="SegmentCut"/> chooses. Every operation of a segment begins before its
-/// cut, and every later one ends at the cut or afterwards. A segment must end with the value that the next begins
-/// with. So the orders of the segments, one after the other, are an order of the whole.
+/// Soundness does not depend on where <see cref="SegmentCut"/> cuts. Every operation in a segment begins before the
+/// cut, and every later operation ends at or after it. Each segment must end with the value that the next one starts
+/// with. Concatenating the segments' linearizations therefore gives a linearization of the whole history.
 /// </remarks>
-/// <param name="maxDelayNanos">No operation begins longer than this before the end of itself or an earlier one.</param>
+/// <param name="maxDelayNanos">The maximum time by which an operation's start may precede its own end, or the end of
+/// any operation added before it.</param>
 public sealed class SegmentChecker(long key, CheckOptions options, int segmentLength, long maxDelayNanos)
 {
-    /// <summary>What a segment begins with if none of its operations may see an earlier value.</summary>
+    /// <summary>
+    /// The initial value of a segment in which no operation may observe a value from an earlier segment.
+    /// </summary>
     private const ulong Unreadable = ulong.MaxValue;
 
     private readonly KeyChecker _checker = new(options with { SearchSteps = 0 });
@@ -28,10 +32,10 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
     private int _carried;
     private bool _hasFailed;
 
-    /// <summary>The most operations that were in memory at a time.</summary>
+    /// <summary>The peak number of operations held in memory.</summary>
     public int MaxPending { get; private set; }
 
-    /// <summary>Takes the next operation, roughly in the order of completion.</summary>
+    /// <summary>Adds the next operation. Operations must arrive roughly in order of completion.</summary>
     public void Add(HistoryOperation operation)
     {
         if (options.AllowsMisses)
@@ -59,7 +63,7 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
         _pending.Add(operation);
         MaxPending = Math.Max(MaxPending, _pending.Count);
 
-        // Waiting for twice what the last cut left keeps the time linear.
+        // Wait until the operations left over from the last cut have doubled, to keep the running time linear.
         if (_pending.Count >= Math.Max(segmentLength, 2L * _carried))
         {
             if (_cut.Find(CollectionsMarshal.AsSpan(_pending), _initial, _cutNanos, maxDelayNanos))
@@ -71,7 +75,9 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
         }
     }
 
-    /// <summary>What a check at once would find; null if the key was not proved linearizable.</summary>
+    /// <summary>
+    /// Returns the result that a full check would give, or null if the key was not proven linearizable.
+    /// </summary>
     public KeyResult? Finish()
     {
         if (!_hasFailed)
@@ -120,7 +126,8 @@ public sealed class SegmentChecker(long key, CheckOptions options, int segmentLe
         Check(_segment);
         _initial = _cut.Value ?? Unreadable;
 
-        // Indefinite deletes that no read has needed may still take effect. All have begun, so any will do.
+        // Carry over unused deletes with an unknown outcome, since they may still take effect. They have all begun, so
+        // they are interchangeable.
         var deletes = _segment.FindAll(one => one.Outcome != Outcome.Ok && KeyChecker.IsDelete(one));
         _pending.AddRange(deletes.Skip(_checker.IndefiniteDeletesSeen));
     }

@@ -4,12 +4,12 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Finds a time at which the operations of a linearizable key fall into two linearizable segments. A hot key is never
-/// idle, so operations that are under way at that time go to the side on which their value belongs.
+/// Finds a time at which a linearizable key's operations can be split into two linearizable segments. A hot key is
+/// never idle, so each operation in flight at that time goes to the segment that its value belongs to.
 /// </summary>
 /// <remarks>
-/// A chain is a written value and those that compare-and-sets made of it; see <see cref="CasChains"/>. At most one
-/// chain is in force across the cut. That one is split, and all others stay whole.
+/// A chain is a written value followed by the values that replaced it through compare-and-sets (see
+/// <see cref="CasChains"/>). At most one chain spans the cut. That chain is split, and all others stay whole.
 /// </remarks>
 internal sealed class SegmentCut
 {
@@ -23,16 +23,18 @@ internal sealed class SegmentCut
 
     public long Nanos { get; private set; }
 
-    /// <summary>The value that is in force across the cut; null if no later operation sees an earlier value.</summary>
+    /// <summary>The key's value at the cut, or null if no operation after the cut observes an earlier value.</summary>
     public ulong? Value { get; private set; }
 
     private Span<Version> Versions => CollectionsMarshal.AsSpan(_versions);
 
-    /// <summary>Whether the operation of an index belongs to the first segment, if it begins before the cut.</summary>
+    /// <summary>
+    /// Returns true if the operation belongs in the first segment, provided that it begins before the cut.
+    /// </summary>
     public bool MayPrecede(int operation) =>
         _versionOfOperation[operation] == None || Versions[_versionOfOperation[operation]].PrecedesCut;
 
-    /// <summary>False if these operations allow no cut after the last one.</summary>
+    /// <summary>Finds the next cut. Returns false if no cut is possible after the previous one.</summary>
     public bool Find(ReadOnlySpan<HistoryOperation> operations, ulong initial, long lastCutNanos, long maxDelayNanos)
     {
         Nanos = LatestTime(operations, maxDelayNanos);
@@ -51,12 +53,13 @@ internal sealed class SegmentCut
         operation.Kind == HistoryKind.Delete || operation.Value == 0;
 
     /// <summary>
-    /// The start of an operation that shows a value while none shows absence. A read that finds nothing does not tell
-    /// which delete it saw, but that cannot be a delete on the other side of such an operation.
+    /// Returns the latest safe cut time: the start of an operation that reads or writes a value and overlaps no delete
+    /// or absent read. An absent read does not identify the delete it observed, but both must be on the same side of
+    /// such an operation.
     /// </summary>
     private static long LatestTime(ReadOnlySpan<HistoryOperation> operations, long maxDelayNanos)
     {
-        // All that overlaps the operation, and all that overlaps those, must have arrived.
+        // All operations that overlap the chosen one, and all that overlap those, must already have been added.
         var horizon = operations[^1].CompleteNanos - (2 * (Int128)maxDelayNanos);
         var absences = new List<(long Start, long End)>();
         foreach (ref readonly var operation in operations)
@@ -134,7 +137,9 @@ internal sealed class SegmentCut
         return index;
     }
 
-    /// <summary>A value was in force before the one that replaced it, so ends pass up a chain.</summary>
+    /// <summary>
+    /// Links versions into chains. A value takes effect before its replacement, so end times propagate to parents.
+    /// </summary>
     private void LinkChains()
     {
         var versions = Versions;
@@ -166,7 +171,7 @@ internal sealed class SegmentCut
             Value = versions[at].Value;
         }
 
-        // A chain that took effect before the spanning one was last seen must have come before it.
+        // A chain that took effect before the last observation of the spanning chain must precede that chain.
         for (var head = 0; head < versions.Length; head++)
         {
             if (head != spanning && versions[head].Parent == None && versions[head].FirstEnd < inForceUntil)
@@ -179,7 +184,10 @@ internal sealed class SegmentCut
         }
     }
 
-    /// <summary>The chain that is in force across the cut, and its latest start; else none, and the cut.</summary>
+    /// <summary>
+    /// Returns the chain that spans the cut and its latest start time. If there is no such chain, returns <c>None</c>
+    /// and the cut time.
+    /// </summary>
     private (int Head, long LastStart) SpanningChain()
     {
         var versions = Versions;

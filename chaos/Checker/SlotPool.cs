@@ -1,8 +1,8 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// Many short linked lists, in slots that keep their place and are used again. Grows by pieces, so that growing
-/// neither copies nor leaves room for twice as many. A list is the slot of its head; slot 0 is no slot.
+/// A pool of reusable slots for many short linked lists. It grows in fixed-size chunks, so slots never move and
+/// capacity is never doubled. A list is identified by its head slot, and slot 0 means null.
 /// </summary>
 internal sealed class SlotPool<T>
     where T : struct
@@ -15,12 +15,12 @@ internal sealed class SlotPool<T>
 
     public int Used { get; private set; }
 
-    /// <summary>The reference stays good while the pool grows.</summary>
+    /// <summary>Returns a reference to a slot's value. The reference stays valid when the pool grows.</summary>
     public ref T At(int slot) => ref _pieces[slot / PieceLength][slot % PieceLength].Value;
 
     public ref int Next(int slot) => ref _pieces[slot / PieceLength][slot % PieceLength].Next;
 
-    /// <summary>Makes the value the head of a list; returns its slot.</summary>
+    /// <summary>Prepends a value to a list and returns its slot.</summary>
     public int Add(ref int head, in T value)
     {
         var slot = _free != 0 ? _free : ++_made;

@@ -3,25 +3,27 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
-/// <summary>What a running history was found to contradict first.</summary>
-/// <param name="Operation">The operation whose completion showed it.</param>
+/// <summary>The first violation found by the streaming checker.</summary>
+/// <param name="Operation">The operation whose completion revealed the violation.</param>
 public sealed record StreamingViolation(HistoryOperation Operation, string Reason);
 
 /// <summary>
-/// Checks a history while it grows from an empty store, in the order in which things happen, and keeps per key only
-/// the clusters that can still matter. Exact for reads and writes of unique values, also indefinite and failed
-/// ones. Beside deletes and compare-and-sets it raises no false alarm but may miss something, and a key with
-/// appends or with values that are not unique is left out: the check of the whole history has the last word.
+/// Checks linearizability online, as events happen, starting from an empty store. The check is exact for reads and
+/// writes of unique values, including failed writes and unknown outcomes. With deletes and compare-and-sets it has no
+/// false positives but may miss violations. Keys with appends or duplicate values are skipped. The check of the
+/// complete history is authoritative.
 /// </summary>
 /// <remarks>
-/// <para>A cluster is forgotten once another one has m before W and M behind its own m, W being the smallest
-/// start that an operation not yet completed can have. Then any later read of the forgotten value begins
-/// behind the other's m, so both would have to precede each other: a violation without further look. And no
-/// cluster that is left or yet to come can ever conflict with it: all clusters are judged before any is
-/// dropped, so one that conflicts later (m before M of the forgotten one, whose M is before W) is dropped
-/// in the same round.</para>
-/// <para>An invocation must not be given after a completion of a later time. One that is counts as late: its
-/// answer is not judged.</para>
+/// <para>A cluster is a write and the reads of its value; m is their earliest end and M their latest start. Each
+/// completion updates a cluster and compares it with the key's other clusters. Two clusters conflict if each one's m is
+/// before the other's M.</para>
+/// <para>Only clusters that can still matter are kept. Let W be the earliest possible start of an operation that has
+/// not completed. Cluster A is dropped once another cluster B has m(B) before W and M(B) after m(A). Any later read of
+/// A's value starts after m(B), so it is a violation without further checks. No remaining or future cluster can
+/// conflict with A: all clusters are checked before any is dropped, and a cluster that could conflict later (its m is
+/// before M(A), which is before W) is dropped in the same round.</para>
+/// <para>An invocation must not be reported after a completion with a later timestamp. If it is, the operation is
+/// marked as late and its result is not checked.</para>
 /// </remarks>
 public sealed class StreamingChecker
 {
@@ -48,19 +50,19 @@ public sealed class StreamingChecker
         /// <summary>Latest end of a delete that may have happened.</summary>
         public long LatestDeleteEnd = Never;
 
-        /// <summary>Of the acknowledged delete that began last.</summary>
+        /// <summary>The start and end of the acknowledged delete that began last.</summary>
         public long DeleteStart = Never, DeleteEnd = Never;
 
         public int FirstCluster, FirstOpen;
 
-        /// <summary>A delete was tried.</summary>
+        /// <summary>True if a delete was attempted.</summary>
         public bool Deleted;
 
-        /// <summary>Not judged: values are not unique, or appends.</summary>
+        /// <summary>True if the key is not checked, because it has duplicate values or appends.</summary>
         public bool LeftOut;
     }
 
-    /// <summary>A cluster that can still matter.</summary>
+    /// <summary>A cluster that may still be read or be involved in a conflict.</summary>
     private struct Live
     {
         public ulong Value;
@@ -71,7 +73,7 @@ public sealed class StreamingChecker
         public bool Replaced;
     }
 
-    /// <summary>An operation under way.</summary>
+    /// <summary>An operation in flight.</summary>
     private struct Open
     {
         public long Start;
@@ -85,7 +87,7 @@ public sealed class StreamingChecker
     /// <inheritdoc cref="CheckOptions.AllowsMisses"/>
     public bool AllowsMisses { get; init; }
 
-    /// <summary>The first violation; null as long as there is none.</summary>
+    /// <summary>The first violation, or null if none has been found.</summary>
     public StreamingViolation? First { get; private set; }
 
     public int LiveClusters => _clusters.Used;
@@ -114,15 +116,15 @@ public sealed class StreamingChecker
         });
         if (!_openOf.TryAdd(process, slot))
         {
-            // A process begins again before it ended: not a history; the key cannot be judged.
+            // The process already has an operation in flight. The history is malformed, so skip this key.
             state.LeftOut = true;
             _open.Remove(ref state.FirstOpen, slot);
         }
     }
 
     /// <summary>
-    /// An operation ends; <paramref name="value"/> is what a read returned. False when this shows a
-    /// violation.
+    /// Records a completion. For a read, <paramref name="value"/> is its result. Returns false if the completion
+    /// reveals a violation.
     /// </summary>
     public bool Complete(int process, ulong value, Outcome outcome, long nanos)
     {
@@ -217,7 +219,7 @@ public sealed class StreamingChecker
         return (open.Kind == HistoryKind.Cas ? Replaced(ref state, open, end) : null) ?? Judge(ref state, at);
     }
 
-    /// <summary>A compare-and-set is a read of the value it expects, too.</summary>
+    /// <summary>Checks a successful compare-and-set, which also counts as a read of its expected value.</summary>
     private string? Replaced(ref StreamingKey state, in Open open, long end)
     {
         if (open.Late)
@@ -270,8 +272,8 @@ public sealed class StreamingChecker
     }
 
     /// <summary>
-    /// A read that found nothing. Without deletes that is the initial value, exactly; with them it is judged
-    /// by the latest end of a delete.
+    /// Checks a read that found nothing. Without deletes, the read must have seen the initial state, and the check is
+    /// exact. With deletes, it is checked only against the latest end time of any delete.
     /// </summary>
     private string? Absent(ref StreamingKey state, long start)
     {
@@ -291,7 +293,7 @@ public sealed class StreamingChecker
 
         for (var at = state.FirstOpen; at != None; at = _open.Next(at))
         {
-            // A delete under way may be the reason.
+            // A delete in flight may explain the absence.
             if (_open.At(at).Kind == HistoryKind.Delete)
             {
                 return null;
@@ -301,7 +303,7 @@ public sealed class StreamingChecker
         return present != Never && state.LatestDeleteEnd < present ? Why : null;
     }
 
-    /// <summary>Whether a cluster that has changed contradicts another one.</summary>
+    /// <summary>Checks an updated cluster for conflicts. Returns a description of the conflict, or null.</summary>
     private string? Judge(ref StreamingKey state, int changed)
     {
         ref var cluster = ref _clusters.At(changed);

@@ -1,9 +1,9 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// States of a key with appends. A text matters only while it is the beginning of one that an answer shows,
-/// so a state is a range of the sorted texts shown and how many characters they have in common with it.
-/// Exact: texts are compared, not hashes, and no text is ever joined.
+/// The search states for a key with appends. A string matters only while it is a prefix of an observed string, so a
+/// state is a range of the sorted observed strings plus a prefix length. Strings are compared exactly, not by hash, and
+/// are never concatenated.
 /// </summary>
 internal sealed class TextStates : SearchStates
 {
@@ -13,14 +13,14 @@ internal sealed class TextStates : SearchStates
     private readonly Dictionary<(int First, int Length), int> _known = [];
     private readonly Dictionary<(int State, ulong Value), int> _steps = [];
 
-    /// <summary>The texts from First up to End begin with it, and no others do.</summary>
+    /// <summary>A prefix shared by exactly the observed strings in the range [First, End).</summary>
     private readonly record struct Beginning(int First, int End, int Length);
 
     public TextStates(IEnumerable<ulong> shown, HistoryTexts? texts)
     {
         _texts = texts;
         _shown = [.. shown.Select(Text).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        // The empty text is the beginning of all.
+        // The empty string is a prefix of every string.
         _states.Add(new Beginning(0, _shown.Length, 0));
         _known.Add((0, 0), 0);
     }
@@ -75,7 +75,8 @@ internal sealed class TextStates : SearchStates
     }
 
     /// <summary>
-    /// The first text of the range that goes on with at least, or with more than, what is appended.
+    /// Returns the lower bound, or the upper bound if <c>after</c> is true, of the strings in the range that continue
+    /// with the appended text.
     /// </summary>
     private int Search(Beginning range, string appended, bool after)
     {

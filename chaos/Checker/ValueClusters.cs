@@ -5,10 +5,10 @@ internal struct ValueCluster
 {
     public ulong Value;
 
-    /// <summary>Index of the write; -1 for the initial value, whose write lies before everything.</summary>
+    /// <summary>The index of the write, or -1 for the initial value, which precedes all operations.</summary>
     public int Write;
 
-    /// <summary>True when the write was acknowledged; false when indefinite or initial.</summary>
+    /// <summary>True if the write was acknowledged. False for an unknown outcome and for the initial value.</summary>
     public bool Acknowledged;
 
     public int Reads;
@@ -16,43 +16,46 @@ internal struct ValueCluster
     /// <summary>True when a read returned the value, or a compare-and-set replaced it.</summary>
     public bool Seen;
 
-    /// <summary>m: the earliest end of its operations. The value was in force no later than this.</summary>
+    /// <summary>
+    /// The earliest end time of the cluster's operations, called m. The write took effect by this time.
+    /// </summary>
     public long FirstEnd;
 
-    /// <summary>Index of the operation with that end; -1 for the initial value.</summary>
+    /// <summary>The index of the operation that ended first, or -1 for the initial value.</summary>
     public int FirstEndBy;
 
     /// <summary>
-    /// M: the latest start of its operations. The value was in force at this time or later.
+    /// The latest start time of the cluster's operations, called M. The key held the value at or after this time.
     /// </summary>
     public long LastStart;
 
-    /// <summary>Index of the operation with that start; -1 for the initial value.</summary>
+    /// <summary>The index of the operation that started last, or -1 for the initial value.</summary>
     public int LastStartBy;
 
-    /// <summary>Latest end of its reads; the write's end when unread.</summary>
+    /// <summary>The latest end time of the reads, or the write's end time if the value was never read.</summary>
     public long LastSeen;
 
-    /// <summary>Part of a chain of compare-and-sets whose first cluster now stands for all.</summary>
+    /// <summary>True if the cluster was merged into the first cluster of its compare-and-set chain.</summary>
     public bool Merged;
 
-    /// <summary>A forward zone: the value was surely in force during the open interval (m, M).</summary>
+    /// <summary>
+    /// True if the cluster has a forward zone: the key must hold its value throughout (FirstEnd, LastStart).
+    /// </summary>
     public readonly bool Forward => FirstEnd < LastStart;
 }
 
 /// <summary>
-/// The clusters of one key, sorted by <see cref="ValueCluster.FirstEnd"/>. Scratch memory, used again for
-/// every key.
+/// The clusters of one key, sorted by <see cref="ValueCluster.FirstEnd"/>. The buffers are reused for every key.
 /// </summary>
 internal sealed class ValueClusters
 {
-    /// <summary>Before everything.</summary>
+    /// <summary>A timestamp earlier than any operation.</summary>
     public const long Never = long.MinValue;
 
-    /// <summary>After everything.</summary>
+    /// <summary>A timestamp later than any operation.</summary>
     public const long Forever = long.MaxValue;
 
-    /// <summary>Places that clusters are off on average, at most, to be sorted by insertion.</summary>
+    /// <summary>The average number of moves per cluster at which insertion sort gives up.</summary>
     private const int MaxStepsEach = 8;
 
     private ValueCluster[] _clusters = new ValueCluster[16];
@@ -72,7 +75,7 @@ internal sealed class ValueClusters
     /// <summary>Number of sorted clusters.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Forgets the last key.</summary>
+    /// <summary>Resets the state for a new key.</summary>
     public void Begin(int maxClusters)
     {
         _added = 0;
@@ -103,7 +106,7 @@ internal sealed class ValueClusters
         }
     }
 
-    /// <summary>Adds the cluster of a write; false when the value has one already.</summary>
+    /// <summary>Adds the cluster for a write. Returns false if its value already has a cluster.</summary>
     public bool TryAdd(in ValueCluster cluster)
     {
         var slot = Slot(cluster.Value);
@@ -117,15 +120,15 @@ internal sealed class ValueClusters
         return true;
     }
 
-    /// <summary>Place of the value's cluster in order of addition; -1 when nobody wrote it.</summary>
+    /// <summary>Returns the insertion index of the value's cluster, or -1 if the value was never written.</summary>
     public int Find(ulong value) => _table[Slot(value)] - 1;
 
     public int AddedCount => _added;
 
-    /// <summary>A cluster in order of addition.</summary>
+    /// <summary>Returns the cluster with the given insertion index.</summary>
     public ref ValueCluster Added(int index) => ref _clusters[index];
 
-    /// <summary>Lets an added cluster stand for another one, which is no block of its own then.</summary>
+    /// <summary>Merges a cluster into another, which then represents both.</summary>
     public void Merge(int child, int into)
     {
         ref var cluster = ref _clusters[child];
@@ -150,7 +153,7 @@ internal sealed class ValueClusters
     }
 
     /// <summary>
-    /// Drops indefinite writes nobody read (removing them never invalidates an order) and sorts the rest.
+    /// Sorts the clusters, dropping unread writes with an unknown outcome. Removing them never invalidates an order.
     /// </summary>
     public void Sort()
     {
@@ -195,9 +198,9 @@ internal sealed class ValueClusters
     }
 
     /// <summary>
-    /// Writes mostly come in the order of their ends, or a few places off. False where they do not, and where
-    /// two ends are the same: which of those comes first is for one sort alone to say, or the words of a
-    /// verdict would depend on which was taken.
+    /// Tries insertion sort, because writes usually arrive almost sorted by end time. Returns false if they do not, or
+    /// if two end times are equal. Ties are left to the general sort, so that a verdict's text does not depend on which
+    /// sort was used.
     /// </summary>
     private bool SortByInsertion()
     {
@@ -226,8 +229,8 @@ internal sealed class ValueClusters
     }
 
     /// <summary>
-    /// Whether two clusters must each precede the other. One sweep: as long as no conflict was met, at most
-    /// one earlier cluster reaches beyond the current one's m, and it is the one with the largest M.
+    /// Returns true if two clusters must each precede the other. One sweep suffices: until a conflict is found, at most
+    /// one earlier cluster extends past the current cluster's FirstEnd, namely the one with the largest LastStart.
     /// </summary>
     public bool HasConflict()
     {
@@ -244,7 +247,7 @@ internal sealed class ValueClusters
         return false;
     }
 
-    /// <summary>How many clusters have an operation that ended before the given time.</summary>
+    /// <summary>Counts the clusters with an operation that ended before the given time.</summary>
     public int EndedBefore(long time)
     {
         var low = 0;
@@ -268,7 +271,9 @@ internal sealed class ValueClusters
     /// <summary>Latest start among the first <paramref name="count"/> sorted clusters.</summary>
     public long LatestStart(int count) => count == 0 ? Never : _latestStart[count - 1];
 
-    /// <summary>The sorted cluster with that start; -1 when none has one.</summary>
+    /// <summary>
+    /// Returns the sorted index of the cluster that determines <c>LatestStart</c>, or -1 if there is none.
+    /// </summary>
     public int LatestStartBy(int count) => count == 0 ? -1 : _latestStartBy[count - 1];
 
     private int Slot(ulong value)

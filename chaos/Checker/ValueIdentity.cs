@@ -3,25 +3,25 @@ using System.Globalization;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Identity of a written value: who wrote it and that writer's how-many-eth write it is. The identity 0 means
-/// absent, so writers or their sequences begin at 1. As text: <c>writer.sequence</c>. The two highest writers
-/// stand for values of histories from elsewhere: whole numbers, and all that is looked up in
-/// <see cref="HistoryTexts"/>. So no two values share an identity.
+/// Identifies a written value by its writer and that writer's sequence number, formatted as <c>writer.sequence</c>.
+/// Identity 0 means absent, so either writers or sequence numbers start at 1. The two highest writer IDs are reserved
+/// for imported histories: one for integers and one for values stored in <see cref="HistoryTexts"/>. Different values
+/// therefore never share an identity.
 /// </summary>
 public static class ValueIdentity
 {
-    /// <summary>Bits of the sequence; the rest is the writer.</summary>
+    /// <summary>The number of low bits that hold the sequence number. The remaining bits hold the writer.</summary>
     public const int SequenceBits = 40;
 
-    /// <summary>The largest writer; its sequences are places in <see cref="HistoryTexts"/>.</summary>
+    /// <summary>The highest writer ID. Its sequence numbers are indexes into <see cref="HistoryTexts"/>.</summary>
     public const uint MaxWriter = (1u << (64 - SequenceBits)) - 1;
 
-    /// <summary>The writer whose sequences are whole numbers.</summary>
+    /// <summary>The writer ID for integer values, which are stored as the sequence number.</summary>
     public const uint WholeNumbers = MaxWriter - 1;
 
     public const ulong MaxSequence = (1ul << SequenceBits) - 1;
 
-    /// <summary>Joins writer and sequence; throws when either is too large.</summary>
+    /// <summary>Combines a writer and a sequence number. Throws if either is too large.</summary>
     public static ulong Compose(uint writer, ulong sequence)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(writer, MaxWriter);
@@ -33,7 +33,7 @@ public static class ValueIdentity
 
     public static ulong Sequence(ulong value) => value & MaxSequence;
 
-    /// <summary>As text; "absent" for 0.</summary>
+    /// <summary>Formats an identity. Zero is formatted as "absent".</summary>
     public static string Format(ulong value) =>
         value == 0 ? "absent"
         : Writer(value) == WholeNumbers ? Sequence(value).ToString(CultureInfo.InvariantCulture)

@@ -1,6 +1,6 @@
 namespace Testbed.Checker;
 
-/// <summary>In what way a history breaks linearizability.</summary>
+/// <summary>The ways in which a history can violate linearizability.</summary>
 public enum ViolationKind : byte
 {
     /// <summary>A read returned a value nobody ever wrote.</summary>
@@ -12,17 +12,15 @@ public enum ViolationKind : byte
     /// <summary>A read returned a value that was written to another key.</summary>
     WrongKey = 2,
 
-    /// <summary>A write or delete that reported "certainly no effect" had one.</summary>
+    /// <summary>A write or delete took effect although it was reported as having definitely failed.</summary>
     FailedWriteVisible = 3,
 
     /// <summary>
-    /// A read returned an overwritten value; the newer one need not be gone: it was seen again, or replaced.
+    /// A read returned an overwritten value. The newer value is not proven lost, because it was later read or replaced.
     /// </summary>
     StaleRead = 4,
 
-    /// <summary>
-    /// The last reads of a key contradict an acknowledged write, and nothing can have replaced it.
-    /// </summary>
+    /// <summary>The final reads of a key miss an acknowledged write that no later write could have replaced.</summary>
     LostAcknowledgedWrite = 5,
 
     /// <summary>A deleted value came back after its absence had been seen.</summary>
@@ -32,11 +30,11 @@ public enum ViolationKind : byte
     LostDelete = 7,
 
     /// <summary>
-    /// The exhaustive search (values not unique) found no order; nothing more specific is known.
+    /// The exhaustive search, used when values are not unique, found no valid order. The cause is not known.
     /// </summary>
     NoOrder = 8,
 
-    /// <summary>Two compare-and-sets both replaced the same value: one of the updates is gone.</summary>
+    /// <summary>Two compare-and-sets replaced the same value, so one of the updates was lost.</summary>
     LostUpdate = 9,
 
     /// <summary>A session read something older than its own write.</summary>
@@ -53,26 +51,29 @@ public enum ViolationKind : byte
 /// A counterexample: operations of one key that no order explains. Its operations alone, without the rest of
 /// the history, are already not linearizable (except for <see cref="ViolationKind.NoOrder"/>).
 /// </summary>
-/// <param name="Operations">At most six, by invocation; and the compare-and-sets that link them.</param>
-/// <param name="StalenessNanos">How long before the offending read began its answer had been
-/// overwritten.</param>
-/// <param name="StalenessVersions">By how many versions the answer was old.</param>
+/// <param name="Operations">Up to six operations, plus any compare-and-sets that link them, in invocation
+/// order.</param>
+/// <param name="StalenessNanos">The time from the overwrite of the value to the start of the read that returned
+/// it.</param>
+/// <param name="StalenessVersions">The number of versions by which the result was out of date.</param>
 public sealed record Violation(
     long Key, ViolationKind Kind, IReadOnlyList<HistoryOperation> Operations, long? StalenessNanos,
     long? StalenessVersions, string Explanation)
 {
-    /// <summary>The operation whose answer is wrong; null when nothing so specific is known.</summary>
+    /// <summary>The operation whose result is wrong, or null if it cannot be identified.</summary>
     public HistoryOperation? Offending { get; init; }
 
     public string KindText => Describe(Kind);
 
-    /// <summary>The answer is not merely old: nobody had written it.</summary>
+    /// <summary>
+    /// True if the result is not just stale, but a value that had not been successfully written to the key.
+    /// </summary>
     public bool IsWrongData => Kind switch
     {
         ViolationKind.Phantom or ViolationKind.FutureRead or ViolationKind.WrongKey => true,
         ViolationKind.CorruptRead => true,
 
-        // A key that is absent beside a failed delete may simply have been lost.
+        // If a key is absent after a failed delete, the store may simply have lost it.
         ViolationKind.FailedWriteVisible => Offending is not { Kind: HistoryKind.Read, Value: 0 },
         _ => false,
     };

@@ -3,22 +3,25 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Exhaustive search for an order (Wing and Gong 1993) that remembers what it has seen (Lowe 2017). Works for
-/// any history of a register with deletes, compare-and-sets and appends; exponential at worst, so bounded.
-/// Independent of the fast check, and its reference in tests.
+/// An exhaustive search for a linearization (Wing and Gong 1993) with memoization (Lowe 2017). It handles any register
+/// history with deletes, compare-and-sets and appends. The worst case is exponential, so steps and memory are limited.
+/// It is independent of the fast check, and serves as its reference in tests.
 /// </summary>
 /// <remarks>
-/// Five rules spare most of the orders, and none of them can hide one that explains all answers:
-/// a read that fits is taken at once, since it changes nothing and nothing need come before it;
-/// an indefinite operation whose effect no answer shows may as well not have happened;
-/// values that no answer shows are one value;
-/// of operations that do the same, the one that must end first is taken first;
-/// and where the answer that ended first can neither follow from the value held nor from any write that may
-/// still come before it, there is nothing to look for.
+/// Five rules prune most orders without changing the verdict:
+/// (1) A read that matches the current state is linearized immediately, because it changes nothing and no remaining
+/// operation must precede it.
+/// (2) An operation with an unknown outcome is skipped if its effect is never observed.
+/// (3) All unobserved values are treated as one value.
+/// (4) Among operations with the same effect, the one with the earliest deadline goes first.
+/// (5) A branch is abandoned if neither the current value nor any write that may still precede the earliest-ending
+/// observation can explain it.
 /// </remarks>
 internal static class WingGong
 {
-    /// <summary>Verdict, and for invalid the operations at which the longest explained part ends.</summary>
+    /// <summary>
+    /// The verdict and, if it is invalid, the operations that follow the longest linearizable prefix.
+    /// </summary>
     public readonly record struct Finding(Verdict Verdict, IReadOnlyList<HistoryOperation> Stuck);
 
     public static Finding Check(
@@ -35,7 +38,7 @@ internal static class WingGong
             }
         }
 
-        // By time, so that those open before the latest taken one are few.
+        // Sort by start time, so that few remaining operations have a lower index than the latest linearized one.
         relevant.Sort((a, b) => a.InvokeNanos.CompareTo(b.InvokeNanos));
         return new OrderSearch(relevant, initial, texts, cancel).Run(maxSteps, maxBytes);
     }

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Testbed.Checker;
 
-/// <summary>Puts an anomaly into words. Its transactions are called T1, T2 and so on, in the anomaly's order.</summary>
+/// <summary>Describes an anomaly in prose, naming its transactions T1, T2 and so on in order.</summary>
 public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly anomaly, HistoryTexts texts)
 {
     private const int MaxShownValues = 12;
 
-    /// <summary>What the anomaly is, for whoever has not read the papers.</summary>
+    /// <summary>A short explanation of the anomaly for readers who do not know its formal name.</summary>
     public string Meaning => anomaly.Kind switch
     {
         AnomalyKind.GarbageRead => "a read returned a value that was never appended",
@@ -26,24 +26,26 @@ public sealed class AnomalyText(TransactionHistory history, IsolationAnomaly ano
         _ => "the order of the transactions contradicts real time",
     };
 
-    /// <summary>One sentence for each edge of a cycle; or else the one that says what is wrong.</summary>
+    /// <summary>One sentence per edge of the cycle, or a single sentence if the anomaly is not a cycle.</summary>
     public IReadOnlyList<string> Sentences =>
         anomaly.Cycle.Count > 0 ? [.. anomaly.Cycle.Select(Sentence)] : [Contradiction()];
 
     public static string Name(int place) => string.Create(CultureInfo.InvariantCulture, $"T{place + 1}");
 
-    /// <summary>A key or a value, as the history calls it.</summary>
+    /// <summary>Formats a key or value as it appears in the history.</summary>
     public string Word(long number) =>
         HistoryTexts.Printable(texts.Keys.NameOf(number) ?? number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Such as <c>read key x: [1 2]</c> and <c>append 3 to key x</c>.</summary>
+    /// <summary>Formats a transaction's steps, such as <c>read key x: [1 2]</c> and <c>append 3 to key x</c>.</summary>
     public IReadOnlyList<string> Steps(int transaction) =>
     [
         .. history.Describe(transaction).Select(step => step.IsRead
             ? $"read {Key(step.Key)}: {List(step.Values)}" : $"append {Word(step.Values[0])} to {Key(step.Key)}"),
     ];
 
-    /// <summary>Which steps of its two transactions make an edge; -1 for real time.</summary>
+    /// <summary>
+    /// Returns the index of the step in each transaction that causes the edge, or -1 for a real-time edge.
+    /// </summary>
     public (int From, int To) StepsOf(Dependency edge)
     {
         return (Find(edge.From, DependencyKind.ReadWrite, edge.Before),

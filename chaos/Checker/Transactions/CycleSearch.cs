@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Checker;
 
-/// <summary>Which anti-dependencies, and whether read dependencies, a cycle may have. Each allows more.</summary>
+/// <summary>The kinds of dependency that a cycle may contain. Each shape includes the previous ones.</summary>
 internal enum CycleShape : byte
 {
     Writes,
@@ -23,11 +23,13 @@ internal readonly record struct CycleRule(CycleShape Shape, bool HasRealtime)
 }
 
 /// <summary>
-/// Finds the cycles that a rule allows. Whether there are any takes linear time; only making them short is bounded.
+/// Finds dependency cycles that match a rule. Tarjan's algorithm finds the strongly connected components in linear
+/// time, and breadth-first search then finds a short cycle in each. Only the shortening has a step limit.
 /// </summary>
 /// <remarks>
-/// It walks states, three for each node: the node itself; the node as reached by an anti-dependency, where the rule
-/// allows no second one next; and the moment at which it began, which leads to the node and to the next moment.
+/// The search uses three states per node. The first is the node itself. The second is the node when reached through an
+/// anti-dependency, if the rule forbids two in a row. The third is the node's start time, which has edges to the node
+/// and to the next start time, and so encodes real-time order.
 /// </remarks>
 internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cancel)
 {
@@ -38,7 +40,8 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
     private const int End = -2;
     private const long MaxShorteningSteps = 20_000_000;
 
-    // Tarjan's: 0 before a state is seen, then the lowest rank that it reaches, at last its component, negated.
+    // Each state's mark in Tarjan's algorithm: 0 if unvisited, its low-link while it is on the stack, and finally the
+    // bitwise complement of its component's root.
     private readonly int[] _marks = new int[graph.Count * States];
     private readonly List<int> _open = [];
     private readonly List<(int State, int Rank, int Next)> _path = [];
@@ -47,13 +50,13 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
     private CycleRule _rule;
     private long _stepsLeft;
 
-    /// <summary>The nodes of a shortest cycle in each strongly connected component.</summary>
+    /// <summary>Returns the nodes of a shortest cycle in each strongly connected component.</summary>
     public IEnumerable<List<int>> Cycles(CycleRule rule)
     {
         (_rule, _stepsLeft) = (rule, MaxShorteningSteps);
         Array.Clear(_marks);
 
-        // From the last, since most edges lead to later nodes: then the path stays short.
+        // Start at the last node. Most edges lead to later nodes, so this keeps the search stack shallow.
         for (var node = graph.Count - 1; node >= 0; node--)
         {
             cancel.ThrowIfCancellationRequested();
@@ -67,7 +70,10 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
         }
     }
 
-    /// <summary>The successor at an index: a state, <see cref="None"/>, or <see cref="End"/> past the last.</summary>
+    /// <summary>
+    /// Returns a state's successor at the given index, <see cref="None"/> if the rule forbids that edge, or
+    /// <see cref="End"/> if there are no more edges.
+    /// </summary>
     private int Successor(int state, int index)
     {
         var (node, part) = Math.DivRem(state, States);
@@ -91,7 +97,10 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
 
     private int MomentOf(int node) => node < graph.Count ? (node * States) + Moment : End;
 
-    /// <summary>Of each component with a cycle, the states that are plain nodes, in order; null: none.</summary>
+    /// <summary>
+    /// Runs Tarjan's algorithm from a root. Returns the sorted node states of each component that has a cycle, or null
+    /// if there is none.
+    /// </summary>
     private List<int[]>? ComponentsFrom(int root)
     {
         List<int[]>? components = null;
@@ -103,7 +112,7 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
             var next = Successor(state, top.Next++);
             if (next >= 0 && _marks[next] == 0)
             {
-                // The edge is looked at again on the way back.
+                // Revisit this edge after returning from the successor.
                 top.Next--;
                 Enter(next);
             }
@@ -150,13 +159,16 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
             best = ShortestThrough(component[i], component, best.Count - 1) ?? best;
         }
 
-        // It is told from the transaction that began first.
+        // Rotate the cycle so that it starts with the earliest transaction.
         best = WithoutLoops(best);
         var first = best.IndexOf(best.Min());
         return [.. best[first..].Concat(best[..first]).Select(state => state / States)];
     }
 
-    /// <summary>Breadth first. A step in real time goes to any later node at once, and so counts as one.</summary>
+    /// <summary>
+    /// Finds the shortest cycle through a state by breadth-first search. A real-time edge reaches any later node in a
+    /// single step.
+    /// </summary>
     private List<int>? ShortestThrough(int start, int[] component, int maxLength)
     {
         foreach (var (state, _, _) in _queue)
@@ -214,8 +226,8 @@ internal sealed class CycleSearch(DependencyGraph graph, CancellationToken cance
     }
 
     /// <summary>
-    /// A cycle of states may pass a node in both of its states. The part that begins with the one after an
-    /// anti-dependency is a cycle of the same rule.
+    /// Shortens a cycle that visits the same node twice, in two different states. The sub-cycle that starts at the
+    /// state reached through an anti-dependency still satisfies the rule.
     /// </summary>
     private static List<int> WithoutLoops(List<int> cycle)
     {

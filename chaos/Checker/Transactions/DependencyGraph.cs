@@ -4,8 +4,8 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Transactions as nodes, numbered by when they began. So those that began after one has ended are a suffix, and
-/// real-time edges take one number for each node.
+/// A graph of transactions, numbered by start time. The transactions that began after a given one ended form a suffix
+/// of this order, so one index per node represents all its real-time edges.
 /// </summary>
 internal sealed class DependencyGraph
 {
@@ -17,7 +17,7 @@ internal sealed class DependencyGraph
     private readonly int[] _firstEdges;
     private readonly int[] _edges;
 
-    /// <param name="dependencies">All but those of real time; transactions by their numbers in the history.</param>
+    /// <param name="dependencies">The edges not implied by timestamps, using the history's transaction numbers.</param>
     public DependencyGraph(TransactionHistory history, List<(int From, int Edge)> dependencies)
     {
         _transactions = [.. Enumerable.Range(0, history.Count)];
@@ -57,7 +57,9 @@ internal sealed class DependencyGraph
 
     public int TransactionAt(int node) => _transactions[node];
 
-    /// <summary>The first node that began after this one had committed; <see cref="Count"/>: none.</summary>
+    /// <summary>
+    /// Returns the first node that began after this one committed, or <see cref="Count"/> if there is none.
+    /// </summary>
     public int FirstAfter(int node) => _firstAfter[node];
 
     public int Degree(int node) => _firstEdges[node + 1] - _firstEdges[node];
@@ -68,7 +70,7 @@ internal sealed class DependencyGraph
         return (edge >> KindBits, (DependencyKind)(edge & KindMask));
     }
 
-    // Gallops, since the answer is near: a search of the whole would miss the cache at every step.
+    // Use a galloping search, because the result is nearby. A full binary search would miss the cache at every step.
     private static int FirstAbove(long[] sorted, long limit, int from)
     {
         for (var stride = 1; stride > 0;)

@@ -1,6 +1,6 @@
 namespace Testbed.Checker;
 
-/// <summary>Each level forbids all that the ones before it forbid.</summary>
+/// <summary>The isolation levels, weakest first. Each forbids every anomaly that the weaker levels forbid.</summary>
 public enum Isolation : byte
 {
     ReadCommitted,
@@ -10,29 +10,31 @@ public enum Isolation : byte
 }
 
 /// <summary>
-/// The phenomena of Adya (Weak Consistency, 1999), and reads that fit no history at all; the gravest first.
+/// Adya's phenomena (Weak Consistency, 1999) and reads that no execution can explain, most severe first.
 /// </summary>
 public enum AnomalyKind : byte
 {
-    /// <summary>A read has a value that nobody appended.</summary>
+    /// <summary>A read contains a value that was never appended.</summary>
     GarbageRead,
 
-    /// <summary>A read has a value twice.</summary>
+    /// <summary>A read contains the same value twice.</summary>
     DuplicateElements,
 
-    /// <summary>Of two reads of a key, neither is a prefix of the other.</summary>
+    /// <summary>Two reads of a key returned lists of which neither is a prefix of the other.</summary>
     IncompatibleOrder,
 
-    /// <summary>A read has an append without the one that the same transaction made before it.</summary>
+    /// <summary>A read contains an append that is not preceded by the same transaction's previous append.</summary>
     SkippedAppend,
 
-    /// <summary>A read does not end with its own transaction's appends, or has one that was still to come.</summary>
+    /// <summary>
+    /// A read does not end with its own transaction's earlier appends, or contains one of its later appends.
+    /// </summary>
     Internal,
 
     /// <summary>A cycle of write dependencies.</summary>
     G0,
 
-    /// <summary>A read has an append of an aborted transaction.</summary>
+    /// <summary>A read contains a value appended by an aborted transaction.</summary>
     G1a,
 
     /// <summary>A read ends in the middle of another transaction's appends.</summary>
@@ -53,7 +55,7 @@ public enum AnomalyKind : byte
     /// <summary>A cycle with two anti-dependencies in a row, such as write skew.</summary>
     G2Item,
 
-    // The same cycles, where a step is that one transaction ended before the other began.
+    // The same cycles with at least one real-time edge, where one transaction ended before the next began.
     G0Realtime,
     G1cRealtime,
     GSingleRealtime,
@@ -61,47 +63,48 @@ public enum AnomalyKind : byte
     G2ItemRealtime,
 }
 
-/// <summary>Why one transaction precedes another in any serial order.</summary>
+/// <summary>The reason one transaction must precede another in any serial order.</summary>
 public enum DependencyKind : byte
 {
     WriteWrite,
     WriteRead,
     Realtime,
 
-    /// <summary>An anti-dependency: the first did not see an append of the second.</summary>
+    /// <summary>An anti-dependency: the first transaction did not see an append by the second.</summary>
     ReadWrite,
 }
 
-/// <param name="Before">The last value that the first appended or read; null where it read an empty list.</param>
-/// <param name="After">The value that the second appended, or last read.</param>
+/// <param name="Before">The last value that <c>From</c> appended or read, or null if it read an empty list.</param>
+/// <param name="After">The value that <c>To</c> appended, or the last value in the list that it read.</param>
 public readonly record struct Dependency(
     int From, int To, DependencyKind Kind, long Key = 0, long? Before = null, long After = 0);
 
 /// <summary>One example of an anomaly.</summary>
-/// <param name="Transactions">Those of the cycle in its order; or else the reader, and whom it contradicts.</param>
+/// <param name="Transactions">The transactions in cycle order. If the anomaly is not a cycle, the reader followed by
+/// the transaction that it contradicts.</param>
 public sealed record IsolationAnomaly(AnomalyKind Kind, IReadOnlyList<int> Transactions)
 {
-    /// <summary>Empty where the anomaly is no cycle.</summary>
+    /// <summary>The edges of the cycle. Empty if the anomaly is not a cycle.</summary>
     public IReadOnlyList<Dependency> Cycle { get; init; } = [];
 
-    /// <summary>The key, where it is no cycle.</summary>
+    /// <summary>The affected key. Set only if the anomaly is not a cycle.</summary>
     public long Key { get; init; }
 
-    /// <summary>The value that is out of place, where it is no cycle.</summary>
+    /// <summary>The offending value. Set only if the anomaly is not a cycle.</summary>
     public long Value { get; init; }
 }
 
-/// <summary>What was found of one kind.</summary>
-/// <param name="Count">Reads; or for cycles, groups of transactions that all lie on cycles with each other.</param>
-/// <param name="Example">The first of the smallest.</param>
+/// <summary>The count and an example for one kind of anomaly.</summary>
+/// <param name="Count">The number of offending reads or, for cycles, of strongly connected components.</param>
+/// <param name="Example">The earliest of the examples with the fewest transactions.</param>
 public sealed record AnomalyTally(long Count, IsolationAnomaly Example);
 
-/// <param name="Anomalies">The gravest kind first.</param>
-/// <param name="Undecided">Why there may be more than was found; null when nothing was left out.</param>
-/// <param name="Counts">Operations are transactions here, and writes are appends.</param>
+/// <param name="Anomalies">The anomalies found, most severe kind first.</param>
+/// <param name="Undecided">The reason anomalies may have been missed, or null if the check was complete.</param>
+/// <param name="Counts">The counts, with transactions counted as operations and appends as writes.</param>
 public sealed record IsolationResult(IReadOnlyList<AnomalyTally> Anomalies, string? Undecided, CheckCounts Counts)
 {
-    /// <summary>The strongest level that no anomaly breaks; null: none.</summary>
+    /// <summary>The strongest level that the history satisfies, or null if it satisfies none.</summary>
     public Isolation? Strongest => Anomalies is [var gravest, ..]
         ? gravest.Example.Kind.Breaks() is var broken and > Isolation.ReadCommitted ? broken - 1 : null
         : Isolation.StrictSerializable;
@@ -112,7 +115,7 @@ public sealed record IsolationResult(IReadOnlyList<AnomalyTally> Anomalies, stri
 
 public static class AnomalyKinds
 {
-    /// <summary>The weakest level that forbids it.</summary>
+    /// <summary>Returns the weakest isolation level that forbids the anomaly.</summary>
     public static Isolation Breaks(this AnomalyKind kind) => kind switch
     {
         <= AnomalyKind.G1c => Isolation.ReadCommitted,
@@ -121,7 +124,7 @@ public static class AnomalyKinds
         _ => Isolation.StrictSerializable,
     };
 
-    /// <summary>Its name in the literature, and in Jepsen's reports.</summary>
+    /// <summary>Returns the anomaly's name as used in the literature and in Jepsen's reports.</summary>
     public static string Name(this AnomalyKind kind) => kind switch
     {
         AnomalyKind.GarbageRead => "garbage-read",

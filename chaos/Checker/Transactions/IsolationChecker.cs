@@ -2,10 +2,15 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
-/// <summary>Which isolation levels a history of list-append transactions keeps, and its anomalies.</summary>
+/// <summary>
+/// Finds the anomalies in a history of list-append transactions, and the isolation levels it satisfies.
+/// </summary>
 /// <remarks>
-/// It never accuses a correct store. It finds every violation too, but for one case: under snapshot isolation, two
-/// concurrent appends to a list that no read has seen. A last read of every list leaves none.
+/// <para>Each read of a list reveals the order of the appends to it. The checker uses this to infer write-write,
+/// write-read and read-write dependencies between transactions, adds real-time order, and searches the graph for
+/// cycles. The kinds of edge in a cycle determine the anomaly, and thus the levels that it violates.</para>
+/// <para>There are no false positives. The only violation that can be missed is, under snapshot isolation, two
+/// concurrent appends to a list that no read observes. A final read of every list rules this case out.</para>
 /// </remarks>
 public static class IsolationChecker
 {
@@ -18,7 +23,7 @@ public static class IsolationChecker
         var graph = Infer(history, order, Report, ref counts, cancel);
         var search = new CycleSearch(graph, cancel);
 
-        // Where the widest rule finds nothing, as for any correct store, the others need not be asked.
+        // If the most general rule finds no cycle, as with any correct store, skip the narrower rules.
         foreach (var hasRealtime in (bool[])[true, false])
         {
             if (!search.Cycles(new CycleRule(CycleShape.Any, hasRealtime)).Any())
@@ -33,7 +38,7 @@ public static class IsolationChecker
                     Dependency[] cycle =
                         [.. nodes.Select((node, i) => Between(graph, node, nodes[(i + 1) % nodes.Count], rule))];
 
-                    // One that a narrower rule allows too is counted there.
+                    // Count each cycle only under the narrowest rule that matches it.
                     if (Classify(cycle) is var (kind, narrowest) && narrowest == rule)
                     {
                         Report(new IsolationAnomaly(kind, [.. cycle.Select(edge => edge.From)]) { Cycle = cycle });
@@ -70,7 +75,9 @@ public static class IsolationChecker
         return new DependencyGraph(history, edges);
     }
 
-    /// <summary>A transaction comes after the last one of its process, even if a coarse clock shows no gap.</summary>
+    /// <summary>
+    /// Orders consecutive transactions of a process, even if a coarse clock shows no gap between them.
+    /// </summary>
     private static void OrderTies(TransactionHistory history, Action<Dependency> depend)
     {
         Dictionary<int, int> latest = [];
@@ -91,7 +98,7 @@ public static class IsolationChecker
         }
     }
 
-    /// <summary>Of several edges between two nodes, the one that makes the gravest anomaly.</summary>
+    /// <summary>Returns the edge between two nodes that yields the most severe anomaly.</summary>
     private static Dependency Between(DependencyGraph graph, int from, int to, CycleRule rule) => new(
         graph.TransactionAt(from), graph.TransactionAt(to),
         Enumerable.Range(0, graph.Degree(from)).Select(index => graph.Edge(from, index))
@@ -117,7 +124,9 @@ public static class IsolationChecker
         return (hasRealtime ? realtime : plain, new CycleRule(shape, hasRealtime));
     }
 
-    /// <summary>The graph keeps no keys and values. They are inferred again for the edges that are shown.</summary>
+    /// <summary>
+    /// Fills in the keys and values of a reported cycle. The graph does not store them, so they are inferred again.
+    /// </summary>
     private static IsolationAnomaly WithReasons(IsolationAnomaly anomaly, TransactionHistory history, ListOrder order)
     {
         var reasons = anomaly.Cycle.ToDictionary(edge => edge);

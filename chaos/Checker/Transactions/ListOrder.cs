@@ -5,12 +5,12 @@ using Step = Testbed.Checker.TransactionHistory.Step;
 namespace Testbed.Checker;
 
 /// <summary>
-/// What the reads of a list prove (Kingsbury and Alvaro, VLDB 2021). The longest read is the order of the appends
-/// that it has, and every other committed append comes after them.
+/// Infers transaction dependencies from the reads of a list (Kingsbury and Alvaro, VLDB 2021). The longest read gives
+/// the order of the appends that it contains, and all other committed appends come after them.
 /// </summary>
 internal sealed class ListOrder
 {
-    // Each reader of a whole list precedes each append that nobody saw. One of the two must be few.
+    // Every reader of the longest list gets an edge to every unobserved append. This limit avoids quadratic growth.
     private const int MaxUnseenAppends = 256;
 
     private readonly TransactionHistory _history;
@@ -18,7 +18,7 @@ internal sealed class ListOrder
     private readonly int[] _stepsByKey;
     private readonly bool[] _isCommitted;
 
-    // Of the key at hand.
+    // Scratch state for the current key.
     private readonly List<Append> _appends = [];
     private readonly List<Read> _reads = [];
     private readonly List<int> _writers = [];
@@ -51,7 +51,7 @@ internal sealed class ListOrder
             _stepsByKey[--_firstOfKey[steps[step].Key]] = step;
         }
 
-        // A transaction of unknown outcome committed if somebody saw it. If nobody did, it need not have.
+        // A transaction with an unknown outcome is treated as committed only if a read observed one of its appends.
         var (sortedKey, sorted) = (-1, Array.Empty<long>());
         foreach (var place in _stepsByKey)
         {
@@ -68,7 +68,7 @@ internal sealed class ListOrder
         }
     }
 
-    /// <summary>Why dependencies were left out; null when none were.</summary>
+    /// <summary>The reason some dependencies were omitted, or null if none were.</summary>
     public string? Undecided { get; private set; }
 
     public void Infer(int key, Action<Dependency> depend, Action<IsolationAnomaly> report)
@@ -80,7 +80,7 @@ internal sealed class ListOrder
         }
     }
 
-    /// <summary>Adds what became of the appends to the key that was inferred last.</summary>
+    /// <summary>Counts the stale reads and append outcomes for the key last passed to <c>Infer</c>.</summary>
     public void Count(ref CheckCounts counts)
     {
         counts.StaleReads += _isOrdered ? StaleReads() : 0;
@@ -120,10 +120,10 @@ internal sealed class ListOrder
         }
     }
 
-    /// <summary>Reads that lack an append which was acknowledged before their transaction began.</summary>
+    /// <summary>Counts the reads that miss an append acknowledged before their transaction began.</summary>
     private int StaleReads()
     {
-        // By the length of a read: when the first append that it lacks was acknowledged.
+        // For each read length, compute the earliest acknowledgement time of an append that such a read misses.
         CollectionsMarshal.SetCount(_firstMissed, _writers.Count + 1);
         _firstMissed[^1] = _unseen.Count == 0 ? long.MaxValue : _unseen.Min(append => Acknowledged(append.Transaction));
         for (var length = _writers.Count - 1; length >= 0; length--)
@@ -145,7 +145,7 @@ internal sealed class ListOrder
 
     private bool Collect(int key)
     {
-        // Clearing takes as long as the largest key has made them.
+        // Clearing a dictionary takes time proportional to its capacity, so shrink them after a large key.
         _appendOf.Clear();
         _updateAt.Clear();
         if (_appendOf.Capacity > 1024)
@@ -183,7 +183,9 @@ internal sealed class ListOrder
         return true;
     }
 
-    /// <summary>False when the reads tell no order of committed appends.</summary>
+    /// <summary>
+    /// Reports invalid reads. Returns false if the reads do not define a consistent order of committed appends.
+    /// </summary>
     private bool AreReadsSound(int key, Action<IsolationAnomaly> report)
     {
         var longest = _history.Longest(key);
@@ -241,7 +243,7 @@ internal sealed class ListOrder
         return null;
     }
 
-    // The last walk was that of the longest read, for no read diverges.
+    // No read diverges here, so _walk and _writers still describe the longest read.
     private void Order(int key, Action<Dependency> depend, Action<IsolationAnomaly> report)
     {
         var longest = _history.Longest(key);
@@ -270,7 +272,7 @@ internal sealed class ListOrder
             }
             else if (read.FirstOwn == read.NextOwn)
             {
-                // A read behind an append of its own says no more than that append does.
+                // Only reads before the transaction's own appends add edges. For later reads, the append implies them.
                 if (length > 0)
                 {
                     var last = longest[length - 1];
@@ -287,7 +289,7 @@ internal sealed class ListOrder
             }
         }
 
-        // A transaction that left, or saw, this many values precedes whoever appended next.
+        // Adds an edge from a transaction that wrote or read a list of this length to the next appender.
         void Precedes(int first, DependencyKind kind, ReadOnlySpan<long> order, int length, int maxUnseen)
         {
             long? before = length > 0 ? order[length - 1] : null;
@@ -310,7 +312,10 @@ internal sealed class ListOrder
         }
     }
 
-    /// <summary>Between a read and the appends of its own transaction, or of the last one that it saw.</summary>
+    /// <summary>
+    /// Checks a read against the appends of its own transaction and of the last writer that it observed. Returns null
+    /// if they are consistent.
+    /// </summary>
     private IsolationAnomaly? Contradiction(in Read read)
     {
         var list = _history.ListOf(read.Step);
@@ -329,7 +334,9 @@ internal sealed class ListOrder
             : null;
     }
 
-    /// <summary>Both read the same version, so each missed the append of the other.</summary>
+    /// <summary>
+    /// Creates the anomaly for two transactions that read the same version and missed each other's append.
+    /// </summary>
     private static IsolationAnomaly LostUpdate(Append first, Append second, long key, ReadOnlySpan<long> version)
     {
         long? last = version.IsEmpty ? null : version[^1];
@@ -352,12 +359,12 @@ internal sealed class ListOrder
             Key = _history.NameOf(read.Key), Value = value,
         };
 
-    /// <summary>The appends of a transaction lie side by side, in its order.</summary>
+    /// <summary>An append to the current key. A transaction's appends are stored consecutively, in order.</summary>
     private record struct Append(int Transaction, long Value)
     {
         public int SeenIn { get; set; }
     }
 
-    /// <summary>Its transaction's earlier appends to the key are those from one index up to the other.</summary>
+    /// <summary>A read. The range [FirstOwn, NextOwn) indexes its transaction's earlier appends to the key.</summary>
     private readonly record struct Read(Step Step, int FirstOwn, int NextOwn);
 }

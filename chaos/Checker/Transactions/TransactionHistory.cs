@@ -3,7 +3,8 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
-/// <param name="Outcome">Ok: committed. Failed: aborted. Unknown: it may commit at any time after it began.</param>
+/// <param name="Outcome">Ok if committed, Failed if aborted, or Unknown if it may commit at any time after its
+/// start.</param>
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct Transaction(
     int Process, long InvokeNanos, long CompleteNanos, Outcome Outcome, byte? Node = null);
@@ -13,8 +14,8 @@ public readonly record struct Transaction(
 public sealed record TransactionStep(bool IsRead, long Key, IReadOnlyList<long> Values);
 
 /// <summary>
-/// Transactions of reads and appends on lists, numbered from 0. Nearly every read is a prefix of the longest read
-/// of its key, and is kept as a length.
+/// A history of list-append transactions, numbered from 0. Nearly every read is a prefix of its key's longest read, in
+/// which case only its length is stored.
 /// </summary>
 public sealed class TransactionHistory
 {
@@ -29,7 +30,7 @@ public sealed class TransactionHistory
 
     public int KeyCount => _keys.Count;
 
-    /// <summary>False for a history of completions alone, where any transaction may have begun first.</summary>
+    /// <summary>False if the history records only completions, so start times are unknown.</summary>
     public bool HasRealTime => _transactions is not [{ InvokeNanos: long.MinValue }, ..];
 
     /// <summary>Whether any committed transaction read a list.</summary>
@@ -41,21 +42,25 @@ public sealed class TransactionHistory
 
     public int CountOf(Outcome outcome) => _transactions.Count(transaction => transaction.Outcome == outcome);
 
-    /// <summary>The appends of the transactions with an outcome; without one, of all.</summary>
+    /// <summary>
+    /// Counts the appends of transactions with the given outcome, or of all transactions if it is null.
+    /// </summary>
     public int CountAppends(Outcome? outcome = null) =>
         _steps.Count(step => !step.IsRead && (outcome is null || this[step.Transaction].Outcome == outcome));
 
-    /// <summary>Begins the next transaction. Its steps follow, in their order.</summary>
+    /// <summary>
+    /// Adds a transaction. The following calls to <c>Append</c> and <c>Read</c> add its steps in order.
+    /// </summary>
     public void Add(in Transaction transaction)
     {
         _transactions.Add(transaction);
         _firstSteps.Add(_steps.Count);
     }
 
-    /// <summary>No other append to this key may have the value.</summary>
+    /// <summary>Adds an append to the current transaction. The value must be unique for the key.</summary>
     public void Append(long key, long value) => _steps.Add(new Step(Count - 1, NumberOf(key), value, isRead: false));
 
-    /// <summary>Only a transaction that committed is held to its reads.</summary>
+    /// <summary>Adds a read to the current transaction. Reads are ignored unless the transaction committed.</summary>
     public void Read(long key, ReadOnlySpan<long> list)
     {
         if (_transactions[^1].Outcome != Outcome.Ok)
@@ -86,7 +91,9 @@ public sealed class TransactionHistory
             new TransactionStep(step.IsRead, NameOf(step.Key), step.IsRead ? ListOf(step).ToArray() : [step.Value])),
     ];
 
-    /// <summary>The history as it stood at a time, whatever came later.</summary>
+    /// <summary>
+    /// Returns the history as it was at the given time. Transactions still in flight get an unknown outcome.
+    /// </summary>
     public TransactionHistory Before(long nanos)
     {
         var before = new TransactionHistory();
@@ -115,7 +122,7 @@ public sealed class TransactionHistory
 
     internal long NameOf(int key) => _keys[key].Name;
 
-    /// <summary>Of the reads that do not diverge from an earlier one.</summary>
+    /// <summary>Returns the key's longest read, ignoring reads that diverge from an earlier one.</summary>
     internal ReadOnlySpan<long> Longest(int key) => CollectionsMarshal.AsSpan(_keys[key].Longest);
 
     internal ReadOnlySpan<long> ListOf(in Step read) =>
@@ -135,12 +142,15 @@ public sealed class TransactionHistory
 
     internal readonly struct Step(int transaction, int key, long value, bool isRead)
     {
-        // In one number, for steps are the largest part of a history.
+        // Packed into one integer, because steps account for most of a history's memory.
         private readonly int _keyAndKind = (key * 2) + (isRead ? 1 : 0);
 
         public int Transaction { get; } = transaction;
 
-        /// <summary>Of a read: its length, or the complement of its place among the divergent reads.</summary>
+        /// <summary>
+        /// The appended value or the length of the read. For a divergent read, the bitwise complement of its index in
+        /// <c>_divergent</c>.
+        /// </summary>
         public long Value { get; } = value;
 
         public int Key => _keyAndKind >> 1;

@@ -1,9 +1,11 @@
 namespace Testbed.Checker;
 
-/// <summary>A stale read, at its start and with its age, or a lost write, at its acknowledgement.</summary>
+/// <summary>A stale read with its start time and age, or a lost write with its acknowledgement time.</summary>
 public readonly record struct Anomaly(long Nanos, long AgeNanos, int? Node);
 
-/// <summary>How often a history breaks the promises below linearizability, and the best example of each.</summary>
+/// <summary>
+/// Counts the violations of each guarantee weaker than linearizability, and keeps the best example of each.
+/// </summary>
 public sealed class Breaches
 {
     private readonly Dictionary<Promise, long> _counts = [];
@@ -14,7 +16,9 @@ public sealed class Breaches
     /// <summary>Keys that are not known to be linearizable, and whose reads cannot be traced to writes.</summary>
     public long UntracedKeys { get; internal set; }
 
-    /// <summary>Keys with an answer that nobody wrote, or only afterwards.</summary>
+    /// <summary>
+    /// The number of keys with a read whose value was never written, or was written only after the read.
+    /// </summary>
     public long ImpossibleKeys { get; internal set; }
 
     public IEnumerable<Anomaly> StaleReads => _stale;
@@ -23,10 +27,16 @@ public sealed class Breaches
 
     public long MaxAgeNanos => Example(Promise.Staleness)?.StalenessNanos ?? 0;
 
-    /// <summary>Reads or, of <see cref="Promise.NoLostWrites"/>, writes. Every stale read counts.</summary>
+    /// <summary>
+    /// Returns the number of offending reads, or of lost writes for <see cref="Promise.NoLostWrites"/>. Stale reads are
+    /// counted regardless of their age.
+    /// </summary>
     public long Count(Promise promise) => _counts.GetValueOrDefault(promise);
 
-    /// <summary>The one with the fewest operations, then the earliest; of stale reads the oldest.</summary>
+    /// <summary>
+    /// Returns the example with the fewest operations, preferring the earliest. For staleness, returns the most stale
+    /// read.
+    /// </summary>
     public Violation? Example(Promise promise) => _examples.GetValueOrDefault(promise).Violation;
 
     public void Add(Breaches other)
@@ -41,7 +51,9 @@ public sealed class Breaches
         }
     }
 
-    /// <summary>Forgets <see cref="StaleReads"/> and <see cref="LostWrites"/>; counts and examples stay.</summary>
+    /// <summary>
+    /// Clears <see cref="StaleReads"/> and <see cref="LostWrites"/>, but keeps the counts and examples.
+    /// </summary>
     public void ClearAnomalies()
     {
         _stale.Clear();
@@ -53,7 +65,7 @@ public sealed class Breaches
 
     internal void AddLost(in HistoryOperation write) => _lost.Add(new Anomaly(write.CompleteNanos, 0, write.Node));
 
-    /// <summary>The example of the lowest rank stays, in whatever order keys are checked.</summary>
+    /// <summary>Adds violations. Keeping the lowest-ranked example makes the result independent of key order.</summary>
     internal void Add(Promise promise, long count, (long, long, long) rank, Func<Violation> describe)
     {
         _counts[promise] = Count(promise) + count;
@@ -65,8 +77,9 @@ public sealed class Breaches
 }
 
 /// <summary>
-/// How often one key breaks a promise, and the best example: a read, a version that is newer than its answer, and
-/// the read by which its session saw that version (-1: none).
+/// The number of violations of one guarantee on one key, and the best example. <c>Read</c> is the offending read,
+/// <c>Newer</c> is a version newer than its result, and <c>SeenBy</c> is the read in which the session saw that
+/// version, or -1.
 /// </summary>
 internal struct Breach
 {

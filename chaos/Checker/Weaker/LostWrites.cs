@@ -4,16 +4,19 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// An acknowledged write is lost if it is surely newer than what each of the key's last reads returned. Those are
-/// the reads that no other follows, provided that no write does either: what is overwritten later may only have
-/// been late. Of a key that is gone altogether only the last write counts.
+/// Finds lost writes. An acknowledged write is lost if it is provably newer than the result of every final read of its
+/// key. A read is final if no other read follows it. There are no final reads if a write comes last, because a value
+/// that is overwritten later may only have been delayed. If the key has disappeared entirely, only its last write
+/// counts as lost.
 /// </summary>
 internal sealed class LostWrites(VersionOrder order)
 {
     private readonly List<int> _lastReads = [];
     private readonly List<bool> _isLost = [];
 
-    /// <summary>Whether the last check found the write of this index lost; -1 is the initial value.</summary>
+    /// <summary>
+    /// Returns true if the last check found the write at this index to be lost. Pass -1 for the initial value.
+    /// </summary>
     public bool Contains(int write) => _isLost.Count > 0
         && (write < 0 ? order[order.Count - 1].Write < 0 && _isLost[^1] : _isLost[order.Of(write)]);
 
@@ -67,7 +70,7 @@ internal sealed class LostWrites(VersionOrder order)
         {
             if (operations[i].Kind == HistoryKind.Read && order.Of(i) >= 0 && operations[i].CompleteNanos >= read)
             {
-                // The one that began last comes last: examples show it.
+                // Put the read that began last at the end of the list, because counterexamples use that entry.
                 _lastReads.Insert(i == latest ? _lastReads.Count : 0, i);
             }
         }

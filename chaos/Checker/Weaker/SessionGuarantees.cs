@@ -4,20 +4,22 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Read-your-writes and monotonic reads (Terry and others, 1994) on one key. Each holds for a session if some order
-/// of the writes explains what that session saw. An operation without a session belongs to its process.
+/// Checks read-your-writes and monotonic reads (Terry et al., 1994) on one key. A guarantee holds for a session if some
+/// order of the writes explains the session's reads. Each session is replayed, comparing every read with the session's
+/// last write and earlier reads. Operations without a session are grouped by process.
 /// </summary>
 /// <remarks>
-/// Operations of a session count in the order given; one that began before the last had ended is passed over.
+/// A session's operations are processed in the given order. An operation that began before the previous one ended is
+/// skipped.
 /// </remarks>
 internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
 {
     /// <summary>
-    /// By session, what it did. Sessions interleave, so to look each step up in the history would miss the cache.
+    /// A copy of each session's steps. Sessions interleave, so looking steps up in the history would miss the cache.
     /// </summary>
     private readonly List<List<Step>> _steps = [];
 
-    /// <summary>By version: the last session that has read a newer one, and that read.</summary>
+    /// <summary>For each version, the last session that read a newer version, and the index of that read.</summary>
     private readonly List<(int Session, int By)> _passed = [];
     private Dictionary<long, int> _numbers = [];
 
@@ -56,7 +58,7 @@ internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
         return found;
     }
 
-    /// <summary>The operations that it takes to show a version.</summary>
+    /// <summary>Returns the number of operations needed to show a version in a counterexample.</summary>
     private int Size(int version) =>
         order[version].Write < 0 ? 0 : order[version].EndBy == order[version].Write ? 1 : 2;
 
@@ -97,8 +99,8 @@ internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
     }
 
     /// <summary>
-    /// Places the version of a read as early as can be behind all that its session has read. Where it has no such
-    /// place, returns the earlier read that stands against it; else -1.
+    /// Places a read's version as early as possible after all versions that the session has read. Returns -1 on
+    /// success, or the index of the earlier read that makes this impossible.
     /// </summary>
     private int Advance(ReadOnlySpan<HistoryOperation> operations, ref View view, Step step)
     {
@@ -138,7 +140,8 @@ internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
         view.Version = version;
         view.VersionBy = read;
 
-        // What its compare-and-sets replaced is older, too. The floor excludes those further up.
+        // Earlier versions in the compare-and-set chain are older too. The floor already excludes the more distant
+        // ones.
         for (var at = order[version].Parent; at >= 0 && order[at].End >= view.Floor; at = order[at].Parent)
         {
             _passed[at] = (view.Session, read);
@@ -149,7 +152,9 @@ internal sealed class SessionGuarantees(VersionOrder order, SessionTies ties)
 
     private readonly record struct Step(long CompleteNanos, int Index, int Version, bool IsRead);
 
-    /// <summary>What a session has read: its last version took effect no sooner than the floor.</summary>
+    /// <summary>
+    /// A session's read state. <c>Floor</c> is the earliest time its last-read version could have taken effect.
+    /// </summary>
     private struct View(int session)
     {
         public readonly int Session = session;

@@ -4,31 +4,35 @@ using Testbed.Operations;
 namespace Testbed.Checker;
 
 /// <summary>
-/// Orders the versions of a key where equal times do not. On a coarse clock an operation often begins at the time at
-/// which the last one of its session ended, and yet it comes after that one.
+/// Uses session order to break timestamp ties between a key's versions. With a coarse clock, an operation often starts
+/// at the same timestamp at which the session's previous operation ended, but it still comes later.
 /// </summary>
 internal sealed class SessionTies(VersionOrder order)
 {
-    /// <summary>Keeps the time linear. Beyond so many deletes at one time, the store is given the benefit.</summary>
+    /// <summary>
+    /// Keeps the running time linear. If more deletes than this are tied, the read is assumed to be valid.
+    /// </summary>
     private const int MaxTiedDeletes = 256;
 
-    /// <summary>The deletes by their starts; with each, the latest end of it and those before it.</summary>
+    /// <summary>The deletes sorted by start time, each with the running maximum of their end times.</summary>
     private readonly List<(long Start, int Index, long LatestEnd)> _deletes = [];
 
-    /// <summary>By session: its latest operation.</summary>
+    /// <summary>The index of each session's latest operation.</summary>
     private Dictionary<long, int> _latest = [];
 
-    /// <summary>The first operation by which a session wrote or read a version just at that version's end.</summary>
+    /// <summary>
+    /// For each session and version, the first write or read that completed exactly at the version's end time.
+    /// </summary>
     private Dictionary<(long Session, int Version), int> _knownBy = [];
 
-    /// <summary>Whether the key at hand has a tie; else times say all.</summary>
+    /// <summary>True if the current key has a tie. Otherwise timestamps alone determine the order.</summary>
     public bool Any { get; private set; }
 
-    /// <summary>An operation without a session belongs to its process.</summary>
+    /// <summary>Returns an ID for the operation's session, or for its process if it has no session.</summary>
     public static long SessionOf(in HistoryOperation operation) =>
         operation.Session is { } own ? own + (1L << 33) : operation.Process;
 
-    /// <summary>Begins a key, and sets <see cref="Any"/>.</summary>
+    /// <summary>Scans a new key for ties and sets <see cref="Any"/>.</summary>
     public void Find(ReadOnlySpan<HistoryOperation> operations)
     {
         VersionOrder.Clear(ref _latest, operations.Length);
@@ -42,7 +46,7 @@ internal sealed class SessionTies(VersionOrder order)
         }
     }
 
-    /// <summary>Prepares <see cref="IsNewer"/>, once the order of the versions is built.</summary>
+    /// <summary>Builds the indexes for <see cref="IsNewer"/>. The version order must be built first.</summary>
     public void Build(ReadOnlySpan<HistoryOperation> operations)
     {
         VersionOrder.Clear(ref _knownBy, operations.Length);
@@ -75,7 +79,7 @@ internal sealed class SessionTies(VersionOrder order)
         }
     }
 
-    /// <summary>Whether the order within sessions shows a version to be newer than what a read returned.</summary>
+    /// <summary>Returns true if session order proves that the version is newer than the read's result.</summary>
     public bool IsNewer(ReadOnlySpan<HistoryOperation> operations, int version, int read)
     {
         var write = order[version].Write;
@@ -118,7 +122,7 @@ internal sealed class SessionTies(VersionOrder order)
             return false;
         }
 
-        // An operation that never ended stands last in a history, wherever it began.
+        // An operation that never completed is listed at the end of the history, so its index implies no order.
         return earlier.CompleteNanos < later.InvokeNanos
             || (first < second && later.Outcome == Outcome.Ok && SessionOf(earlier) == SessionOf(later));
     }

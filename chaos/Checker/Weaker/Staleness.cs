@@ -1,15 +1,16 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// A read is stale if it began after a newer version than its answer had been acknowledged or seen. Its age is the
-/// time in between. The greatest age is the least by which reads must have begun sooner for some order of the writes
-/// to explain them all: the Δ of Golab, Li and Shah (2011).
+/// Measures stale reads. A read is stale if it began after a version newer than its result was acknowledged or
+/// observed. Its age is the time between those two events. The maximum age is the Δ of Golab, Li and Shah (2011): the
+/// smallest amount by which the reads' start times must be moved earlier for some order of the writes to explain them
+/// all.
 /// </summary>
 internal sealed class Staleness(VersionOrder order)
 {
     private readonly List<int> _overwrittenBy = [];
 
-    /// <summary>Tells every stale read; the rank of the result is the greatest age, negated.</summary>
+    /// <summary>Records every stale read. The rank of the result is the negated maximum age.</summary>
     public Breach Check(ReadOnlySpan<HistoryOperation> operations, Breaches breaches)
     {
         _overwrittenBy.Clear();
@@ -39,8 +40,8 @@ internal sealed class Staleness(VersionOrder order)
         order.FirstBegunAfter(time) is var at && at < order.ByEnd.Length ? order.ByEnd[at] : -1;
 
     /// <summary>
-    /// Of the newer versions the one that ended first. Where two overlap and both are read afterwards, the reads of
-    /// one are stale: of the one for which that gives the smaller age.
+    /// Returns the newer version that ended first. If two writes overlap and both are read afterwards, the reads of one
+    /// must be stale, and the order that gives the smaller age is chosen.
     /// </summary>
     private int Successor(int version)
     {

@@ -3,37 +3,41 @@ using Testbed.Operations;
 
 namespace Testbed.Checker;
 
-/// <summary>What a write or delete made of a key. Operations are indexes; -1 is none.</summary>
+/// <summary>A version of a key, created by a write or delete. Operations are given by index, or -1 for none.</summary>
 internal struct KeyVersion(int write, long start, long end)
 {
     public readonly int Write = write;
 
-    /// <summary>It took effect no sooner than this, and no later than <see cref="End"/>.</summary>
+    /// <summary>
+    /// The earliest time at which the version could have taken effect. <see cref="End"/> is the latest.
+    /// </summary>
     public long Start = start;
 
-    /// <summary>Its acknowledgement or the first sight of it; for ever where it may never have happened.</summary>
+    /// <summary>
+    /// The time the version was first acknowledged or observed, or <c>Forever</c> if it may never have taken effect.
+    /// </summary>
     public long End = end;
 
     public int EndBy = write;
 
-    /// <summary>The latest start of its write and its reads.</summary>
+    /// <summary>The latest start time among the version's write and reads.</summary>
     public long LastStart = start;
 
-    /// <summary>The version that its compare-and-set replaced.</summary>
+    /// <summary>The version that this one replaced through a compare-and-set.</summary>
     public int Parent = -1;
 
-    /// <summary>Of the versions that replaced it, the one that ended first.</summary>
+    /// <summary>The earliest-ending version that replaced this one through a compare-and-set.</summary>
     public int Child = -1;
 }
 
 /// <summary>
-/// What the history of one key tells of the order of its writes. A version is surely newer than another if it began
-/// after the other was acknowledged or seen, or replaced it by compare-and-sets. Otherwise the store may have chosen
-/// either order, and no check holds that against it.
+/// The partial order of a key's writes that its history proves. A version is provably newer than another if it began
+/// after the other was acknowledged or observed, or replaced it through a chain of compare-and-sets. Otherwise the
+/// store may have chosen either order, and the checks accept both.
 /// </summary>
 /// <remarks>
-/// A read that found nothing does not say which delete it saw. It gets the most favourable one, as if a delete could
-/// take effect again and again until it ends. Scratch memory, used again for every key.
+/// An absent read does not identify the delete it observed. It is matched with the delete most favourable to the store,
+/// as if a delete could take effect repeatedly until it completes. The buffers are reused for every key.
 /// </remarks>
 internal sealed class VersionOrder
 {
@@ -55,18 +59,23 @@ internal sealed class VersionOrder
 
     public int Count => _versions.Count;
 
-    /// <summary>An answer has no place in any order: nobody wrote its value, or only afterwards.</summary>
+    /// <summary>True if an operation observed a value that was never written, or was written only afterwards.</summary>
     public bool HasImpossible { get; private set; }
 
-    /// <summary>The versions that surely took effect, by their ends.</summary>
+    /// <summary>The versions that definitely took effect, sorted by end time.</summary>
     public ReadOnlySpan<int> ByEnd => CollectionsMarshal.AsSpan(_byEnd);
 
     public ref KeyVersion this[int version] => ref CollectionsMarshal.AsSpan(_versions)[version];
 
-    /// <summary>The version that an operation wrote or read; -1 for none, as of a failed one.</summary>
+    /// <summary>
+    /// Returns the version that an operation wrote or read, or -1 if there is none, as for a failed operation.
+    /// </summary>
     public int Of(int operation) => _of[operation];
 
-    /// <summary>Clearing a table costs its capacity, so small keys do not inherit that of a hot one.</summary>
+    /// <summary>
+    /// Clears a table. This takes time proportional to its capacity, so a table left oversized by a hot key is replaced
+    /// instead.
+    /// </summary>
     public static void Clear<TKey>(ref Dictionary<TKey, int> table, int operations)
         where TKey : notnull
     {
@@ -74,7 +83,9 @@ internal sealed class VersionOrder
         table.Clear();
     }
 
-    /// <summary>False where reads cannot be traced to writes, or no order of the writes is possible.</summary>
+    /// <summary>
+    /// Builds the order. Returns false if reads cannot be traced to writes, or no write order is possible.
+    /// </summary>
     public bool Build(ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {
         HasImpossible = false;
@@ -96,7 +107,7 @@ internal sealed class VersionOrder
             return true;
         }
 
-        // Ends fall along the way up, so this passes only versions that overlap.
+        // End times decrease towards the root of the chain, so this loop visits only overlapping versions.
         while (ancestor >= 0 && ancestor != than && this[ancestor].End >= end)
         {
             ancestor = this[ancestor].Parent;
@@ -105,23 +116,33 @@ internal sealed class VersionOrder
         return ancestor == than;
     }
 
-    /// <summary>Whether a version is surely newer than what a read returned that ended at a time.</summary>
+    /// <summary>
+    /// Returns true if a version is provably newer than the result of a read that ended at <c>readEnd</c>.
+    /// </summary>
     public bool IsNewer(int version, int than, long readEnd) =>
         than == Absent ? this[version].Start > LastAbsence(readEnd).To : IsNewer(version, than);
 
-    /// <summary>Of the times in which a delete may have happened, the last that began by a time.</summary>
+    /// <summary>
+    /// Returns the last interval, starting at or before the given time, in which a delete may have taken effect.
+    /// </summary>
     public (long From, long To, int Delete) LastAbsence(long time) =>
         _absences[~CollectionsMarshal.AsSpan(_absences).BinarySearch(new Absences(time, byStart: true)) - 1];
 
-    /// <summary>The first moment from a time on at which a delete may have happened.</summary>
+    /// <summary>
+    /// Returns the earliest time, at or after the given time, at which a delete may have taken effect.
+    /// </summary>
     public long NextAbsence(long time) =>
         ~CollectionsMarshal.AsSpan(_absences).BinarySearch(new Absences(time, byStart: false)) is var at
         && at < _absences.Count ? Math.Max(time, _absences[at].From) : Forever;
 
-    /// <summary>The first place in <see cref="ByEnd"/> of a version that began after a time.</summary>
+    /// <summary>
+    /// Returns the index in <see cref="ByEnd"/> of the first version that began after the given time.
+    /// </summary>
     public int FirstBegunAfter(long time) => CountUpTo(_latestStarts, time);
 
-    /// <summary>The first place in <see cref="ByEnd"/> of a version that ended after a time.</summary>
+    /// <summary>
+    /// Returns the index in <see cref="ByEnd"/> of the first version that ended after the given time.
+    /// </summary>
     public int FirstEndedAfter(long time) => CountUpTo(_ends, time);
 
     private static int CountUpTo(List<long> ascending, long time) =>
@@ -168,12 +189,14 @@ internal sealed class VersionOrder
             return true;
         }
 
-        // As if it had been written just before all else.
+        // Treat the initial value as written just before the first operation.
         _versions.Add(new KeyVersion(-1, first - 1, first - 1));
         return _byValue.TryAdd(initial, Count - 1);
     }
 
-    /// <summary>For a hot key, growing step by step would touch three times the memory.</summary>
+    /// <summary>
+    /// Preallocates the buffers. For a hot key, growing them incrementally would touch three times the memory.
+    /// </summary>
     private void MakeRoom(ReadOnlySpan<HistoryOperation> operations)
     {
         if (operations.Length <= _of.Capacity)
@@ -187,7 +210,7 @@ internal sealed class VersionOrder
             versions += operation.Kind == HistoryKind.Read ? 0 : 1;
         }
 
-        // The next keys are about as hot.
+        // Leave headroom, because the next keys are likely to be similar in size.
         versions += versions / 8;
         _of.EnsureCapacity(operations.Length + (operations.Length / 8));
         _versions.EnsureCapacity(versions);
@@ -252,8 +275,9 @@ internal sealed class VersionOrder
     }
 
     /// <summary>
-    /// A compare-and-set comes after the version it replaced, so starts pass down a chain and ends up. One that
-    /// replaced what nobody wrote, or that needs itself, never starts.
+    /// Tightens the time bounds along compare-and-set chains. A version follows the one it replaced, so start times
+    /// propagate to children and end times to parents. A compare-and-set that expects an unwritten value, or is part of
+    /// a cycle, gets an infinite start time.
     /// </summary>
     private void FollowChains(ReadOnlySpan<HistoryOperation> operations)
     {
@@ -319,7 +343,7 @@ internal sealed class VersionOrder
         return true;
     }
 
-    // Comparers that equal nothing, so that a binary search says where a time belongs.
+    // These comparers never return 0, so a binary search always gives the insertion point.
     private readonly struct Behind(long time) : IComparable<long>
     {
         public int CompareTo(long other) => other <= time ? 1 : -1;

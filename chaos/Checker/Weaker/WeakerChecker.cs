@@ -1,8 +1,9 @@
 namespace Testbed.Checker;
 
 /// <summary>
-/// Checks the promises below linearizability, one key at a time. A linearizable key keeps them all, so only the
-/// others come here.
+/// Checks the guarantees weaker than linearizability, one key at a time. It builds the partial order of the key's
+/// versions, and uses it to find session violations, stale reads and lost writes. A linearizable key satisfies all
+/// these guarantees, so only other keys need the full check.
 /// </summary>
 internal sealed class WeakerChecker
 {
@@ -24,13 +25,15 @@ internal sealed class WeakerChecker
         Lost = new LostWrites(_order);
     }
 
-    /// <summary>False for a cache: its last hit of a key does not tell what it holds in the end.</summary>
+    /// <summary>
+    /// Enables the check for lost writes. False for a cache, where the last hit does not show a key's final state.
+    /// </summary>
     public bool FindsLosses { get; init; } = true;
 
-    /// <summary>Of all keys so far.</summary>
+    /// <summary>The violations in all keys checked so far.</summary>
     public Breaches Breaches { get; } = new();
 
-    /// <summary>Of the last key.</summary>
+    /// <summary>The lost writes of the most recently checked key.</summary>
     public LostWrites Lost { get; }
 
     public void Check(ReadOnlySpan<HistoryOperation> operations, ulong initial, ref CheckCounts counts)
@@ -58,8 +61,8 @@ internal sealed class WeakerChecker
     }
 
     /// <summary>
-    /// For a key that is linearizable as far as times tell: a read that is wrong by the order of a session whose
-    /// operations touch; null: there is none.
+    /// Checks a key that is linearizable by its timestamps for a read that violates session order among operations with
+    /// tied timestamps. Returns null if there is none.
     /// </summary>
     public Violation? CheckTies(ReadOnlySpan<HistoryOperation> operations, ulong initial)
     {
@@ -75,7 +78,8 @@ internal sealed class WeakerChecker
         return (missed ?? wentBack)?.Invoke();
     }
 
-    /// <returns>What describes the breach, which only few keys need; null: there is none.</returns>
+    /// <returns>A function that describes the violation on demand, since few keys need it. Null if there is no
+    /// violation.</returns>
     private Func<Violation>? Add(Promise promise, Breach breach, ReadOnlySpan<HistoryOperation> operations)
     {
         if (breach.Count == 0)
@@ -119,8 +123,8 @@ internal sealed class WeakerChecker
     }
 
     /// <summary>
-    /// What shows the order of two versions whose writes overlap: the compare-and-sets between them, or else the
-    /// other reads that contradict each other.
+    /// Returns the operations that prove the order of two versions whose writes overlap: the compare-and-sets between
+    /// them, or else the conflicting read.
     /// </summary>
     private List<int> Overlapping(Breach breach, ReadOnlySpan<HistoryOperation> operations)
     {
@@ -136,7 +140,8 @@ internal sealed class WeakerChecker
             return shown;
         }
 
-        // Of a session the read before it moved on; else the last read of the other version.
+        // For a session violation, find the session's read of the older version before it saw the newer one. Otherwise
+        // find the last read of the newer version.
         var other = -1;
         for (var i = 0; i < (breach.SeenBy < 0 ? operations.Length : breach.SeenBy); i++)
         {
