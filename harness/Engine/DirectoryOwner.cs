@@ -33,7 +33,7 @@ internal static class DirectoryOwner
         var facts = new byte[FactsSize];
         if (Look(CurrentDirectory, Encoding.UTF8.GetBytes(directory + "\0"), 0, OwnerMask, facts) != 0)
         {
-            return $"the directory {directory} cannot be looked at: {Marshal.GetLastPInvokeErrorMessage()}";
+            return $"cannot access the directory {directory}: {Marshal.GetLastPInvokeErrorMessage()}";
         }
 
         var user = BitConverter.ToUInt32(facts, UserOffset);
@@ -45,7 +45,7 @@ internal static class DirectoryOwner
         if (SetGroups(0, 0) != 0 || SetGroup(BitConverter.ToUInt32(facts, GroupOffset)) != 0
             || SetUser(user) != 0)
         {
-            return $"the harness cannot become the owner of {directory} "
+            return $"the harness cannot switch to the user who owns {directory} "
                 + $"({Marshal.GetLastPInvokeErrorMessage()}); start the container with --user {user}";
         }
 

@@ -17,7 +17,7 @@ internal static class FileHandles
     /// <summary>One line that says what is too low and what to do; null when all is well, or not known.</summary>
     public static string? Complaint(string? allowed) =>
         int.TryParse(allowed, NumberStyles.None, CultureInfo.InvariantCulture, out var files) && files < Fewest
-            ? $"only {allowed} files may be open at once, and harness and nodes need {Fewest} or more each; "
+            ? $"the limit on open files is {allowed}, but the harness and each node need at least {Fewest}; "
                 + "raise it: ulimit -n 1024"
             : null;
 

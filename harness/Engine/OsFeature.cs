@@ -3,12 +3,12 @@ namespace Testbed.Harness;
 /// <summary>Something that works only on some operating systems; <see cref="HostOs"/> says where.</summary>
 /// <param name="What">What it does, as the subject of a sentence.</param>
 /// <param name="Otherwise">What happens where it is missing.</param>
-internal sealed record OsFeature(string What, string Otherwise = "refused before the start")
+internal sealed record OsFeature(string What, string Otherwise = "rejected before the run starts")
 {
     public static OsFeature Pause { get; } = new("pausing or starving a process");
 
     public static OsFeature OrderlyStop { get; } =
-        new("stopping a process of an external store or of a kept cluster in an orderly way");
+        new("gracefully stopping a process of an external store or of a kept cluster");
 
     public static OsFeature EmbeddedStores { get; } = new("testing an embedded store");
 
@@ -24,7 +24,7 @@ internal sealed record OsFeature(string What, string Otherwise = "refused before
     public static OsFeature KeptSidecars { get; } = new("keeping a cluster that has sidecars");
 
     public static OsFeature ChildProcesses { get; } =
-        new("measuring the CPU time and memory of child processes", "called incomplete; no gate passes on them");
+        new("measuring the CPU time and memory of child processes", "marked incomplete; cannot pass a gate");
 
     public static OsFeature DiskWrites { get; } =
         new("counting the bytes that a process writes to disk", "not measured");

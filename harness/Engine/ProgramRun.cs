@@ -20,7 +20,7 @@ internal static class ProgramRun
     /// <summary>Characters of output, and of errors.</summary>
     public const int MaxOutput = 16 << 20;
 
-    public const string Endless = "the output does not end: it has more than 16 MiB";
+    public const string Endless = "the output exceeds 16 MiB";
 
     /// <summary>Tells what a command has started, whoever its parent is by now.</summary>
     private const string Mark = "TESTBED_COMMAND";

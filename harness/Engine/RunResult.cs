@@ -56,7 +56,7 @@ public sealed class RunResult
     {
         if (!passes || _run.Summary.ExitCode != ExitCodes.Ok)
         {
-            throw new RunFailedException($"{this}\nseed {Seed}; all of the run is in {Directory}", this);
+            throw new RunFailedException($"{this}\nseed {Seed}; the run's files are in {Directory}", this);
         }
     }
 }

@@ -56,7 +56,7 @@ public sealed partial record RunSpec
                 spec = spec.With(spec.ValueOf(flag) is not { } before ? value
                     : flag.Form.IsRepeatable ? before.Join(value)
                     : throw new UsageException(before.Origin.Places.Count == 0 ? $"{flag.Name} is given twice"
-                        : $"{flag.Name} was said already at {string.Join(", ", before.Origin.Places)}"));
+                        : $"{flag.Name} is already set at {string.Join(", ", before.Origin.Places)}"));
             }
             catch (UsageException e)
             {

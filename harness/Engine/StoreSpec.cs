@@ -20,7 +20,7 @@ public sealed class StoreSpec
     /// </summary>
     public static StoreSpec Named(string name) => new(KnownSystems.Find(name.ToLowerInvariant())
         ?? throw new UsageException($"there is no store '{name}', only {string.Join(", ", Forms.StoreNames)}; "
-            + $"describe yours for {nameof(FromFile)}"));
+            + $"for your own store, use {nameof(FromFile)}"));
 
     /// <summary>The one that a JSON file describes.</summary>
     public static StoreSpec FromFile(string path) => new(ExternalSystems.Load(path));

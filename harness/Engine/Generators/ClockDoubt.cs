@@ -32,7 +32,7 @@ internal static class ClockDoubt
         return widened.Verdict == VerdictKind.Invalid ? check : widened with
         {
             Missing = string.Create(CultureInfo.InvariantCulture,
-                $"the clocks of the generators are known to {errorNanos / 1e6:0.##} ms, and the verdict hangs on less"),
+                $"the generators' clocks may be off by {errorNanos / 1e6:0.##} ms, which is enough to change the verdict"),
         };
     }
 

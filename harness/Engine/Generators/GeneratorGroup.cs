@@ -103,7 +103,7 @@ internal sealed class GeneratorGroup(
         foreach (var generator in Enumerable.Range(0, count).Where(each => answers[each].Count == 0))
         {
             var why = await EndOfAsync(generator).ConfigureAwait(false);
-            _problems.Add(Invariant($"generator {generator} gave no answer before the load began{why}"));
+            _problems.Add(Invariant($"generator {generator} did not respond before the load began{why}"));
         }
 
         return _problems.Count == 0 ? now() + HeadStartNanos : null;
@@ -232,7 +232,7 @@ internal sealed class GeneratorGroup(
 
             _counters.AddRange(end.Counters);
             CpuSeconds += end.CpuSeconds;
-            if ((end.Problem ?? (end.Report is { Interrupted: true } && !isStopped() ? "somebody ended it" : null))
+            if ((end.Problem ?? (end.Report is { Interrupted: true } && !isStopped() ? "it was stopped externally" : null))
                 is { } problem)
             {
                 _problems.Add(Invariant($"generator {generator}: {problem}"));
@@ -265,7 +265,7 @@ internal sealed class GeneratorGroup(
 
         var seconds = Math.Max(0, trail.HeardNanos - startNanos) / 1e9;
         _problems.Add(Invariant($"generator {generator} was lost {seconds:F1} s after the load began{why}: ")
-            + Invariant($"the {left.Count} operations that it had begun are unknown, and its part of the load is missing"));
+            + Invariant($"its {left.Count} in-flight operations have unknown outcomes, and its part of the load is missing"));
     }
 
     private async Task WatchClocksAsync(CancellationToken over)

@@ -52,7 +52,7 @@ internal static class GeneratorHost
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new UsageException($"no harness came within {s_timeout.TotalSeconds:0} s");
+            throw new UsageException($"no harness connected within {s_timeout.TotalSeconds:0} s");
         }
     }
 

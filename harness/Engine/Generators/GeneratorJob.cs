@@ -41,7 +41,7 @@ internal sealed record GeneratorJob
     {
         if (key is not null && key != Key)
         {
-            throw new UsageException("it works for another harness");
+            throw new UsageException("it was started by another harness");
         }
     }
 

@@ -172,7 +172,7 @@ internal static class Flags
         "Warm-up before the measured time.", 5_000_000_000);
 
     public static readonly Flag<long> Precondition = Add(OfLoad, "--precondition", Forms.Count(0, 1_000_000_000),
-        "Operations of the workload that age the store before the warm-up. They are sent as fast as the clients can, "
+        "Workload operations that age the store before the warm-up. They are sent as fast as possible, "
         + "for at most --duration.");
 
     public static readonly Flag<long> Timeout = Add(OfLoad, "--timeout", Forms.Latency,
@@ -183,7 +183,7 @@ internal static class Flags
         "The run is VOID if the generator falls further behind its schedule than this, at p99.", 50_000_000);
 
     public static readonly Flag<ulong> Seed = Add(OfLoad, "--seed", Forms.Seed,
-        "Seed of everything random.", text: "random, and printed");
+        "Seed for all random choices.", text: "random, and printed");
 
     public static readonly Flag<string> Chaos = Add(OfFaults, "--chaos",
         Forms.Word(["none", .. ChaosLevel.All.Select(level => level.Name)]),
@@ -194,13 +194,13 @@ internal static class Flags
         "Kills N nodes, at most one second apart, and restarts them.");
 
     public static readonly Flag<string> KillRole = Add(OfFaults, "--kill-role",
-        Forms.Word("any", "leader", "follower"), "Which nodes to kill; any is random, by the seed.", "any");
+        Forms.Word("any", "leader", "follower"), "Which nodes to kill; any picks at random, using the seed.", "any");
 
     public static readonly Flag<long> KillAt = Add(OfFaults, "--kill-at", Forms.Duration(zeroAllowed: true),
-        "First kill, from the start of the measured time.", text: "one third of it");
+        "Time of the first kill, from the start of the measurement.", text: "a third of the duration");
 
     public static readonly Flag<long> RestartAt = Add(OfFaults, "--restart-at", Forms.Duration(),
-        "First restart.", text: "half way from the first kill to the end");
+        "Time of the first restart.", text: "halfway from the first kill to the end");
 
     public static readonly Flag<bool> NoRestart = Add(OfFaults, "--no-restart", Forms.Switch,
         "Leaves killed nodes down until the measured time ends.");
@@ -209,10 +209,10 @@ internal static class Flags
         "Pauses N nodes (SIGSTOP), at most one second apart, and resumes them.");
 
     public static readonly Flag<long> PauseAt = Add(OfFaults, "--pause-at", Forms.Duration(zeroAllowed: true),
-        "First pause.", text: "one third");
+        "Time of the first pause.", text: "a third of the duration");
 
     public static readonly Flag<long> ResumeAt = Add(OfFaults, "--resume-at", Forms.Duration(),
-        "First resume.", text: "half way from the first pause to the end");
+        "Time of the first resume.", text: "halfway from the first pause to the end");
 
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
         Forms.Text("KIND:TARGET@AT [on EVENT] [for TIME] [every TIME] [in PHASE]").Many(),
@@ -225,12 +225,12 @@ internal static class Flags
 
     public static readonly Flag<string?> UpgradeTo = Maybe(OfUpgrade, "--upgrade-to",
         Forms.ExistingFile("PROGRAM"),
-        "A rolling restart with another build of the node program under load, each node once "
-        + "the one before it has caught up. Begins after a sixth of the measured time, which is 60s unless "
-        + "--duration says otherwise.");
+        "Rolling upgrade to another build of the node program under load; each node restarts once "
+        + "the previous one has caught up. Begins after a sixth of --duration, which "
+        + "then defaults to 60s.");
 
     public static readonly Flag<string?> UpgradeFrom = Maybe(OfUpgrade, "--upgrade-from",
-        Forms.WholePath("PROGRAM"), "The build that the nodes begin with, as --node-program.");
+        Forms.WholePath("PROGRAM"), "The build to upgrade from; same as --node-program.");
 
     public static readonly Flag<string?> Results = Maybe(OfResults, "--results", Forms.WholePath("DIR"),
         "Directory that holds the runs.", text: "results/runs in the repository or current directory");
@@ -240,7 +240,7 @@ internal static class Flags
         "Names the run for list, report, check, compare and rerun; repeatable.", []);
 
     public static readonly Flag<bool> FailFast = Add(OfResults, "--fail-fast", Forms.Switch,
-        "Stops at the first violation of linearizability, ends the faults, and keeps the results.");
+        "Stops at the first violation of linearizability, heals the faults, and keeps the results.");
 
     public static readonly Flag<bool> NoReport = Add(OfResults, "--no-report", Forms.Switch,
         "Skips the HTML report and charts.");
@@ -273,7 +273,7 @@ internal static class Flags
         "Prints the verdict and the main metrics in one line, and the directory.");
 
     public static readonly Flag<bool> Verbose = Add(OfOutput, "--verbose", Forms.Switch,
-        "Says on standard error what is done and why: commands, ports, retries, waits.");
+        "Logs details to standard error: commands, ports, retries, waits.");
 
     public static readonly Flag<bool> DryRun = Add(OfOutput, "--dry-run", Forms.Switch,
         "Shows what would be done and what would be refused; starts and writes nothing.");
@@ -285,7 +285,7 @@ internal static class Flags
         "Prints the summary as Markdown, for a pull request.");
 
     public static readonly Flag<string?> JUnit = Maybe(OfOutput, "--junit", Forms.WholePath("FILE"),
-        "Writes a test report in JUnit's XML: the verdict on the history, and each threshold.");
+        "Writes a JUnit XML report with the verdict and each threshold.");
 
     public static readonly Flag<string?> LyingNode = Add(
         OfResults, new Flag<string?>("--test-lying-node", Forms.Text("N|all")!, "") { IsHidden = true });

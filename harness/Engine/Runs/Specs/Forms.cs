@@ -139,7 +139,7 @@ internal static class Forms
         text => text.Split(',').Select(word => Quantity.TrySize(word, out var bytes) ? bytes : 0).Order()
             .ToList() is var sizes && sizes[0] >= 1 && sizes[^1] <= max && sizes.Count <= count
             && sizes.Distinct().Count() == sizes.Count ? sizes : throw Wrong(text,
-                $"is not one size or up to {count} different ones with commas between, from 1 to {max} bytes "
+                $"is not a comma-separated list of up to {count} different sizes from 1 to {max} bytes "
                 + "such as 1KiB,16K"),
         sizes => string.Join(',', sizes));
 
@@ -164,7 +164,7 @@ internal static class Forms
     public static FormatException Wrong(string text, string why) => new($"'{text}' {why}");
 
     private static string Whole(string path, string directory) =>
-        path.Contains('\0') ? throw Wrong(path, "is no path") : Path.GetFullPath(path, directory);
+        path.Contains('\0') ? throw Wrong(path, "is not a valid path") : Path.GetFullPath(path, directory);
 
     private static long Whole(string text, long min, long max) =>
         Quantity.TryCount(text, out var number) && number >= min && number <= max ? number

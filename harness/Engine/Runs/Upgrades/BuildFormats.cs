@@ -55,8 +55,8 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         if (Wire != before.Wire)
         {
             return FormattableString.Invariant(
-                $"its nodes speak version {Wire} of the wire and those before them version {before.Wire}, ")
-                + "so they would not understand each other; end the whole cluster, then start the other build";
+                $"this build uses wire version {Wire} and the previous one version {before.Wire}, ")
+                + "so their nodes cannot communicate; stop the whole cluster, then start the new build";
         }
 
         foreach (var (name, read) in Stored)
@@ -65,7 +65,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
                 && !read.Contains(written))
             {
                 return FormattableString.Invariant(
-                    $"the build before it stores its {name} in format {written}, and this one reads ")
+                    $"the previous build stores its {name} in format {written}, but this one reads only ")
                     + string.Join(" and ", read);
             }
         }
@@ -101,10 +101,10 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
             WaitTimeout,
             token => ProgramRun.RunAsync([.. NodeProgram.Command(program), "--formats"], Path.GetTempPath(), null, token),
             cancel).ConfigureAwait(false)
-            ?? throw new UsageException($"{name} did not say in time what it understands; is it a node program of Testbed?");
+            ?? throw new UsageException($"{name} did not respond to --formats in time; is it a Testbed node program?");
         return result.ExitCode == 0 && Read(result.Output, core) is { } said ? said
             : result.Errors.Contains(NotAsked, StringComparison.Ordinal) ? FirstRelease
             : throw new UsageException(
-                $"{name} does not say what it understands, as node programs of Testbed do: {result.LastLine}");
+                $"{name} does not report its formats, as a Testbed node program must: {result.LastLine}");
     }
 }

@@ -36,7 +36,7 @@ internal sealed class RollingUpgrade(
     /// <summary>Why the run says nothing of a whole upgrade; null: it was one.</summary>
     public string? Unfinished => _upgraded == options.Nodes ? null
         : FormattableString.Invariant($"{_upgraded} of {options.Nodes} nodes caught up on the new build: ")
-            + (_failure ?? "the measured time was over; give more with --duration");
+            + (_failure ?? "the run ended too soon; use a longer --duration");
 
     /// <summary>The restarts, as a plan that names them; each comes when the one before it is done.</summary>
     public static FaultPlan PlanOf(RunOptions options) => new()
@@ -116,7 +116,7 @@ internal sealed class RollingUpgrade(
             var started = await cluster.StartAsync(node, cancel).ConfigureAwait(false);
             tracker.Updated(record with
             {
-                State = FaultState.Healed, HealedNanos = nowNanos(), HealEvidence = started + ", the other build",
+                State = FaultState.Healed, HealedNanos = nowNanos(), HealEvidence = started + ", on the new build",
             });
             return true;
         }
