@@ -1,14 +1,13 @@
 namespace Testbed.Harness;
 
 /// <summary>
-/// Directories side by side in the user's cache, each made by whoever needs it first and used by any number of
-/// processes.
+/// Manages directories in the user's cache. Each is created on first use and shared between processes.
 /// </summary>
 internal static class CachedDirectories
 {
     /// <summary>
-    /// Says that a directory is going to be used. To be called before one looks whether it is there: until it is
-    /// idle again it stays.
+    /// Marks a directory as recently used, which protects it from eviction. Call this before checking whether the
+    /// directory exists.
     /// </summary>
     public static void Use(string directory)
     {
@@ -18,14 +17,14 @@ internal static class CachedDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It is not there, or another user's.
+            // The directory does not exist or belongs to another user.
         }
     }
 
-    /// <summary>Removes those that nobody has used for a time, but for the latest few.</summary>
-    /// <param name="isOne">Tells them by their names from what else lies there.</param>
-    /// <param name="kept">So many stay in any case.</param>
-    /// <param name="idle">Whoever uses one is done with it by then.</param>
+    /// <summary>Deletes idle directories, except for the most recently used ones.</summary>
+    /// <param name="isOne">Identifies the cache directories by name.</param>
+    /// <param name="kept">The number of directories that are always kept.</param>
+    /// <param name="idle">The time after which a directory is assumed to be no longer in use.</param>
     public static void Trim(string parent, Func<string, bool> isOne, int kept, TimeSpan idle)
     {
         var since = DateTime.UtcNow - idle;
@@ -38,7 +37,7 @@ internal static class CachedDirectories
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Another process does the same.
+            // Another process is trimming the cache concurrently.
         }
     }
 
@@ -47,7 +46,7 @@ internal static class CachedDirectories
         var away = $"{directory}.{Guid.NewGuid():N}";
         try
         {
-            // Out of the way first: whoever wants to use it from now on makes it anew.
+            // Rename it first, so that any process that needs it from now on recreates it.
             Directory.Move(directory, away);
             if (Directory.GetLastWriteTimeUtc(away) < since)
             {
@@ -55,12 +54,12 @@ internal static class CachedDirectories
                 return;
             }
 
-            // Somebody has begun to use it in the last moment.
+            // Another process started using it just before the rename.
             Directory.Move(away, directory);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A program in it runs, on Windows; or another process was quicker.
+            // A program in the directory is running (on Windows), or another process removed it first.
         }
     }
 }

@@ -4,24 +4,24 @@ using System.Text;
 namespace Testbed.Harness;
 
 /// <summary>
-/// A container begins as root, in a directory that belongs to whoever started it. The harness goes on as that
-/// directory's owner, so that the results are theirs to read and to delete.
+/// Switches from root to the owner of the mounted directory when the harness runs in a container, so that this user can
+/// read and delete the results.
 /// </summary>
 internal static class DirectoryOwner
 {
-    /// <summary>Names the directory. Images of the harness set it.</summary>
+    /// <summary>The environment variable that names the directory. The harness's images set it.</summary>
     public const string Variable = "HARNESS_AS_OWNER_OF";
 
     private const int CurrentDirectory = -100;
     private const int DumpableOption = 4;
     private const uint OwnerMask = 0x18;
 
-    // Of struct statx, which is the same on every CPU.
+    // The layout of struct statx, which is the same on all architectures.
     private const int FactsSize = 256;
     private const int UserOffset = 20;
     private const int GroupOffset = 24;
 
-    /// <summary>One line that says what is wrong; null when all is well.</summary>
+    /// <summary>Switches the user if necessary. Returns an error message, or null on success.</summary>
     public static string? Become()
     {
         var directory = Environment.GetEnvironmentVariable(Variable);
@@ -49,7 +49,8 @@ internal static class DirectoryOwner
                 + $"({Marshal.GetLastPInvokeErrorMessage()}); start the container with --user {user}";
         }
 
-        // Linux closes /proc/self to a process that changed its user; and root's home is no longer ours.
+        // After setuid, Linux denies access to /proc/self until the process is made dumpable again. Root's home
+        // directory is also no longer accessible.
         _ = SetOption(DumpableOption, 1, 0, 0, 0);
         Environment.SetEnvironmentVariable("HOME", Path.GetTempPath());
         return null;

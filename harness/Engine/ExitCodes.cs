@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness;
 
-/// <summary>What the process's exit code says; part of the interface.</summary>
+/// <summary>The process exit codes. They are part of the public interface.</summary>
 internal static class ExitCodes
 {
     public const int Ok = VerdictTable.OkExitCode;
@@ -13,12 +13,12 @@ internal static class ExitCodes
     /// <summary>The history is not linearizable.</summary>
     public const int Invalid = VerdictTable.InvalidExitCode;
 
-    /// <summary>The history could not be decided.</summary>
+    /// <summary>The checker could not reach a verdict.</summary>
     public const int Undecided = VerdictTable.UndecidedExitCode;
 
     /// <summary>
-    /// The run proves nothing: load came late, fault not applied, cluster did not start. Of other commands:
-    /// the cluster cannot do what was asked, or not now.
+    /// The run proves nothing: the load was late, a fault was not applied, or the cluster did not start. For other
+    /// commands, the cluster cannot currently perform the request.
     /// </summary>
     public const int Void = VerdictTable.VoidExitCode;
 
@@ -28,7 +28,9 @@ internal static class ExitCodes
 
     private static readonly int[] Worst = [Invalid, Interrupted, Void, Undecided, Missed, Ok];
 
-    /// <summary>The code of several runs together: that of the worst. Ctrl-C hides no earlier INVALID run.</summary>
+    /// <summary>
+    /// Returns the more severe of two exit codes. INVALID outranks Ctrl-C, so an interrupt cannot hide it.
+    /// </summary>
     internal static int Worse(int one, int other) =>
         Array.IndexOf(Worst, one) < Array.IndexOf(Worst, other) ? one : other;
 }

@@ -3,18 +3,18 @@ using System.Globalization;
 namespace Testbed.Harness;
 
 /// <summary>
-/// Looks, before anything else is loaded, whether this process and the nodes it starts may open enough files:
-/// with too few the runtime itself fails, with whatever it was doing.
+/// Checks the open-file limit of the harness and its nodes before anything else is loaded. If the limit is too low, the
+/// runtime itself fails at arbitrary points.
 /// </summary>
 internal static class FileHandles
 {
     private const int Fewest = 256;
     private const string Limits = "/proc/self/limits";
 
-    /// <summary>How many files this process may open, or "unlimited"; null: not known.</summary>
+    /// <summary>The open-file limit of this process (a number or "unlimited"), or null if unknown.</summary>
     public static string? Allowed => File.Exists(Limits) ? In(File.ReadLines(Limits)) : null;
 
-    /// <summary>One line that says what is too low and what to do; null when all is well, or not known.</summary>
+    /// <summary>Returns an error message if the limit is too low, or null if it is sufficient or unknown.</summary>
     public static string? Complaint(string? allowed) =>
         int.TryParse(allowed, NumberStyles.None, CultureInfo.InvariantCulture, out var files) && files < Fewest
             ? $"the limit on open files is {allowed}, but the harness and each node need at least {Fewest}; "

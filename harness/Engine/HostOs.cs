@@ -1,8 +1,8 @@
 namespace Testbed.Harness;
 
 /// <summary>
-/// What the harness can do on an operating system. Refusals, <c>doctor</c>, the plans of <c>hunt</c> and the manual's
-/// table all follow from these three rows.
+/// The features that the harness supports on each operating system. Option validation, <c>doctor</c>, <c>hunt</c> plans
+/// and the table in the manual are all derived from these three entries.
 /// </summary>
 internal sealed record HostOs(string Name, IReadOnlyList<OsFeature> Features)
 {
@@ -21,11 +21,11 @@ internal sealed record HostOs(string Name, IReadOnlyList<OsFeature> Features)
 
     public bool Has(OsFeature feature) => Features.Contains(feature);
 
-    /// <summary>The refusal, with what to do; null where the feature works.</summary>
+    /// <summary>Returns an error message with a remedy, or null if the feature is supported.</summary>
     public string? WhyNot(OsFeature feature) =>
         Has(feature) ? null : $"{feature.What} is not possible on {Name}; {Remedy}";
 
-    /// <summary>Throws <see cref="UsageException"/> where the feature is missing.</summary>
+    /// <summary>Throws <see cref="UsageException"/> if the feature is unsupported.</summary>
     public void Require(OsFeature feature)
     {
         if (WhyNot(feature) is { } refusal)

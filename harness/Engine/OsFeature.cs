@@ -1,8 +1,8 @@
 namespace Testbed.Harness;
 
-/// <summary>Something that works only on some operating systems; <see cref="HostOs"/> says where.</summary>
-/// <param name="What">What it does, as the subject of a sentence.</param>
-/// <param name="Otherwise">What happens where it is missing.</param>
+/// <summary>A feature that only some operating systems support. See <see cref="HostOs"/>.</summary>
+/// <param name="What">A description of the feature, phrased as the subject of a sentence.</param>
+/// <param name="Otherwise">The behavior on systems that lack the feature.</param>
 internal sealed record OsFeature(string What, string Otherwise = "rejected before the run starts")
 {
     public static OsFeature Pause { get; } = new("pausing or starving a process");

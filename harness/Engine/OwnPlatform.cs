@@ -5,8 +5,8 @@ namespace Testbed.Harness;
 internal static class OwnPlatform
 {
     /// <summary>
-    /// Its name as packages of .NET have it, such as <c>linux-x64</c>: a distribution's own .NET names the
-    /// distribution, for which there are none.
+    /// The portable runtime identifier, such as <c>linux-x64</c>. A .NET built by a Linux distribution reports a
+    /// distribution-specific identifier, for which no packages exist.
     /// </summary>
     public static string Name { get; } =
         (OperatingSystem.IsWindows() ? "win" : OperatingSystem.IsMacOS() ? "osx"

@@ -1,9 +1,11 @@
 namespace Testbed.Harness;
 
-/// <summary>The repository of this project, where there is one: an installed harness has none.</summary>
+/// <summary>Locates Testbed's own source repository. An installed harness has none.</summary>
 internal static class OwnRepository
 {
-    /// <summary>The root of the repository that a directory lies in; null when it lies in none.</summary>
+    /// <summary>
+    /// Returns the root of the Testbed repository that contains the directory, or null if there is none.
+    /// </summary>
     public static string? Above(string directory)
     {
         for (var above = new DirectoryInfo(directory); above is not null; above = above.Parent)

@@ -6,10 +6,10 @@ namespace Testbed.Harness;
 
 internal sealed record ProgramResult(int ExitCode, string Output, string Errors)
 {
-    /// <summary>It printed too much, and was killed.</summary>
+    /// <summary>True if the program was killed for exceeding the output limit.</summary>
     public bool IsEndless { get; init; }
 
-    /// <summary>The last line that says something, for a message.</summary>
+    /// <summary>The last non-empty line of output, for use in error messages.</summary>
     public string LastLine => (Output + "\n" + Errors)
         .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
         .LastOrDefault() ?? $"exit code {ExitCode}";
@@ -17,20 +17,22 @@ internal sealed record ProgramResult(int ExitCode, string Output, string Errors)
 
 internal static class ProgramRun
 {
-    /// <summary>Characters of output, and of errors.</summary>
+    /// <summary>The maximum number of characters read from each of stdout and stderr.</summary>
     public const int MaxOutput = 16 << 20;
 
     public const string Endless = "the output exceeds 16 MiB";
 
-    /// <summary>Tells what a command has started, whoever its parent is by now.</summary>
+    /// <summary>
+    /// An environment variable that identifies a command's descendants, even after they are reparented.
+    /// </summary>
     private const string Mark = "TESTBED_COMMAND";
 
     /// <summary>
-    /// Runs a command; throws <see cref="UsageException"/> when there is no such program. When it prints too
-    /// much, and when it is cancelled, it is killed with all that it started.
+    /// Runs a command. Throws <see cref="UsageException"/> if it cannot be started. Kills it and its descendants on
+    /// cancellation or if it exceeds the output limit.
     /// </summary>
-    /// <param name="unset">Variables that it does not inherit, named as for <see cref="Apply"/>.</param>
-    /// <param name="start">In place of <see cref="Process.Start(ProcessStartInfo)"/>.</param>
+    /// <param name="unset">The environment variables to remove, in the syntax of <see cref="Apply"/>.</param>
+    /// <param name="start">An optional replacement for <see cref="Process.Start(ProcessStartInfo)"/>.</param>
     public static async Task<ProgramResult> RunAsync(
         IReadOnlyList<string> command, string? directory, IReadOnlyDictionary<string, string>? environment,
         CancellationToken cancel, IEnumerable<string>? unset = null, Func<ProcessStartInfo, Process?>? start = null)
@@ -76,7 +78,10 @@ internal static class ProgramRun
         }
     }
 
-    /// <summary>Changes an environment. Null removes a variable, or with <c>NAME*</c> all that begin so.</summary>
+    /// <summary>
+    /// Applies changes to an environment. A null value removes the variable; with <c>NAME*</c> it removes all variables
+    /// with that prefix.
+    /// </summary>
     public static void Apply(IReadOnlyDictionary<string, string?> changes, IDictionary<string, string?> to)
     {
         foreach (var (name, value) in changes.OrderBy(change => change.Value is not null))

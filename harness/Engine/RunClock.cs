@@ -1,12 +1,12 @@
 namespace Testbed.Harness;
 
-/// <summary>The clock of one run: nanoseconds since it began. All that a run waits for waits on it.</summary>
+/// <summary>The clock of a run, in nanoseconds since the run began. All of the run's delays use this clock.</summary>
 internal class RunClock
 {
     private readonly long _origin;
     private readonly double _nanosPerTick;
 
-    /// <param name="time">Null for the machine's.</param>
+    /// <param name="time">The time provider, or null for the system clock.</param>
     public RunClock(TimeProvider? time = null)
     {
         Time = time ?? TimeProvider.System;
@@ -21,14 +21,14 @@ internal class RunClock
 
     public virtual long NowNanos => WallNanos;
 
-    /// <summary>All time since the run began, also that in which a clock of slices stood still.</summary>
+    /// <summary>The real time since the run began, including periods when a time-sliced clock was paused.</summary>
     public long WallNanos => (long)((Time.GetTimestamp() - _origin) * _nanosPerTick);
 
-    /// <summary>Waits until a time of this clock, rounded up to the milliseconds that timers know.</summary>
+    /// <summary>Waits until the given time. The delay is rounded up to the timer resolution of 1 ms.</summary>
     public virtual Task DelayUntilAsync(long nanos, CancellationToken cancel) => Task.Delay(
         TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(0, nanos - NowNanos) / 1e6)), Time, cancel);
 
-    /// <summary>Does some work at once, and then in every interval, until cancelled.</summary>
+    /// <summary>Runs the work immediately and then once per interval, until cancelled.</summary>
     public async Task RepeatAsync(TimeSpan interval, Func<Task> work, CancellationToken cancel)
     {
         var dueNanos = NowNanos;

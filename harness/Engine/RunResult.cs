@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness;
 
-/// <summary>How a run ended. Its directory has the history, all metrics and a page.</summary>
+/// <summary>The result of a run. The run's directory contains the history, all metrics and an HTML report.</summary>
 public sealed class RunResult
 {
     private readonly FinishedRun _run;
@@ -13,40 +13,42 @@ public sealed class RunResult
     /// <summary>The verdict on the history.</summary>
     public TestVerdict Verdict => (TestVerdict)_run.Summary.Verdict;
 
-    /// <summary>Why, in one line.</summary>
+    /// <summary>A one-line explanation of the verdict.</summary>
     public string Reason => _run.Summary.VerdictReason;
 
-    /// <summary>Operations that no order explains, in words; null: there are none.</summary>
+    /// <summary>A description of operations that have no valid ordering, or null if there are none.</summary>
     public string? Counterexample => _run.Summary.Check.Counterexample;
 
-    /// <summary>Gives the same operations and faults again.</summary>
+    /// <summary>The seed that reproduces the run's operations and faults.</summary>
     public ulong Seed => _run.Run.Manifest.Seed;
 
     /// <summary>The run's directory.</summary>
     public string Directory => _run.DirectoryPath;
 
-    /// <summary>For each phase and kind of operation.</summary>
+    /// <summary>The metrics for each phase and operation type.</summary>
     public IReadOnlyList<OperationMetrics> Operations => [.. _run.Summary.Operations.Select(
         each => new OperationMetrics(each))];
 
     /// <summary>
-    /// Whether each promise held, made or not, by its name without a bound, such as <c>staleness</c>; null: it could
-    /// not be judged.
+    /// Whether each guarantee held, including those that the store does not promise. Keys are names without a bound,
+    /// such as <c>staleness</c>. A null value means that the guarantee could not be checked.
     /// </summary>
     public IReadOnlyDictionary<string, bool?> Promises => _run.Summary.Promises.ToDictionary(
         each => Reports.PromiseText.Of(each.Promise), each => each.Held);
 
-    /// <summary>For each threshold of the spec.</summary>
+    /// <summary>The result of each threshold in the spec.</summary>
     public IReadOnlyList<ThresholdResult> Thresholds => [.. _run.Summary.Limits.Select(
         each => new ThresholdResult(each))];
 
     /// <summary>
     /// Throws <see cref="RunFailedException"/> with the summary and the counterexample, unless the verdict is
-    /// <see cref="TestVerdict.Valid"/> and every threshold was kept.
+    /// <see cref="TestVerdict.Valid"/> and every threshold was met.
     /// </summary>
     public void EnsureValid() => Ensure(Verdict == TestVerdict.Valid);
 
-    /// <summary>The same, but <see cref="TestVerdict.Found"/> passes too: no promise was broken.</summary>
+    /// <summary>
+    /// Like <c>EnsureValid</c>, but also accepts <see cref="TestVerdict.Found"/>, since no promise was broken.
+    /// </summary>
     public void EnsurePromisesKept() => Ensure(Verdict is TestVerdict.Valid or TestVerdict.Found);
 
     /// <summary>The summary, as <c>harness run</c> prints it.</summary>
@@ -64,25 +66,26 @@ public sealed class RunResult
 /// <summary>The verdict on a run.</summary>
 public enum TestVerdict
 {
-    /// <summary>The history is linearizable or, of a cache, every hit was current.</summary>
+    /// <summary>The history is linearizable or, for a cache, every hit returned the current value.</summary>
     Valid = VerdictKind.Valid,
 
-    /// <summary>It is not, and the store never promised that.</summary>
+    /// <summary>The history has anomalies, but the store's promises allow them.</summary>
     Found = VerdictKind.Found,
 
-    /// <summary>The store gave answers that it promised not to give.</summary>
+    /// <summary>The store violated one of its promises.</summary>
     Invalid = VerdictKind.Invalid,
 
     /// <summary>The check could not decide.</summary>
     Unknown = VerdictKind.Unknown,
 
     /// <summary>
-    /// The run proves nothing: the cluster did not start, the load came late, a fault failed.
+    /// The run proves nothing, for example because the cluster did not start, the load fell behind schedule or a fault
+    /// could not be injected.
     /// </summary>
     Void = VerdictKind.Void,
 }
 
-/// <summary>What became of one kind of operation in one phase.</summary>
+/// <summary>The metrics of one operation type in one phase.</summary>
 public sealed class OperationMetrics
 {
     private readonly OperationSummary _metrics;
@@ -90,29 +93,29 @@ public sealed class OperationMetrics
     internal OperationMetrics(OperationSummary metrics) => _metrics = metrics;
 
     /// <summary>
-    /// Such as <c>steady</c> or <c>degraded</c>; <c>measured</c> is the whole measured time.
+    /// The phase, such as <c>steady</c> or <c>degraded</c>. The phase <c>measured</c> covers the whole measurement.
     /// </summary>
     public string Phase => _metrics.Phase;
 
-    /// <summary>Such as <c>read</c> or <c>update</c>.</summary>
+    /// <summary>The operation type, such as <c>read</c> or <c>update</c>.</summary>
     public string Operation => _metrics.Operation;
 
-    /// <summary>All that were due, whatever became of them.</summary>
+    /// <summary>The number of scheduled operations, regardless of their outcome.</summary>
     public long Offered => _metrics.Offered;
 
-    /// <summary>Those that were answered.</summary>
+    /// <summary>The number of operations that succeeded.</summary>
     public long Succeeded => _metrics.Succeeded;
 
     /// <summary>Successes per second.</summary>
     public double Goodput => _metrics.GoodputPerSecond;
 
     /// <summary>
-    /// Median latency of all that were offered, from when they were due. One that did not succeed takes for
-    /// ever: <see cref="TimeSpan.MaxValue"/> where the median is such a one. Null: none was offered.
+    /// The median latency of all offered operations, measured from their scheduled start. Unsuccessful operations count
+    /// as infinitely slow, so the result may be <see cref="TimeSpan.MaxValue"/>. Null if no operation was offered.
     /// </summary>
     public TimeSpan? P50 => Time(LatencyPoint.P50);
 
-    /// <summary>The 99th percentile, likewise.</summary>
+    /// <summary>The 99th percentile latency, with the same conventions as <c>P50</c>.</summary>
     public TimeSpan? P99 => Time(LatencyPoint.P99);
 
     private TimeSpan? Time(LatencyPoint point) => Offered == 0 ? null
@@ -120,29 +123,29 @@ public sealed class OperationMetrics
         : TimeSpan.MaxValue;
 }
 
-/// <summary>Whether a threshold was kept.</summary>
+/// <summary>The result of checking one threshold.</summary>
 public sealed class ThresholdResult
 {
     private readonly ThresholdFinding _finding;
 
     internal ThresholdResult(ThresholdFinding finding) => _finding = finding;
 
-    /// <summary>As it was given.</summary>
+    /// <summary>The threshold expression as it was specified.</summary>
     public string Threshold => _finding.Limit;
 
-    /// <summary>Null: the run does not tell.</summary>
+    /// <summary>Whether the threshold was met, or null if it could not be evaluated.</summary>
     public bool? IsMet => _finding.IsMet;
 
-    /// <summary>What was measured, in words.</summary>
+    /// <summary>A description of the measured value.</summary>
     public string Found => _finding.Found;
 }
 
-/// <summary>A run did not pass, or could not begin.</summary>
+/// <summary>Thrown when a run does not pass or cannot start.</summary>
 public sealed class RunFailedException : Exception
 {
     internal RunFailedException(string message, RunResult? result)
         : base(message) => Result = result;
 
-    /// <summary>Null: it could not begin.</summary>
+    /// <summary>The result of the run, or null if it could not start.</summary>
     public RunResult? Result { get; }
 }

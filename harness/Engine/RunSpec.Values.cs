@@ -2,7 +2,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness;
 
-// The values of options, each with its origin, in the order in which they were said.
+// Stores the option values with their origins, in the order in which they were specified.
 public sealed partial record RunSpec
 {
     internal RunSpec()
@@ -11,20 +11,22 @@ public sealed partial record RunSpec
 
     internal static RunSpec Empty { get; } = new();
 
-    /// <summary>A derived value stands behind the one that it hides.</summary>
+    /// <summary>All values. A derived value comes after the value that it overrides.</summary>
     internal IReadOnlyList<FlagValue> Values { get; private init; } = [];
 
-    /// <summary>What the user should know of how the options were read; one line each.</summary>
+    /// <summary>One-line notes for the user on how the options were interpreted.</summary>
     internal IReadOnlyList<string> Notes { get; private init; } = [];
 
-    /// <summary>The same without what was worked out.</summary>
+    /// <summary>This spec without derived values.</summary>
     internal RunSpec Said => Where(value => value.Origin.Kind != OriginKind.Derived);
 
-    /// <summary>What makes the run: no derived values, none of output, none of a command's own.</summary>
+    /// <summary>
+    /// The options that define the run, excluding derived values, output options and command-specific options.
+    /// </summary>
     internal RunSpec OfRun =>
         Said.Where(value => Flags.Find(value.Flag.Name) is { Section: not Flags.OfOutput });
 
-    /// <summary>As a command line says it.</summary>
+    /// <summary>The spec as command-line arguments.</summary>
     internal IEnumerable<string> Arguments =>
         from value in Said.Values
         from text in value.Texts
@@ -33,18 +35,18 @@ public sealed partial record RunSpec
             : value.Value is false || text is "" or ['-' or '@', ..] ? [$"{name}={text}"] : new[] { name, text }
         select word;
 
-    /// <summary>By option, where those were said that were not given directly.</summary>
+    /// <summary>The source location of each option that came from a file, a variable or an earlier run.</summary>
     internal IReadOnlyDictionary<string, string> Places => Said.Values.Where(v => v.Origin.Places.Count > 0)
         .ToDictionary(value => value.Flag.Name, value => string.Join(", ", value.Origin.Places));
 
-    /// <summary>The same in one line; null: there are none.</summary>
+    /// <summary>The source locations formatted as one line, or null if there are none.</summary>
     internal string? PlacesLine => Places is { Count: > 0 } places ? string.Join("; ", places
         .GroupBy(option => option.Value, option => option.Key)
         .Select(place => $"{string.Join(", ", place)} from {place.Key}")) : null;
 
     /// <summary>Reads one source; throws <see cref="UsageException"/> with a line for each mistake.</summary>
-    /// <param name="texts">What the source says.</param>
-    /// <param name="directory">Where relative paths begin.</param>
+    /// <param name="texts">The unparsed option values.</param>
+    /// <param name="directory">The base directory for relative paths.</param>
     internal static RunSpec Read(IEnumerable<FlagText> texts, string directory)
     {
         var (spec, errors) = (Empty, new List<string>());
@@ -72,11 +74,15 @@ public sealed partial record RunSpec
     /// <summary>True for a value that is neither a command's default nor derived.</summary>
     internal bool IsSaid(Flag flag) => Said.OriginOf(flag) is { Kind: not OriginKind.Default };
 
-    /// <summary>The same, and not by a variable: those are set for many commands at once.</summary>
+    /// <summary>
+    /// Returns true if the option was set explicitly, other than by an environment variable. Variables apply to many
+    /// commands and may not be intended for this one.
+    /// </summary>
     internal bool IsMeant(Flag flag) => IsSaid(flag) && Said.OriginOf(flag)!.Kind != OriginKind.Variable;
 
     /// <summary>
-    /// False where a lower source is not even read: its value may name a file that is gone.
+    /// Returns false if this spec overrides the option. A lower-priority value is then not even parsed, since it may
+    /// refer to a file that no longer exists.
     /// </summary>
     internal bool Admits(Flag flag) => flag.Form.IsRepeatable || !Has(flag);
 
@@ -84,21 +90,21 @@ public sealed partial record RunSpec
 
     internal object? Boxed(Flag flag) => ValueOf(flag)?.Value;
 
-    /// <summary>The value, or else the default.</summary>
+    /// <summary>Returns the option's value, or its default if it is not set.</summary>
     internal T Get<T>(Flag<T> flag) => Boxed(flag) is T value ? value : flag.Default;
 
-    /// <summary>The value, or else null.</summary>
+    /// <summary>Returns the option's value, or null if it is not set.</summary>
     internal T? Find<T>(Flag<T> flag)
         where T : struct => Boxed(flag) as T?;
 
-    /// <summary>The same with another value; null removes it.</summary>
+    /// <summary>Returns a copy with the option set to the value. A null value removes the option.</summary>
     internal RunSpec With<T>(Flag<T> flag, T? value, Origin? origin = null) =>
         value is null ? Without(flag) : With(new FlagValue(flag, value, origin ?? Origin.Given));
 
     internal RunSpec With<T>(Flag<T> flag, T? value)
         where T : struct => value is { } one ? With(flag, one, null) : Without(flag);
 
-    /// <summary>The same with a value that was worked out. What was said stays behind it.</summary>
+    /// <summary>Returns a copy with a derived value, which shadows any explicit value without removing it.</summary>
     internal RunSpec Derive<T>(Flag<T> flag, T value) => this with
     {
         Values =
@@ -108,7 +114,7 @@ public sealed partial record RunSpec
         ],
     };
 
-    /// <summary>This spec with written faults in place of all options that schedule faults.</summary>
+    /// <summary>Returns a copy in which the given faults replace all fault-scheduling options.</summary>
     internal RunSpec WithFaults(IReadOnlyList<string> faults) =>
         Without(Flags.Schedule).With(Flags.Fault, faults.Count > 0 ? faults : null);
 
@@ -119,11 +125,13 @@ public sealed partial record RunSpec
 
     internal RunSpec Where(Func<FlagValue, bool> keeps) => this with { Values = [.. Values.Where(keeps)] };
 
-    /// <summary>The same values as the defaults of a command.</summary>
+    /// <summary>Returns a copy with all values marked as command defaults.</summary>
     internal RunSpec AsDefaults() =>
         this with { Values = [.. Values.Select(v => v with { Origin = new Origin(OriginKind.Default) })] };
 
-    /// <summary>These values, and those of a lower source that they neither replace nor contradict.</summary>
+    /// <summary>
+    /// Merges this spec over a lower-priority one, dropping values that are overridden or in conflict.
+    /// </summary>
     internal RunSpec Over(RunSpec lower)
     {
         lower = Overrides.Below(this, lower);
@@ -146,7 +154,7 @@ public sealed partial record RunSpec
         };
     }
 
-    /// <summary>A refusal with the places of the options that it is about.</summary>
+    /// <summary>Prefixes a usage error with the source locations of the options involved.</summary>
     internal UsageException Locate(UsageException refusal) => new(Origin.Locate(
         Said.Values.Where(value => refusal.About.Any(flag => flag.Name == value.Flag.Name))
             .SelectMany(value => value.Origin.Places),

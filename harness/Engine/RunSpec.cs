@@ -4,13 +4,13 @@ using Testbed.Operations;
 namespace Testbed.Harness;
 
 /// <summary>
-/// What a run shall be. Each property is the option of <c>harness run</c> with the same meaning, and null or
-/// empty where nothing is said. A value that is out of range throws <see cref="UsageException"/> at once;
-/// values that do not go together do when the run begins.
+/// Specifies a run. Each property corresponds to an option of <c>harness run</c>, and is null or empty if it is not
+/// set. An out-of-range value throws <see cref="UsageException"/> immediately; conflicting values throw when the run
+/// starts.
 /// </summary>
 public sealed partial record RunSpec
 {
-    /// <summary>A run of a store with all else left open.</summary>
+    /// <summary>Creates a spec for the given store, with all other options at their defaults.</summary>
     public RunSpec(StoreSpec store) => Store = store;
 
     /// <summary>The store under test.</summary>
@@ -20,50 +20,52 @@ public sealed partial record RunSpec
         init => Values = With(Flags.Strategy, value.Description).Values;
     }
 
-    /// <summary>Nodes to start: 5, or as many as the store's description allows.</summary>
+    /// <summary>The number of nodes to start. The default is 5, or as many as the store's description allows.</summary>
     public int? Nodes
     {
         get => Get(Flags.Nodes)?.Count;
         init => Values = Checked(Flags.Nodes, value is { } count ? new NodeChoice(count, []) : null);
     }
 
-    /// <summary>When a write counts.</summary>
+    /// <summary>How durable a write must be before it is acknowledged.</summary>
     public DurabilityLevel? Durability
     {
         get => (DurabilityLevel?)Find(Flags.Level);
         init => Values = Checked(Flags.Level, (Durability?)value);
     }
 
-    /// <summary>YCSB workload <c>a</c> to <c>f</c>, <c>cas</c>, <c>set</c>, or a property file; <c>a</c>.</summary>
+    /// <summary>
+    /// The workload: YCSB <c>a</c> to <c>f</c>, <c>cas</c>, <c>set</c>, or a property file. The default is <c>a</c>.
+    /// </summary>
     public string? Workload
     {
         get => (string?)Boxed(Flags.Workload);
         init => Values = Checked(Flags.Workload, value);
     }
 
-    /// <summary>Records loaded first; 1,000.</summary>
+    /// <summary>The number of records to load first. The default is 1,000.</summary>
     public long? Records { get => Find(Flags.Records); init => Values = Checked(Flags.Records, value); }
 
-    /// <summary>Operations offered per second; 200. Infinity: as fast as the clients can.</summary>
+    /// <summary>The operations offered per second, or infinity for a closed loop. The default is 200.</summary>
     public double? Rate { get => Find(Flags.Rate); init => Values = Checked(Flags.Rate, value); }
 
-    /// <summary>Logical clients; 64.</summary>
+    /// <summary>The number of logical clients. The default is 64.</summary>
     public int? Clients { get => Find(Flags.Clients); init => Values = Checked(Flags.Clients, value); }
 
-    /// <summary>Measured time; 10 s.</summary>
+    /// <summary>The duration of the measurement. The default is 10 s.</summary>
     public TimeSpan? Duration
     {
         get => Time(Flags.Duration);
         init => Values = Checked(Flags.Duration, value);
     }
 
-    /// <summary>Time before it that is not measured; 1 s.</summary>
+    /// <summary>The duration of the warm-up before the measurement. The default is 1 s.</summary>
     public TimeSpan? Warmup { get => Time(Flags.Warmup); init => Values = Checked(Flags.Warmup, value); }
 
-    /// <summary>When an operation is given up; 1 s.</summary>
+    /// <summary>The timeout of each operation. The default is 1 s.</summary>
     public TimeSpan? Timeout { get => Time(Flags.Timeout); init => Values = Checked(Flags.Timeout, value); }
 
-    /// <summary>Seed of everything random; a random one, which the result tells.</summary>
+    /// <summary>The seed for all random choices. By default a random seed is used and reported in the result.</summary>
     public ulong? Seed { get => Find(Flags.Seed); init => Values = Checked(Flags.Seed, value); }
 
     /// <summary>Faults to inject, such as <c>kill:leader@2s for 1s</c>.</summary>
@@ -74,7 +76,8 @@ public sealed partial record RunSpec
     }
 
     /// <summary>
-    /// What the store is held to, such as <c>read-your-writes</c> or <c>staleness &lt;= 500ms</c>; what it promises.
+    /// The guarantees to check, such as <c>read-your-writes</c> or <c>staleness &lt;= 500ms</c>. The default is the
+    /// store's own promises.
     /// </summary>
     public IReadOnlyList<string> Promises
     {
@@ -82,14 +85,16 @@ public sealed partial record RunSpec
         init => Values = Reading(Flags.Promises, value.Count == 0 ? [] : [string.Join(',', value)]).Values;
     }
 
-    /// <summary>Thresholds to keep, such as <c>read.p99 &lt; 20ms</c>.</summary>
+    /// <summary>The thresholds that the run must meet, such as <c>read.p99 &lt; 20ms</c>.</summary>
     public IReadOnlyList<string> Thresholds
     {
         get => [.. Get(Flags.Threshold).Select(limit => limit.Text)];
         init => Values = Reading(Flags.Threshold, value).Values;
     }
 
-    /// <summary>Where the run's directory is made; <c>results/runs</c> in the current directory.</summary>
+    /// <summary>
+    /// The parent of the run's directory. The default is <c>results/runs</c> in the current directory.
+    /// </summary>
     public string? ResultsDirectory
     {
         get => Get(Flags.Results);
@@ -97,10 +102,10 @@ public sealed partial record RunSpec
     }
 
     /// <summary>
-    /// The same with any option of <c>harness run</c>, as in <c>WithOption("--chaos", "rough")</c>.
+    /// Returns a copy with any option of <c>harness run</c> set, as in <c>WithOption("--chaos", "rough")</c>.
     /// </summary>
-    /// <param name="name">Its name.</param>
-    /// <param name="values">None for a switch; several for an option that repeatable.</param>
+    /// <param name="name">The name of the option.</param>
+    /// <param name="values">The values: none for a switch, or several for a repeatable option.</param>
     public RunSpec WithOption(string name, params string[] values)
     {
         var flag = Flags.Find(name) ?? throw new UsageException(
@@ -110,10 +115,10 @@ public sealed partial record RunSpec
         return Reading(flag, values.DefaultIfEmpty(""));
     }
 
-    /// <summary>As the options of <c>harness run</c>.</summary>
+    /// <summary>Formats the spec as arguments of <c>harness run</c>.</summary>
     public override string ToString() => string.Join(' ', Arguments.Select(Reports.ShellWord.Quote));
 
-    /// <summary>True where both say the same options in the same order.</summary>
+    /// <summary>Returns true if both specs set the same options in the same order.</summary>
     public bool Equals(RunSpec? other) => other is not null && Arguments.SequenceEqual(other.Arguments);
 
     /// <inheritdoc/>
@@ -122,7 +127,9 @@ public sealed partial record RunSpec
     private TimeSpan? Time(Flag<long> flag) =>
         Find(flag) is { } nanos ? TimeSpan.FromTicks(nanos / TimeSpan.NanosecondsPerTick) : null;
 
-    /// <summary>A value from code is held to the same bounds as a text: it is written and read.</summary>
+    /// <summary>
+    /// Validates a value set from code by formatting and parsing it, so that the command line's bounds apply.
+    /// </summary>
     private IReadOnlyList<FlagValue> Checked(Flag flag, object? value) => Reading(flag, value is null ? []
         : flag.Form.WriteBoxed(value is TimeSpan time ? (long)time.TotalNanoseconds : value)).Values;
 
@@ -131,15 +138,15 @@ public sealed partial record RunSpec
             .Values is [var value] ? With(value) : Without(flag);
 }
 
-/// <summary>What has happened to a write when it is acknowledged.</summary>
+/// <summary>How durable a write is when it is acknowledged.</summary>
 public enum DurabilityLevel
 {
-    /// <summary>It is in the node's memory.</summary>
+    /// <summary>The write is in the node's memory.</summary>
     Memory = Durability.Memory,
 
-    /// <summary>The operating system has it: it survives a crash of the process.</summary>
+    /// <summary>The write is in the OS page cache and survives a process crash.</summary>
     Os = Durability.Os,
 
-    /// <summary>It is on the disk: it survives a power failure.</summary>
+    /// <summary>The write is on disk and survives a power failure.</summary>
     Fsync = Durability.Fsync,
 }

@@ -9,12 +9,12 @@ using Testbed.Results;
 
 namespace Testbed.Harness;
 
-/// <summary>Makes runs from code. Nothing is written to the console.</summary>
+/// <summary>Executes runs from code, without writing to the console.</summary>
 public static class Runner
 {
     /// <summary>
-    /// A test looks for wrong answers, often beside other tests: it is short and light, and a late load does
-    /// not void it at once. Lag counts in every latency all the same.
+    /// Defaults for correctness tests, which often run in parallel with other tests: a short, light load and a generous
+    /// lag limit. Schedule lag is still included in every latency.
     /// </summary>
     private static readonly RunSpec Defaults = RunSpec.Empty
         .With(Flags.Workload, "a")
@@ -26,16 +26,16 @@ public static class Runner
         .AsDefaults();
 
     /// <summary>Starts the nodes, drives the load, injects the faults, and checks the history.</summary>
-    /// <param name="spec">The run.</param>
-    /// <param name="log">Takes a line for each phase, fault and note; null: nobody does.</param>
-    /// <param name="cancel">Ends the run and its nodes.</param>
-    /// <exception cref="UsageException">The spec cannot be carried out.</exception>
-    /// <exception cref="RunFailedException">The run could not begin, as when a program is
+    /// <param name="spec">The specification of the run.</param>
+    /// <param name="log">An optional callback that receives a line for each phase, fault and note.</param>
+    /// <param name="cancel">Cancels the run and stops its nodes.</param>
+    /// <exception cref="UsageException">The spec is invalid or unsupported.</exception>
+    /// <exception cref="RunFailedException">The run could not start, for example because a program is
     /// missing.</exception>
     public static async Task<RunResult> RunAsync(
         RunSpec spec, Action<string>? log = null, CancellationToken cancel = default)
     {
-        // Files must not depend on the caller's language. The caller's culture is back on return.
+        // Output files must not depend on the caller's culture, which is restored when this method returns.
         CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
         var other = spec.Get(Flags.Cluster) is ClusterKind.Docker or ClusterKind.Kubernetes ? Flags.Cluster
             : Array.Find([Flags.Generators, .. Flags.In(Flags.OfOutput)], spec.Has);
@@ -47,7 +47,7 @@ public static class Runner
             new RunContext(directory, Path.Combine(directory, "results", "runs"), RunContext.RandomSeed()));
         try
         {
-            // Off the caller's synchronization context, which a test runner may limit to few threads.
+            // Leave the caller's synchronization context, which a test runner may limit to a few threads.
             var run = await Task.Run(() => RunExecutor.MakeAsync(options, new LogView(log), cancel), cancel)
                 .ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();

@@ -1,8 +1,8 @@
 using Testbed.Harness.Systems.External;
 
 /// <summary>
-/// The entry point of a node that is a user's class, see <see cref="EmbeddedClass"/>. The runtime looks for this name,
-/// outside all namespaces, in the assemblies that DOTNET_STARTUP_HOOKS names.
+/// The entry point of a node that hosts a user's class; see <see cref="EmbeddedClass"/>. The runtime looks for this
+/// type name in the global namespace of the assemblies listed in DOTNET_STARTUP_HOOKS.
 /// </summary>
 internal static class StartupHook
 {

@@ -5,55 +5,62 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness;
 
-/// <summary>A store to put under test. Each way to name one throws <see cref="UsageException"/>.</summary>
+/// <summary>
+/// Identifies the store to test. The factory methods throw <see cref="UsageException"/> on invalid input.
+/// </summary>
 public sealed class StoreSpec
 {
     internal StoreSpec(SystemDescription description) => Description = description;
 
-    /// <summary>How results name it.</summary>
+    /// <summary>The name of the store in results.</summary>
     public string Name => Description.Name;
 
     internal SystemDescription Description { get; }
 
     /// <summary>
-    /// One that Testbed knows, such as <c>raft</c>, <c>ecc</c>, <c>etcd</c> or <c>redis</c>.
+    /// Returns a store that Testbed knows by name, such as <c>raft</c>, <c>ecc</c>, <c>etcd</c> or <c>redis</c>.
     /// </summary>
     public static StoreSpec Named(string name) => new(KnownSystems.Find(name.ToLowerInvariant())
         ?? throw new UsageException($"there is no store '{name}', only {string.Join(", ", Forms.StoreNames)}; "
             + $"for your own store, use {nameof(FromFile)}"));
 
-    /// <summary>The one that a JSON file describes.</summary>
+    /// <summary>Loads a store from a JSON description.</summary>
     public static StoreSpec FromFile(string path) => new(ExternalSystems.Load(path));
 
-    /// <summary>The same with a class as its client, so that the file needs none.</summary>
-    /// <param name="path">The description.</param>
-    /// <param name="connect">Makes a client from the addresses of the nodes, each host:port.</param>
+    /// <summary>
+    /// Loads a store from a JSON description and uses your class as its client, so the file need not define one.
+    /// </summary>
+    /// <param name="path">The path of the description.</param>
+    /// <param name="connect">Creates a client from the nodes' host:port addresses.</param>
     public static StoreSpec FromFile(string path, Func<IReadOnlyList<string>, IStoreClient> connect) =>
         new(ExternalSystems.Load(path, options => connect(options.OwnNodes)));
 
-    /// <summary>The same for a client that needs further ports of the nodes, such as those of Sentinels.</summary>
-    /// <param name="path">The description.</param>
-    /// <param name="connect">
-    /// Makes a client from the addresses of the nodes, and from their addresses at each named port: under
-    /// <c>sentinel</c> are those of <c>{sentinel_port}</c>. These lists are empty for an attached cluster.
-    /// </param>
+    /// <summary>
+    /// Loads a store from a JSON description, for a client class that needs additional node ports, such as those of
+    /// Redis Sentinel.
+    /// </summary>
+    /// <param name="path">The path of the description.</param>
+    /// <param name="connect">Creates a client from the nodes' main addresses and their addresses for each named port.
+    /// For example, the key <c>sentinel</c> maps to the addresses for <c>{sentinel_port}</c>. These lists are empty for
+    /// an attached cluster.</param>
     public static StoreSpec FromFile(
         string path,
         Func<IReadOnlyList<string>, IReadOnlyDictionary<string, IReadOnlyList<string>>, IStoreClient> connect) =>
         new(ExternalSystems.Load(path, options => connect(options.OwnNodes, options.Ports)));
 
     /// <summary>
-    /// One that promises linearizability and is reached by its client alone: no nodes are started, so no
-    /// faults can be injected.
+    /// Defines a store that promises linearizability and is accessed only through the given client. No nodes are
+    /// started, so no faults can be injected.
     /// </summary>
     public static StoreSpec FromClient(string name, Func<IStoreClient> connect) =>
         new(ExternalSystems.OfClient(name, _ => connect()));
 
     /// <summary>
-    /// An embedded store that promises linearizability and durability. It runs in a process of its own, which faults
-    /// kill, pause and power off. Calls begin one after another there, and are not cancelled.
+    /// Defines an embedded store that promises linearizability and durability. It runs in a separate process, which
+    /// faults can kill, pause and power off. Calls in that process start one at a time and are never cancelled.
     /// </summary>
-    /// <typeparam name="TStore">Its public constructor takes the data directory, and opens the store.</typeparam>
+    /// <typeparam name="TStore">A class whose public constructor takes the data directory and opens the
+    /// store.</typeparam>
     public static StoreSpec Embedded<TStore>()
         where TStore : class, IStoreClient => new(EmbeddedClass.Describe(typeof(TStore), DotnetInstallation.Command));
 }

@@ -1,21 +1,21 @@
 namespace Testbed.Harness;
 
-/// <summary>Finds what somebody may have meant.</summary>
+/// <summary>Suggests corrections for misspelled names.</summary>
 internal static class Suggestions
 {
     /// <summary>
-    /// The candidate with the smallest edit distance; null when none is near (a third of the length, at least
-    /// 2).
+    /// Returns the candidate with the smallest edit distance, or null if that distance exceeds both 2 and a third of
+    /// the text's length.
     /// </summary>
     public static string? Nearest(string text, IEnumerable<string> candidates) =>
         candidates.Order(StringComparer.Ordinal).MinBy(candidate => Distance(text, candidate)) is { } best
         && Distance(text, best) <= Math.Max(2, text.TrimStart('-').Length / 3) ? best : null;
 
-    /// <summary>"; did you mean X?" or nothing.</summary>
+    /// <summary>Returns "; did you mean X?", or an empty string if no candidate is close.</summary>
     public static string Hint(string text, IEnumerable<string> candidates) =>
         Nearest(text, candidates) is { } nearest ? $"; did you mean {nearest}?" : "";
 
-    /// <summary>Edit distance in which swapping neighbours counts as one.</summary>
+    /// <summary>Computes the edit distance, counting a transposition of adjacent characters as one edit.</summary>
     internal static int Distance(string a, string b)
     {
         var table = new int[a.Length + 1, b.Length + 1];

@@ -2,12 +2,12 @@ namespace Testbed.Harness;
 
 internal static class Timeouts
 {
-    /// <summary>How long work that was cancelled may take to end.</summary>
+    /// <summary>The time allowed for cancelled work to finish.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Waits for work that may hang, until the timeout, or for <see cref="Grace"/> after a cancellation. It does not
-    /// throw what the work throws.
+    /// Waits for a task until the timeout, or for <see cref="Grace"/> after a cancellation. Returns true if the task
+    /// completed. Does not rethrow its exceptions.
     /// </summary>
     public static async Task<bool> EndsWithinAsync(
         this TimeProvider time, TimeSpan timeout, Task work, CancellationToken cancel)
@@ -22,7 +22,7 @@ internal static class Timeouts
         return work.IsCompleted;
     }
 
-    /// <summary>The result of a call, or the default of its type once the timeout has passed.</summary>
+    /// <summary>Returns the result of the call, or the default value if it times out.</summary>
     public static async Task<T?> WithinAsync<T>(
         this TimeProvider time, TimeSpan timeout, Func<CancellationToken, Task<T>> call,
         CancellationToken cancel)

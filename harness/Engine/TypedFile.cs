@@ -4,16 +4,16 @@ using Testbed.Results;
 
 namespace Testbed.Harness;
 
-/// <summary>Reads short files that people write by hand, however they were saved.</summary>
+/// <summary>Reads short hand-written text files, regardless of their encoding and line endings.</summary>
 internal static class TypedFile
 {
     private static readonly string[] Comments = ["#", "!", ";", "//"];
 
-    /// <summary>The text of a file that an option names; throws <see cref="UsageException"/> with one line.</summary>
+    /// <summary>Reads the file given by an option. Throws <see cref="UsageException"/> on failure.</summary>
     public static string Read(Flag option, string path, string directory) =>
         Read(Path.Combine(directory, path), $"{option.Name}: {path}", 1024, option);
 
-    /// <summary>The same of any file, which messages call <paramref name="name"/>.</summary>
+    /// <summary>Reads a file, referring to it as <paramref name="name"/> in error messages.</summary>
     public static string Read(string path, string name, int maxKibibytes, params Flag[] about)
     {
         try
@@ -29,7 +29,7 @@ internal static class TypedFile
         UsageException Wrong(string why) => new($"{name} {why}", about);
     }
 
-    /// <summary>The lines of a text that say something, with their places: no comments, no blank lines.</summary>
+    /// <summary>Returns the lines with their file:line locations, skipping comments and blank lines.</summary>
     public static IEnumerable<(string Place, string Line)> Lines(string file, string text) =>
         from numbered in text.ReplaceLineEndings("\n").Split('\n').Index()
         let line = numbered.Item.Trim().Trim('\uFEFF')

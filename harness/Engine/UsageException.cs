@@ -2,15 +2,13 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness;
 
-/// <summary>
-/// What was asked for cannot be done. The message has one line for each thing that is wrong.
-/// </summary>
+/// <summary>Thrown when a request is invalid or unsupported. The message has one line per error.</summary>
 public sealed class UsageException : Exception
 {
     internal UsageException(string message, params Flag[] about)
         : base(message) => About = about;
 
-    /// <summary>The options to blame; whoever knows where they were said adds that.</summary>
+    /// <summary>The options that caused the error. Callers use them to add source locations to the message.</summary>
     internal IReadOnlyList<Flag> About { get; }
 
     internal static void ThrowIf(bool condition, string message, params Flag[] about)

@@ -1,9 +1,9 @@
 namespace Testbed.Harness;
 
-/// <summary>Where the harness keeps things for its user.</summary>
+/// <summary>The per-user directories of the harness.</summary>
 internal static class UserDirectories
 {
-    /// <summary>For what it could make again; the directory need not exist.</summary>
+    /// <summary>The cache directory for files that can be recreated. It may not exist yet.</summary>
     public static string Cache
     {
         get

@@ -6,19 +6,16 @@ using Testbed.Results;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// Keeps clocks that do not quite agree from making a history invalid. Every key has one generator, so the
-/// order of its operations hangs on one clock alone, but for the harness itself, which writes each record
-/// before and reads it afterwards: only those operations are widened by what the clocks may be off.
+/// Prevents clock skew from causing a false INVALID verdict. Each key belongs to one generator, so its operations are
+/// ordered by a single clock. The exceptions are the initial write and the final read, which the harness performs. Only
+/// those operations are widened by the clock error.
 /// </summary>
 internal static class ClockDoubt
 {
-    /// <summary>
-    /// The verdict, or that it is undecided: where it is invalid, but would not be with other times that the
-    /// clocks allow.
-    /// </summary>
-    /// <param name="check">The verdict by the times as they were measured.</param>
-    /// <param name="errorNanos">What the clocks may be off at most.</param>
-    /// <param name="workload">Whose checker did it.</param>
+    /// <summary>Changes an INVALID result to undecided if the clock error could explain the violation.</summary>
+    /// <param name="check">The result based on the measured timestamps.</param>
+    /// <param name="errorNanos">The upper bound on the clock error.</param>
+    /// <param name="workload">The workload whose checker produced the result.</param>
     public static HistoryCheck Settle(
         HistoryCheck check, long errorNanos, int generators, History history, IWorkload workload)
     {
@@ -36,7 +33,7 @@ internal static class ClockDoubt
         };
     }
 
-    /// <summary>The history with the harness's own operations longer, at both ends.</summary>
+    /// <summary>Extends the harness's own operations by the clock error at both ends.</summary>
     public static IEnumerable<HistoryOperation> Widen(
         IEnumerable<HistoryOperation> history, long errorNanos, int generators) =>
         history.Select(operation => !GeneratorTrail.IsOfHarness(operation.Process, generators) ? operation

@@ -10,8 +10,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// Events of a generator as bytes, little-endian: 44 for each of the history, 28 and the reason, or its first
-/// 255, for each operation. So an operation takes some 120 bytes on its way to the harness.
+/// Encodes a generator's events in little-endian binary. A history event takes 44 bytes. A completed operation takes 28
+/// bytes plus up to 255 for its failure reason. In total, about 120 bytes per operation are sent to the harness.
 /// </summary>
 internal sealed class EventBatch
 {
@@ -19,7 +19,7 @@ internal sealed class EventBatch
     private const int OperationBytes = 28;
     private const int MaxReasonBytes = byte.MaxValue;
 
-    /// <summary>The first byte of an operation; one of the history begins with its type.</summary>
+    /// <summary>Set in the first byte of a completed operation. A history event starts with its type instead.</summary>
     private const byte OperationMark = 0x80;
     private const byte DegradedMark = 0x01;
 
@@ -61,7 +61,7 @@ internal sealed class EventBatch
         reason[..length].CopyTo(to[OperationBytes..]);
     }
 
-    /// <summary>Hands over what a batch holds.</summary>
+    /// <summary>Decodes a batch and passes its contents to the sink.</summary>
     public static void Read(ReadOnlySpan<byte> from, IOperationSink sink)
     {
         var events = new List<HistoryEvent>();

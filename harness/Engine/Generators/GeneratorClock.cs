@@ -2,27 +2,27 @@ using System.Diagnostics;
 
 namespace Testbed.Harness.Generators;
 
-/// <summary>The clock of a generator: its machine's, from the moment that is time 0 of the run.</summary>
+/// <summary>A generator's clock: the machine's monotonic clock, offset so that 0 is the start of the run.</summary>
 internal sealed class GeneratorClock : RunClock
 {
     private const long NanosPerSecond = 1_000_000_000;
 
-    /// <summary>Test only: so much it is ahead of the machine's.</summary>
+    /// <summary>An artificial clock skew, for tests only.</summary>
     public long AheadNanos { get; set; }
 
-    /// <summary>What it shows, counted from whenever the machine began.</summary>
+    /// <summary>The raw clock reading, in nanoseconds since the machine booted.</summary>
     public long Nanos
     {
         get
         {
-            // In whole numbers: nanoseconds of a machine that is up for months are too many for a double.
+            // Use integers: a double cannot represent months of uptime in nanoseconds exactly.
             var (seconds, ticks) = Math.DivRem(Stopwatch.GetTimestamp(), Stopwatch.Frequency);
             return (seconds * NanosPerSecond) + (ticks * NanosPerSecond / Stopwatch.Frequency)
                 + AheadNanos;
         }
     }
 
-    /// <summary>What it showed at time 0 of the run.</summary>
+    /// <summary>The raw clock reading at time 0 of the run.</summary>
     public long OriginNanos { get; set; }
 
     public override long NowNanos => Nanos - OriginNanos;

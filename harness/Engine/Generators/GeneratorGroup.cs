@@ -9,10 +9,10 @@ using static System.FormattableString;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// Generators that share the load of a run. All begin at the same moment; what each reports goes into the
-/// same recorder and history as the load of the harness itself would, so that metrics are those of one.
+/// Coordinates the generators that share a run's load. They all start at the same time and report to the harness's
+/// recorder and history, so the metrics look as if they came from a single generator.
 /// </summary>
-/// <param name="places">Where they run; ends with this.</param>
+/// <param name="places">Hosts the generators. It is disposed with this group.</param>
 internal sealed class GeneratorGroup(
     int count, IGeneratorPlaces places, Func<long> now, WorkerRecorder recorder, HistoryWriter history)
     : IAsyncDisposable
@@ -20,7 +20,7 @@ internal sealed class GeneratorGroup(
     private const int Probes = 16;
     private const int ProbesInFlight = 4;
 
-    /// <summary>Time for the order to reach all of them.</summary>
+    /// <summary>The time allowed for the start command to reach all generators.</summary>
     private const long HeadStartNanos = 300_000_000;
 
     private const int MaxLooks = 20;
@@ -44,45 +44,45 @@ internal sealed class GeneratorGroup(
     private long _after;
     private TimeSpan _operationTimeout;
 
-    /// <summary>What their reports may take once the last operations have been given up.</summary>
+    /// <summary>How long to wait for the generators' reports after the last operations have timed out.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(30);
 
     public int Count => count;
 
-    /// <summary>Is told of every key that they write.</summary>
+    /// <summary>Called for every key that a generator writes.</summary>
     public Action<long> Written { get; set; } = _ => { };
 
-    /// <summary>What their clocks were off the harness's at most, once that was allowed for.</summary>
+    /// <summary>The upper bound on the generators' clock error, after correcting for their measured offsets.</summary>
     public long ClockErrorNanos => Math.Max(_before, Math.Max(_during, _after));
 
-    /// <summary>Operations in flight when they were asked last.</summary>
+    /// <summary>The number of operations in flight at the last poll.</summary>
     public int InFlight => _links.Sum(link => link?.InFlight ?? 0);
 
-    /// <summary>Bytes their clients had sent by then.</summary>
+    /// <summary>The bytes that the generators' clients had sent at the last poll.</summary>
     public long SentBytes => _links.Sum(link => link?.SentBytes ?? 0);
 
-    /// <summary>What they used in the measured time, once they have ended.</summary>
+    /// <summary>The generators' CPU time during the measurement. Available after they finish.</summary>
     public double CpuSeconds { get; private set; }
 
-    /// <summary>What keeps the metrics from being those of the load that was asked for.</summary>
+    /// <summary>The generator failures that make the metrics unrepresentative of the requested load.</summary>
     public IReadOnlyList<string> Problems => _problems;
 
-    /// <summary>What there is to say of them in any case.</summary>
+    /// <summary>A summary note with the number of generators and their clock error.</summary>
     public string Note => string.Create(CultureInfo.InvariantCulture,
         $"the load came from {count} generator{(count == 1 ? "" : "s")}, each with records of its own; ")
         + string.Create(CultureInfo.InvariantCulture,
             $"clocks agreed to {_before / 1e6:0.###} ms before, {_during / 1e6:0.###} ms during and ")
         + string.Create(CultureInfo.InvariantCulture, $"{_after / 1e6:0.###} ms after it");
 
-    /// <summary>Counters of the harness's client with those of theirs, once they have ended.</summary>
+    /// <summary>Adds the generators' client counters to the harness's own. Call this after they finish.</summary>
     public IReadOnlyDictionary<string, long> WithCounters(IReadOnlyDictionary<string, long> own) =>
         Connections.Sum(own.Concat(_counters));
 
-    /// <summary>Where the harness reports what it loads and reads back itself.</summary>
+    /// <summary>Wraps the sink for the harness's own operations: the initial load and the final read.</summary>
     public IOperationSink Over(IOperationSink sink) => new OwnSink(sink, _trails);
 
     /// <summary>
-    /// Starts all of them and has them connect; throws <see cref="ClusterStartException"/> with one line.
+    /// Starts all generators and connects them to the cluster. Throws <see cref="ClusterStartException"/> on failure.
     /// </summary>
     public Task StartAsync(GeneratorJob job, CancellationToken cancel)
     {
@@ -92,8 +92,8 @@ internal sealed class GeneratorGroup(
     }
 
     /// <summary>
-    /// Compares the clocks, and says when all can begin: a moment of the run's clock. Null: one of them gave
-    /// no answer, which is a problem.
+    /// Measures the clock offsets and returns a common start time on the run's clock. Records a problem and returns
+    /// null if a generator does not respond.
     /// </summary>
     public async Task<long?> AgreeAsync(CancellationToken cancel)
     {
@@ -110,10 +110,10 @@ internal sealed class GeneratorGroup(
     }
 
     /// <summary>
-    /// Runs the load; returns once all have ended, or are lost. Throws <see cref="ResultsException"/> where
-    /// the history could not be written.
+    /// Runs the load until every generator has finished or is lost. Throws <see cref="ResultsException"/> if the
+    /// history could not be written.
     /// </summary>
-    /// <param name="countFromNanos">Operations before do not count against the number wanted.</param>
+    /// <param name="countFromNanos">Operations before this time do not count toward the operation limit.</param>
     public async Task<LoadReport> RunAsync(
         long startNanos, long durationNanos, long countFromNanos, CancellationToken cancel)
     {
@@ -124,7 +124,7 @@ internal sealed class GeneratorGroup(
             _clocks[generator].AheadNanos, startNanos, durationNanos, countFromNanos))))
             .ConfigureAwait(false);
 
-        // One that has fallen silent is given up once all others must be done, after Ctrl-C, too.
+        // Give up on an unresponsive generator once all should have finished. This also applies after Ctrl-C.
         var timeout = Grace + _operationTimeout;
         using var late = new CancellationTokenSource(timeout + TimeSpan.FromMicroseconds(
             Math.Max(0, startNanos + durationNanos - now()) / 1000));
@@ -150,7 +150,7 @@ internal sealed class GeneratorGroup(
         _broken.Dispose();
     }
 
-    /// <summary>When several ended, as if one had done it all.</summary>
+    /// <summary>Combines the generators' reports into one.</summary>
     private static LoadReport Merge(IReadOnlyList<LoadReport> reports, long nowNanos) => new()
     {
         Offered = reports.Sum(r => r.Offered),
@@ -202,7 +202,7 @@ internal sealed class GeneratorGroup(
         }
         catch (ResultsException e)
         {
-            // Without its history the run cannot be judged: nobody need go on.
+            // The run cannot be checked without its history, so stop all generators.
             _failure = e;
             _broken.CancelAfter(TimeSpan.Zero);
         }
@@ -218,7 +218,7 @@ internal sealed class GeneratorGroup(
         }
         catch (OperationCanceledException)
         {
-            // Whatever it still does, nobody waits for it.
+            // Timed out. The generator is treated as lost below.
         }
 
         var why = end is null ? await EndOfAsync(generator).ConfigureAwait(false) : "";
@@ -242,12 +242,12 @@ internal sealed class GeneratorGroup(
         }
     }
 
-    /// <summary>How one has ended that is silent, in brackets; empty where nobody knows.</summary>
+    /// <summary>Returns how an unresponsive generator exited, in parentheses, or an empty string if unknown.</summary>
     private async Task<string> EndOfAsync(int generator)
     {
         for (var i = 0; _at[generator]!.Ended() is null && i < MaxLooks; i++)
         {
-            // A connection breaks a little before its process is known to have ended.
+            // The connection closes shortly before the process exit becomes visible.
             await Task.Delay(s_look, CancellationToken.None).ConfigureAwait(false);
         }
 
@@ -290,7 +290,7 @@ internal sealed class GeneratorGroup(
         return answers;
     }
 
-    /// <summary>What clocks can be off at most; one that gave no answer belongs to nobody any more.</summary>
+    /// <summary>Returns the largest clock error bound, ignoring generators that did not respond.</summary>
     private long ErrorOf(IReadOnlyList<ClockAnswer>[] answers) => answers
         .Select((each, generator) => each.Count == 0 ? 0 : _clocks[generator].ErrorNanos).Max();
 

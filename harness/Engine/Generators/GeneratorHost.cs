@@ -6,21 +6,23 @@ using Testbed.Client;
 
 namespace Testbed.Harness.Generators;
 
-/// <summary>A generator as a process: listens for the one harness that has work for it.</summary>
+/// <summary>The server loop of a generator process. Accepts connections until a harness sends a job.</summary>
 internal static class GeneratorHost
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>The harness waits longer for an answer, so nobody who says nothing keeps it out.</summary>
+    /// <summary>
+    /// Shorter than the harness's response timeout, so that an idle connection cannot lock the harness out.
+    /// </summary>
     private static readonly TimeSpan s_greetingTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Returns once the work is done and the harness gone; throws <see cref="UsageException"/> where nobody
-    /// came, or the address is taken, and <see cref="IOException"/> where there is no such certificate.
+    /// Serves one job and returns when the harness disconnects. Throws <see cref="UsageException"/> if no harness
+    /// connects or the address is in use, and <see cref="IOException"/> if the certificate is missing.
     /// </summary>
-    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
-    /// <param name="listening">Is told where it listens, once it does.</param>
-    /// <param name="greeting">How long whoever connects may say nothing of use; null: some seconds.</param>
+    /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
+    /// <param name="listening">Called with the bound address once the generator is listening.</param>
+    /// <param name="greeting">How long a new connection has to send a job, or null for the default of 5 s.</param>
     public static async Task ServeAsync(
         IPEndPoint listen, string? certificates, GeneratorClock clock, Func<GeneratorJob, IKvClient> connect,
         Action<string> listening, CancellationToken cancel, TimeSpan? greeting = null)
@@ -35,7 +37,7 @@ internal static class GeneratorHost
             listening(listener.LocalEndpoint.ToString()!);
             while (true)
             {
-                // Others may only look whether somebody listens: whoever has a job is the harness.
+                // A connection may be just a port probe. Only the harness sends a job.
                 using var socket = await listener.AcceptSocketAsync(limit.Token).ConfigureAwait(false);
                 socket.NoDelay = true;
                 if (await WorkForAsync(

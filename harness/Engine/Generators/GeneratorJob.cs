@@ -5,10 +5,10 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Generators;
 
-/// <summary>What a generator is told before it begins.</summary>
+/// <summary>The configuration sent to a generator before it starts.</summary>
 internal sealed record GeneratorJob
 {
-    /// <summary>The build that wrote this; another one might draw other operations.</summary>
+    /// <summary>The build that created this job. A different build might generate different operations.</summary>
     public string Build { get; init; } = ThisBuild;
 
     public string Key { get; init; } = "";
@@ -16,27 +16,27 @@ internal sealed record GeneratorJob
     /// <summary>The system under test: its name, or the file that describes it.</summary>
     public required string SystemName { get; init; }
 
-    /// <summary>What that file says for this run, whatever it says by now; null: it is read.</summary>
+    /// <summary>The description's text as of the start of the run. If null, the generator reads the file.</summary>
     public string? Description { get; init; }
 
-    /// <summary>What was said for the options that systems have of their own, by their keys.</summary>
+    /// <summary>The values of the store-specific options, by key.</summary>
     public required IReadOnlyDictionary<string, string> Settings { get; init; }
 
-    /// <summary>How it reaches the cluster, as whom.</summary>
+    /// <summary>The client's connection settings and identity.</summary>
     public required KvClientOptions Client { get; init; }
 
     public required IReadOnlyDictionary<string, IReadOnlyList<string>> Further { get; init; }
     public required WorkloadSpec Workload { get; init; }
 
-    /// <summary>The load, and which part of it.</summary>
+    /// <summary>The load options, including this generator's share.</summary>
     public required LoadOptions Load { get; init; }
 
-    /// <summary>Tells builds apart.</summary>
+    /// <summary>A unique identifier of this build.</summary>
     public static string ThisBuild { get; } =
         typeof(GeneratorJob).Assembly.ManifestModule.ModuleVersionId.ToString("N");
 
-    /// <summary>Throws <see cref="UsageException"/> where another harness started the generator.</summary>
-    /// <param name="key">The key that it was started with; null: it works for anybody.</param>
+    /// <summary>Throws <see cref="UsageException"/> if a different harness started the generator.</summary>
+    /// <param name="key">The key that the generator was started with, or null to accept any harness.</param>
     public void RequireKey(string? key)
     {
         if (key is not null && key != Key)
@@ -45,11 +45,11 @@ internal sealed record GeneratorJob
         }
     }
 
-    /// <summary>The part of this job that one of several generators gets.</summary>
-    /// <param name="generator">Its number, from 0.</param>
+    /// <summary>Returns one generator's share of this job.</summary>
+    /// <param name="generator">The zero-based index of the generator.</param>
     public GeneratorJob PartOf(int generator, int generators) => this with
     {
-        // Two clients with one identity would break what versions promise.
+        // Each client needs its own identity, or versions would not be unique.
         Client = Client with { Seed = unchecked(Client.Seed + (ulong)generator + 1) },
         Load = Load with
         {
@@ -68,15 +68,15 @@ internal sealed record GeneratorJob
         (whole / parts) + (part < whole % parts ? 1 : 0);
 }
 
-/// <summary>When a generator begins, by its own clock.</summary>
-/// <param name="OriginNanos">What its clock showed at time 0 of the run.</param>
-/// <param name="StartNanos">When the first operation may come; this and the rest in the run's time.</param>
-/// <param name="CountFromNanos">Operations before do not count against the number wanted.</param>
+/// <summary>Tells a generator when to start and how long to run.</summary>
+/// <param name="OriginNanos">The generator's raw clock reading at time 0 of the run.</param>
+/// <param name="StartNanos">The start of the load. This and the following times are on the run's clock.</param>
+/// <param name="CountFromNanos">Operations before this time do not count toward the operation limit.</param>
 internal sealed record RunOrder(
     long OriginNanos, long StartNanos, long DurationNanos, long CountFromNanos);
 
-/// <summary>How a generator has ended.</summary>
-/// <param name="Report">What it did; null where it could not.</param>
+/// <summary>The final result of a generator.</summary>
+/// <param name="Report">The load report, or null if the generator failed.</param>
 /// <param name="Counters">Those of its client.</param>
 /// <param name="Problem">Why it, or its client, was of no use; null: it was.</param>
 /// <param name="CpuSeconds">Its own in the measured time.</param>

@@ -4,7 +4,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Limits a run must keep; null is no limit. A missed one makes the exit code 1.</summary>
+/// <summary>The thresholds that a run must meet; null means no limit. Missing one results in exit code 1.</summary>
 internal sealed record Thresholds
 {
     /// <summary>Highest p99 latency of reads over the measured time.</summary>
@@ -18,13 +18,14 @@ internal sealed record Thresholds
 
     public IReadOnlyList<Threshold> Limits { get; init; } = [];
 
-    /// <summary>The file that some of them came from; null: none.</summary>
+    /// <summary>The file that thresholds were loaded from, or null unless there was exactly one.</summary>
     public string? LimitsFile { get; init; }
 
     public bool IsEmpty => All.Count == 0;
 
     /// <summary>
-    /// All limits; the three above are short for expressions, but kept where there are no such operations.
+    /// All thresholds, including the three shorthands above. Unlike full expressions, a shorthand passes if the run has
+    /// no operations of its kind.
     /// </summary>
     public IReadOnlyList<Threshold> All =>
     [

@@ -5,8 +5,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs;
 
 /// <summary>
-/// Counts what clients and nodes send while a phase does nothing but one kind of operation. The nodes'
-/// answers to samples are in it, some 10 kB per node and second.
+/// Counts the bytes that clients and nodes send during a phase with a single operation type. The count includes the
+/// nodes' responses to sampling, about 10 kB per node per second.
 /// </summary>
 internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
 {
@@ -22,7 +22,8 @@ internal sealed class TrafficMeter(NodeSampler sampler, IKvClient client)
     }
 
     /// <summary>
-    /// The phase has ended. Keeps nothing when a node did not tell, or began anew and counts from zero.
+    /// Records the traffic of the phase that just ended. Records nothing if a node did not report its counter or a
+    /// restart reset it.
     /// </summary>
     public async Task EndAsync(string phase, string operation, LoadReport report, CancellationToken cancel)
     {

@@ -6,7 +6,7 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
-/// <summary>Finds the workload that options mean.</summary>
+/// <summary>Resolves the workload that the options select.</summary>
 internal static class WorkloadChoice
 {
     private const int MaxFileKibibytes = 16 * 1024;
@@ -15,14 +15,14 @@ internal static class WorkloadChoice
 
     public static string[] Names => [.. WorkloadFile.ShippedNames, .. KnownWorkloads.All.Select(known => known.Name)];
 
-    /// <summary>Options that are short for a property of the workload.</summary>
+    /// <summary>The options that are shorthands for workload properties.</summary>
     public static (Flag<long> Flag, string Property)[] Shorthands =>
         [(Flags.Records, "recordcount"), (Flags.ValueSize, "valuesize")];
 
     /// <summary>
-    /// The resolved workload and its warnings. The size of a shipped workload is YCSB's tiny example, so the
-    /// defaults of <c>--records</c> and <c>--value-size</c> replace it. Throws <see cref="UsageException"/>
-    /// with a line for each thing that is wrong.
+    /// Returns the resolved workload and its warnings. The bundled workloads have YCSB's tiny example sizes, so the
+    /// defaults of <c>--records</c> and <c>--value-size</c> override them. Throws <see cref="UsageException"/> with one
+    /// line per error.
     /// </summary>
     public static (WorkloadSpec Spec, IReadOnlyList<string> Warnings) Resolve(
         RunOptions options, string directory)
@@ -54,15 +54,13 @@ internal static class WorkloadChoice
         return (result.Spec ?? throw new UsageException(string.Join('\n', result.Errors)), result.Warnings);
     }
 
-    /// <summary>
-    /// True when the user, not a shipped example, says after how many operations the run ends.
-    /// </summary>
+    /// <summary>Returns true if the operation count comes from the user rather than from a bundled workload.</summary>
     public static bool SaysOperationCount(RunOptions options) =>
         options.Properties.ContainsKey("operationcount") || WorkloadFile.Shipped(options.Workload) is null;
 
     private static void RefuseIfAlsoFile(string name, WorkloadFile shipped, string directory)
     {
-        // A file whose name is one letter may well be something else.
+        // A file with a one-letter name may be unrelated, so check that it looks like a workload.
         var isLetter = name.Length == 1;
         var isAmbiguous = File.Exists(Path.Combine(directory, name)) && (!isLetter || IsWorkload(name, directory));
         var otherName = isLetter ? shipped.Name : shipped.Name[^1..];
@@ -90,12 +88,12 @@ internal static class WorkloadChoice
         ?? throw new UsageException($"--workload: '{path}' is neither a shipped workload ("
             + string.Join(", ", Names) + ") nor a file that can be read");
 
-    /// <summary>The text of a file that options or a workload name; null: it cannot be read.</summary>
+    /// <summary>Reads a file referenced by an option or a workload. Returns null if it cannot be read.</summary>
     private static string? ReadText(string path, string directory)
     {
         try
         {
-            // It is read again when the run begins, and whenever somebody repeats the run.
+            // Pipes are rejected because the file is read again when the run starts, and on every rerun.
             return SavedText.ReadShort(Path.GetFullPath(path, directory), MaxFileKibibytes,
                 why => new UsageException($"--workload: {path} {why}"), takesPipes: false);
         }

@@ -178,7 +178,7 @@ internal static class Flags
     public static readonly Flag<long> Timeout = Add(OfLoad, "--timeout", Forms.Latency,
         "Timeout of an operation.", 1_000_000_000);
 
-    // Half of the 100 ms windows of reports: a late operation stays in its window or the next.
+    // The default is half of a 100 ms report window, so a late operation lands in its own window or the next.
     public static readonly Flag<long> MaxLag = Add(OfLoad, "--max-lag", Forms.Latency,
         "The run is VOID if the generator falls further behind its schedule than this, at p99.", 50_000_000);
 
@@ -295,10 +295,10 @@ internal static class Flags
 
     public static IReadOnlyList<Flag> All => s_all;
 
-    /// <summary>Those that say which faults come.</summary>
+    /// <summary>The options that define the fault schedule.</summary>
     public static Flag[] Schedule => [.. In(OfFaults).Where(flag => flag != AllowOutage)];
 
-    /// <summary>Those that say how the summary of one run is given out.</summary>
+    /// <summary>The options that select the output format of a run's summary.</summary>
     public static Flag[] OfSummary => [Json, Markdown, JUnit];
 
     public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
@@ -310,7 +310,7 @@ internal static class Flags
         string? text = null) =>
         Add(section, new Flag<T>(name, form, help) { Default = value, DefaultText = text });
 
-    /// <summary>Adds one that is null where nothing is said.</summary>
+    /// <summary>Adds an option whose default is null.</summary>
     private static Flag<T?> Maybe<T>(
         string section, string name, ValueForm<T> form, string help, string? text = null)
         where T : class => Add(section, new Flag<T?>(name, form!, help) { DefaultText = text });

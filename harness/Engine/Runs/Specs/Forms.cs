@@ -7,14 +7,14 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.Specs;
 
-/// <summary>What <c>--nodes</c> says: how many, and where they listen if they run already.</summary>
+/// <summary>The value of <c>--nodes</c>: the node count and, for a running cluster, the addresses.</summary>
 internal sealed record NodeChoice(int Count, IReadOnlyList<string> Addresses);
 
 internal static class Forms
 {
     private const string NoDuration = "is not a duration such as 500ms, 30s or 2m";
 
-    /// <summary>On or off; no text is on.</summary>
+    /// <summary>A boolean switch. An empty value means on.</summary>
     public static ValueForm<bool> Switch { get; } = Of("", text => text.ToLowerInvariant() switch
     {
         "" or "true" or "yes" or "on" or "1" => true,
@@ -26,11 +26,11 @@ internal static class Forms
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seed)
             ? seed : throw Wrong(text, "is not a whole number from 0 to 2^64-1"));
 
-    /// <summary>A positive real number; 50% is half of one.</summary>
+    /// <summary>A positive real number or a percentage (50% is 0.5).</summary>
     public static ValueForm<double> Real { get; } = Of("N", text =>
         ShareText.Share(text) is > 0 and var number ? number : throw Wrong(text, "is not a number above 0"));
 
-    /// <summary>The time of one operation. A bare number is refused: it could be milliseconds.</summary>
+    /// <summary>A latency. The unit is required, since a bare number could mean seconds or milliseconds.</summary>
     public static ValueForm<long> Latency { get; } = Of("TIME", text =>
         DurationText.TryParse(text, out var nanos) && nanos > 0 ? nanos
             : throw Wrong(text, DurationText.TryParse(text + "ms", out nanos) && nanos > 0
@@ -57,7 +57,7 @@ internal static class Forms
             ? (n, k) : throw Wrong(text, "is not n,k with 1 <= k <= n <= 32, such as 5,3"),
         code => $"{code.n},{code.k}");
 
-    /// <summary>Pairs name=value; of several with one name the last holds.</summary>
+    /// <summary>A set of name=value pairs. If a name repeats, the last value wins.</summary>
     public static ValueForm<IReadOnlyDictionary<string, string>> Pairs { get; } = new(
         "name=value",
         (text, _) => text.Split('=', 2, StringSplitOptions.TrimEntries) is [{ Length: > 0 } name, var value]
@@ -76,7 +76,7 @@ internal static class Forms
     public static ValueForm<Promises> Promises { get; } =
         Of("LIST", text => PromiseText.Parse(text, Suggestions.Hint), PromiseText.Of);
 
-    /// <summary>A store by its name, or by the file that describes it.</summary>
+    /// <summary>A store, given by name or by the path of its description.</summary>
     public static ValueForm<SystemDescription> Store { get; } = new(
         "NAME|FILE",
         ReadStore,
@@ -87,7 +87,7 @@ internal static class Forms
 
     public static IReadOnlyList<string> StoreNames => [.. KnownSystems.Names, .. ExternalSystems.Names];
 
-    /// <summary>A form that needs no directory and writes one text.</summary>
+    /// <summary>Creates a form for a single value that does not depend on the base directory.</summary>
     public static ValueForm<T> Of<T>(
         string placeholder, Func<string, T> read, Func<T, string>? write = null) =>
         new(placeholder, (text, _) => read(text),
@@ -95,17 +95,17 @@ internal static class Forms
 
     public static ValueForm<string> Text(string placeholder) => Of(placeholder, text => text);
 
-    /// <summary>A path, made whole at once: a run is made again from any directory.</summary>
+    /// <summary>A path, made absolute when parsed so that the run can be repeated from any directory.</summary>
     public static ValueForm<string> WholePath(string placeholder) => new(placeholder, Whole, path => [path]);
 
-    /// <summary>The same for a file that must be there.</summary>
+    /// <summary>The path of a file that must exist, made absolute when parsed.</summary>
     public static ValueForm<string> ExistingFile(string placeholder) => new(
         placeholder,
         (text, directory) => Whole(text, directory) is var path && File.Exists(path)
             ? path : throw new FormatException($"there is no file {path}"),
         path => [path]);
 
-    /// <summary>One of some words, in capitals or not.</summary>
+    /// <summary>One of the given words, case-insensitive.</summary>
     public static ValueForm<string> Word(params string[] words) => Choice(words, word => word);
 
     public static ValueForm<T> Choice<T>(IReadOnlyList<T> values, Func<T, string> wordOf)
@@ -133,7 +133,7 @@ internal static class Forms
         Quantity.TrySize(text, out var bytes) && bytes >= min && bytes <= max ? bytes : throw Wrong(
             text, $"is not a size from {min} to {max} bytes such as 1KiB, 16K or 1000{Quantity.Doubt(text)}"));
 
-    /// <summary>Several sizes with commas between, none twice; ascending.</summary>
+    /// <summary>A comma-separated list of distinct sizes, returned in ascending order.</summary>
     public static ValueForm<IReadOnlyList<long>> Sizes(long max, int count) => Of<IReadOnlyList<long>>(
         "SIZE,...",
         text => text.Split(',').Select(word => Quantity.TrySize(word, out var bytes) ? bytes : 0).Order()
@@ -143,7 +143,7 @@ internal static class Forms
                 + "such as 1KiB,16K"),
         sizes => string.Join(',', sizes));
 
-    /// <summary>A number of nodes to start, or the addresses of nodes that run.</summary>
+    /// <summary>The number of nodes to start, or the addresses of running nodes.</summary>
     public static ValueForm<NodeChoice> Nodes(int max) => Of("N|host:port,...", text =>
         int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count)
             && count >= 1 && count <= max ? new NodeChoice(count, [])
@@ -186,7 +186,9 @@ internal static class Forms
                 + Suggestions.Hint(text.ToLowerInvariant(), StoreNames));
     }
 
-    /// <summary>A file with the name of a store is more often its program.</summary>
+    /// <summary>
+    /// Returns true if the file is a valid description. A file named after a store is usually its executable.
+    /// </summary>
     private static bool IsDescription(string path)
     {
         try

@@ -9,23 +9,23 @@ internal enum OriginKind
 
     File,
 
-    /// <summary>The run that is made again.</summary>
+    /// <summary>The manifest of the run being repeated.</summary>
     EarlierRun,
 
-    /// <summary>What a command such as <c>gate</c> takes where nothing is said.</summary>
+    /// <summary>The default of a command such as <c>gate</c>.</summary>
     Default,
 
-    /// <summary>Worked out from other values. It is not stored: a rerun works it out again.</summary>
+    /// <summary>Computed from other values. It is not stored, because a rerun computes it again.</summary>
     Derived,
 }
 
 /// <summary>Where a value came from.</summary>
-/// <param name="Places">Variables, files with their lines, or a run; none for the other kinds.</param>
+/// <param name="Places">The variable names, file:line locations or run id. Empty for other kinds of origin.</param>
 internal sealed record Origin(OriginKind Kind, params IReadOnlyList<string> Places)
 {
     public static Origin Given { get; } = new(OriginKind.Given);
 
-    /// <summary>A message with the places before each of its lines.</summary>
+    /// <summary>Prefixes each line of a message with the given locations.</summary>
     public static string Locate(IEnumerable<string> places, string message) =>
         string.Join(", ", places.Distinct()) is { Length: > 0 } where
             ? string.Join('\n', message.Split('\n').Select(line => $"{where}: {line}")) : message;

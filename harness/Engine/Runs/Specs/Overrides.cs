@@ -3,12 +3,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Specs;
 
 /// <summary>
-/// Values that make no sense beside what a higher source says. They go, or nobody could override a file or
-/// an earlier run without editing it.
+/// Drops values that conflict with a higher-priority source. Without this, the user could not override a config file or
+/// an earlier run except by editing it.
 /// </summary>
 internal static class Overrides
 {
-    /// <summary>What is left of the lower source.</summary>
+    /// <summary>
+    /// Returns the lower-priority spec without the values that conflict with the higher-priority one.
+    /// </summary>
     public static RunSpec Below(RunSpec upper, RunSpec lower)
     {
         Drop(upper.Find(Flags.Kill) == 0, Flags.KillRole, Flags.KillAt, Flags.RestartAt, Flags.NoRestart);
@@ -39,7 +41,7 @@ internal static class Overrides
         void Drop(bool condition, params Flag[] flags) => lower = condition ? lower.Without(flags) : lower;
     }
 
-    /// <summary>The options that other stores have, and this one does not.</summary>
+    /// <summary>Returns the store-specific options that the given store does not support.</summary>
     public static Flag[] Lacked(Systems.SystemDescription system) =>
     [
         .. system.Facts.Redundancy == Redundancy.ErasureCoding ? [] : (Flag[])[Flags.Code],

@@ -4,9 +4,7 @@ namespace Testbed.Harness.Runs.Specs;
 
 internal static class ThresholdFile
 {
-    /// <summary>
-    /// What may stand around a threshold that went through a spreadsheet or a shell script.
-    /// </summary>
+    /// <summary>Characters to trim from a threshold that was copied from a spreadsheet or shell script.</summary>
     private static readonly char[] Wrapping = [' ', '\t', '\u00a0', '"', '\'', ',', ';'];
 
     public static RunSpec Load(RunSpec spec, string directory) => !spec.Has(Flags.ThresholdFiles) ? spec

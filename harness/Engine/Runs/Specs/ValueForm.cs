@@ -1,12 +1,12 @@
 namespace Testbed.Harness.Runs.Specs;
 
-/// <summary>How values of some type are written. What it writes, it reads as the same value.</summary>
+/// <summary>Parses and formats option values of one type. Formatted values round-trip.</summary>
 internal abstract record ValueForm(string Placeholder)
 {
-    /// <summary>What a shell may complete.</summary>
+    /// <summary>The candidates for shell completion.</summary>
     public IReadOnlyList<string> Words { get; init; } = [];
 
-    /// <summary>On the command line it needs no value.</summary>
+    /// <summary>True if the option needs no value on the command line.</summary>
     public abstract bool IsSwitch { get; }
 
     public abstract bool IsRepeatable { get; }
@@ -18,16 +18,14 @@ internal abstract record ValueForm(string Placeholder)
     public abstract object JoinBoxed(object first, object second);
 }
 
-/// <param name="Read">
-/// Takes a text, and the directory where relative paths begin. Throws <see cref="FormatException"/> with one
-/// line that says what to write.
-/// </param>
-/// <param name="Write">One text for each time the option is given.</param>
+/// <param name="Read">Parses a string, given the base directory for relative paths. Throws a one-line
+/// <see cref="FormatException"/> that describes the expected format.</param>
+/// <param name="Write">Formats a value as one string per occurrence of the option.</param>
 internal sealed record ValueForm<T>(
     string Placeholder, Func<string, string, T> Read, Func<T, IEnumerable<string>> Write)
     : ValueForm(Placeholder)
 {
-    /// <summary>Makes one value of two; null: the option is given once.</summary>
+    /// <summary>Merges two values of a repeatable option. Null if the option is not repeatable.</summary>
     public Func<T, T, T>? Join { get; init; }
 
     public override bool IsSwitch => typeof(T) == typeof(bool);
@@ -40,14 +38,14 @@ internal sealed record ValueForm<T>(
 
     public override object JoinBoxed(object first, object second) => Join!((T)first, (T)second)!;
 
-    /// <summary>The form of an option that may be given many times.</summary>
+    /// <summary>Returns a repeatable version of this form.</summary>
     public ValueForm<IReadOnlyList<T>> Many() =>
         new(Placeholder, (text, directory) => [Read(text, directory)], values => values.SelectMany(Write))
         {
             Join = (first, second) => [.. first, .. second],
         };
 
-    /// <summary>The form of several values with commas between.</summary>
+    /// <summary>Returns a form for a comma-separated list of these values.</summary>
     public ValueForm<IReadOnlyList<T>> List(string placeholder) => new(
         placeholder,
         (text, directory) =>

@@ -4,26 +4,24 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Runs.Upgrades;
 
-/// <summary>What a build of the node program understands, as far as one core needs it.</summary>
+/// <summary>The wire and storage formats that a build of the node program supports for one protocol core.</summary>
 /// <param name="Wire">Version of handshake and messages.</param>
-/// <param name="Stored">
-/// By the name of a stored format: the versions that it reads. The last one is what it writes.
-/// </param>
+/// <param name="Stored">The readable versions of each storage format, by name. The build writes the last version
+/// listed.</param>
 internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadOnlyList<int>> Stored)
 {
     private const string Schema = "testbed.formats/1";
     private const string NotAsked = "testbed-node: unknown option";
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Builds that do not know the question have the formats of the first release.</summary>
+    /// <summary>The formats of the first release, assumed for builds that lack the <c>--formats</c> option.</summary>
     private static readonly BuildFormats FirstRelease = new(6, new Dictionary<string, IReadOnlyList<int>>
     {
         ["log"] = [3], ["records"] = [1], ["snapshots"] = [1],
     });
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> with one line unless nodes of the build that a run begins with can
-    /// be restarted with the other one while the rest goes on.
+    /// Throws <see cref="UsageException"/> unless the old and new builds are compatible for a rolling upgrade.
     /// </summary>
     public static async Task RequireAsync(RunOptions options, CancellationToken cancel)
     {
@@ -34,7 +32,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
 
         if (!options.System.UsesBundledNode)
         {
-            // What others understand shows only in the run.
+            // The compatibility of an external store's builds can only be found out by running them.
             var missing = options.System.WithProgram(next).Missing;
             UsageException.ThrowIf(missing is not null, $"--upgrade-to: {missing}");
             return;
@@ -48,8 +46,10 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         }
     }
 
-    /// <summary>Why this build cannot take the place of another, node by node; null: it can.</summary>
-    /// <param name="isStored">False at a level that stores nothing.</param>
+    /// <summary>
+    /// Returns why a rolling upgrade from the given build to this one is impossible, or null if it is possible.
+    /// </summary>
+    /// <param name="isStored">False if the durability level writes nothing to disk.</param>
     public string? WhyNotAfter(BuildFormats before, bool isStored)
     {
         if (Wire != before.Wire)
@@ -73,7 +73,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
         return null;
     }
 
-    /// <summary>What a node program printed for <c>--formats</c>; null: something else.</summary>
+    /// <summary>Parses the output of <c>--formats</c>. Returns null if it is not recognized.</summary>
     public static BuildFormats? Read(string text, string core)
     {
         try

@@ -7,12 +7,12 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Upgrades;
 
 /// <summary>
-/// Restarts the nodes with another build while the load goes on, as an operator would: one by one, the next
-/// once the one before it has caught up of the data again.
+/// Performs a rolling upgrade under load. Restarts one node at a time with the new build, and waits for it to catch up
+/// before restarting the next.
 /// </summary>
-/// <param name="options">The run; it has a build to upgrade to.</param>
-/// <param name="watch">Knows which nodes have caught up again.</param>
-/// <param name="time">What delays wait on; null for the system's.</param>
+/// <param name="options">The run options, in which <c>UpgradeTo</c> must be set.</param>
+/// <param name="watch">Tracks which nodes have caught up.</param>
+/// <param name="time">The time provider for delays, or null for the system clock.</param>
 internal sealed class RollingUpgrade(
     RunOptions options, ICluster cluster, PhaseTracker tracker, CatchUpWatch watch, Func<long> nowNanos,
     TimeProvider? time = null)
@@ -33,12 +33,14 @@ internal sealed class RollingUpgrade(
     public UpgradeMetrics Metrics =>
         new(_from, _to, options.Nodes, _upgraded, _endedNanos - _beganNanos, _slowestNanos);
 
-    /// <summary>Why the run says nothing of a whole upgrade; null: it was one.</summary>
+    /// <summary>The reason why the upgrade did not finish, or null if it did.</summary>
     public string? Unfinished => _upgraded == options.Nodes ? null
         : FormattableString.Invariant($"{_upgraded} of {options.Nodes} nodes caught up on the new build: ")
             + (_failure ?? "the run ended too soon; use a longer --duration");
 
-    /// <summary>The restarts, as a plan that names them; each comes when the one before it is done.</summary>
+    /// <summary>
+    /// Returns the restarts as a fault plan. The times are nominal, since each restart follows the previous one.
+    /// </summary>
     public static FaultPlan PlanOf(RunOptions options) => new()
     {
         Seed = options.Seed,
@@ -52,7 +54,7 @@ internal sealed class RollingUpgrade(
         ],
     };
 
-    /// <summary>Carries it out; no restart begins after the measured time.</summary>
+    /// <summary>Runs the upgrade. No restart begins after the measurement ends.</summary>
     public async Task RunAsync(long originNanos, long untilNanos, CancellationToken cancel)
     {
         var plan = PlanOf(options);
@@ -85,12 +87,14 @@ internal sealed class RollingUpgrade(
         _to = await BuildAsync(options.System.WithProgram(_program), cancel).ConfigureAwait(false);
     }
 
-    /// <summary>The commit that built-in nodes name; of others the version, or else the program.</summary>
+    /// <summary>
+    /// Identifies a build by its commit for built-in stores, and otherwise by its version or program path.
+    /// </summary>
     private async Task<string> BuildAsync(SystemDescription system, CancellationToken cancel) =>
         system.Program is { } program ? await system.VersionAsync(cancel).ConfigureAwait(false) ?? program
             : await NodeBuild.SourceAsync(cluster, cancel).ConfigureAwait(false);
 
-    /// <summary>False: the other build does not serve there, and no further node is touched.</summary>
+    /// <summary>Restarts one node with the new build. Returns false on failure, which aborts the upgrade.</summary>
     private async Task<bool> RestartAsync(PlannedFault restart, long originNanos, CancellationToken cancel)
     {
         var node = restart.Target.Index;
