@@ -60,7 +60,7 @@ internal static class KubeRefusal
         return new KubeException("the kubeconfig cannot be used: " + said
             + (said.Contains("external exec", StringComparison.Ordinal) ? "; log in again"
                 : said.Contains("not found in contexts", StringComparison.Ordinal)
-                    ? "; kubectl config get-contexts lists those there are" : ""));
+                    ? "; list the contexts with: kubectl config get-contexts" : ""));
     }
 
     /// <summary>Why nothing was heard of an API server, not even a refusal.</summary>
@@ -72,10 +72,10 @@ internal static class KubeRefusal
             KubeConfigException or KubernetesClientException =>
                 $"the kubeconfig gives no credentials for {host}: {said}; log in again",
             _ when Root(e) is AuthenticationException =>
-                $"what answers at {host} is not the cluster that the kubeconfig knows: {said}; was it made anew? Then "
-                + "its kubeconfig is another, too",
-            _ => $"no Kubernetes answers at {host}: {(e is OperationCanceledException ? "no answer in time" : said)}; "
-                + "is it running, and is the context of the kubeconfig the right one (--context)?",
+                $"the server at {host} does not match the kubeconfig: {said}; if the cluster was recreated, "
+                + "get its new kubeconfig",
+            _ => $"cannot reach the Kubernetes API at {host}: {(e is OperationCanceledException ? "timed out" : said)}; "
+                + "check that it is running and that --context is correct",
         });
     }
 
@@ -95,7 +95,7 @@ internal static class KubeRefusal
             HttpStatusCode.Unauthorized => "; the credentials of the kubeconfig are not valid: log in again",
             _ when Says("User \"system:anonymous\"") => "; the kubeconfig has no credentials: log in",
             _ when Says("exceeded quota") =>
-                "; take fewer or smaller nodes: --nodes, --node-cpus, --node-memory, --node-disk",
+                "; use fewer or smaller nodes: --nodes, --node-cpus, --node-memory, --node-disk",
             _ when Says("must specify") => "; give --node-cpus and --node-memory",
             _ when Says(" usage per ") || Says(" request ratio per ") => LimitRange,
             _ when Says("PodSecurity") || Says("pod security policy") || Says("security context constraint") =>

@@ -45,10 +45,10 @@ internal static partial class Kubeconfig
         {
             return !isNamed && new KubePlace { Context = context }.IsOwnCluster
                 ? (KubernetesClientConfiguration.InClusterConfig(), null)
-                : throw new KubeException("no Kubernetes is known here: "
-                    + (isNamed ? $"KUBECONFIG names {variable}, which is not there"
-                        : "there is no ~/.kube/config, and KUBECONFIG names no other file")
-                    + "; clusters of processes need none: leave out --cluster kubernetes");
+                : throw new KubeException("no kubeconfig found: "
+                    + (isNamed ? $"KUBECONFIG points to {variable}, which does not exist"
+                        : "there is no ~/.kube/config, and KUBECONFIG is not set")
+                    + "; to run the nodes as processes, leave out --cluster kubernetes");
         }
 
         // The library takes the first entry of each name, which is kubectl's rule for merging, too.

@@ -47,10 +47,10 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
             .GroupBy(each => each.Machine, each => each.Name, StringComparer.Ordinal)
             .Where(shared => shared.Count() > 1).Select(shared =>
                 $"{string.Join(", ", shared.SkipLast(1))} and {shared.Last()} share the machine "
-                + $"{shared.Key}: they take CPU time from each other, and go down together with it"),
+                + $"{shared.Key}: they compete for CPU time, and fail together if it goes down"),
         .. _access!.IsDirect || _generators.Machines.Count > 0 ? Array.Empty<string>()
-            : ["operations went through the API server, whose speed is in every latency; with --generators "
-                + "they do not, nor with --node-access direct where Services can be reached from here"],
+            : ["operations went through the API server, which adds to every latency; to avoid this, use --generators, "
+                + "or --node-access direct if Services are reachable from here"],
     ];
 
     private IEnumerable<(string Name, string Machine)> Machines =>
@@ -159,7 +159,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         catch (KubeException e)
         {
             // The run's result does not depend on it.
-            options.Warn($"Pods may be left: {e.Message}; "
+            options.Warn($"Pods may be left behind: {e.Message}; "
                 + "remove them with: harness cluster prune --cluster kubernetes");
         }
         finally

@@ -38,7 +38,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         // A container is said to run a little before its program does.
         if (await UntilAsync(states => states.Length > 0, null, cancel).ConfigureAwait(false) is "")
         {
-            throw new NodeControlException("the sidecar sees no process of it; its log ends with: "
+            throw new NodeControlException("the sidecar finds none of the node's processes; its log ends with: "
                 + await LastLogLineAsync().ConfigureAwait(false));
         }
 

@@ -89,7 +89,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
             var mustEnd = step.EndsWithBudget ? IsOver : Cancel.IsCancellationRequested;
             var retry = _retries.Decide(summaries, step, mustEnd || attempts >= step.MaxAttempts);
             var givesUp = step.IsOptional && IsOver;
-            host.View.StepEnds(label, Outcome(summaries) + (retry is null || givesUp ? "" : "; once more"));
+            host.View.StepEnds(label, Outcome(summaries) + (retry is null || givesUp ? "" : "; retrying"));
             if (retry is null)
             {
                 return Settle(new StepResult(runs, summaries.All(step.IsConclusive), attempts));

@@ -41,7 +41,7 @@ internal static class CompareExecutor
             && CompareProgress.CanGoOn(options);
         if (goesOn)
         {
-            view.Note("interrupted; the same command goes on from here");
+            view.Note("interrupted; run the same command to resume");
         }
 
         worst = Report(options, runs, rules, series, worst);
@@ -114,7 +114,7 @@ internal static class CompareExecutor
             return Say(options, view, series.DirectoryPath, worst, result);
         }
 
-        view.Done("nothing to compare: the runs did not come to their end\n", null);
+        view.Done("nothing to compare: the runs did not finish\n", null);
         return worst;
     }
 
@@ -162,8 +162,8 @@ internal static class CompareExecutor
         var count = options.Repeat * cells * sides;
         if (progress.Count > 0)
         {
-            series.View.Note($"goes on with {series.DirectoryPath}, which has {progress.Count} of {count} runs; "
-                + "remove it to begin anew");
+            series.View.Note($"resuming {series.DirectoryPath}, which has {progress.Count} of {count} runs; "
+                + "remove it to start over");
         }
 
         for (var i = 0; i < count; i++)

@@ -45,7 +45,7 @@ internal static class CompareFlags
         {
             Read = (text, directory) => text.Split(',').Length == 2
                 ? Forms.ExistingFile("").List("").Read(text, directory)
-                : throw Forms.Wrong(text, "is not two paths with a comma between"),
+                : throw Forms.Wrong(text, "is not two comma-separated paths"),
         },
         "Runs these two builds of the node program, interleaved.")
     { Default = [] };
@@ -76,7 +76,7 @@ internal static class CompareFlags
 
     public static readonly Flag<IReadOnlyList<long>> Sizes = new(
         Flags.ValueSize.Name, Forms.Sizes(Flags.MaxValueBytes, Variation.MaxValues),
-        "Size of a record's value [default: 1KiB]. Several are short for --vary, charted "
+        "Size of a record's value [default: 1KiB]. A list is shorthand for --vary, charted "
         + $"against what the design predicts; with {Sweep.Defaults} by default.")
     { Default = [], Section = Flags.OfWorkload };
 
@@ -99,8 +99,8 @@ internal static class CompareFlags
         }
 
         throw SoakChecks.Names.Contains(rule.Metric)
-            ? Forms.Wrong(text, $"is a change for the better; write {rule.Metric}{(rule.IsRise ? "<-" : ">+")}20%")
-            : new FormatException($"there is no metric '{rule.Metric}'; the deciding ones are "
+            ? Forms.Wrong(text, $"is an improvement; write {rule.Metric}{(rule.IsRise ? "<-" : ">+")}20%")
+            : new FormatException($"there is no metric '{rule.Metric}'; the main ones are "
                 + string.Join(", ", ComparisonReport.MetricNames));
     }
 }

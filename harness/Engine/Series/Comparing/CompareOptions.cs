@@ -81,7 +81,7 @@ internal sealed record CompareOptions
             .Concat([CompareFlags.Repeat, CompareFlags.Budget, CompareFlags.Soak, Flags.Plant, Flags.LyingNode]);
         return ofRuns.FirstOrDefault(spec.IsMeant) is { } flag
             ? throw new UsageException(
-                $"{flag.Name} is for --strategies; finished runs are compared as they are", flag)
+                $"{flag.Name} needs --strategies; it does not apply to finished runs", flag)
             : new CompareOptions
             {
                 Baseline = baseline,
@@ -118,7 +118,7 @@ internal sealed record CompareOptions
             var own = variants.Aggregate(spec, (lower, variant) => variant.Over(lower));
             bool IsSaid(Flag flag) => variants.Any(variant => variant.Spec.Has(flag));
             ThrowIf(new Flag[] { Flags.Code, Flags.Nodes }.Any(flag => IsSaid(flag) && !own.Has(flag)),
-                $"{plan.NameOf(cell, side)}: the code is for another number of nodes", CompareFlags.Vary);
+                $"{plan.NameOf(cell, side)}: the erasure code does not match the number of nodes", CompareFlags.Vary);
             own = variations.Any(each => each.IsOfSizes) ? own.Over(Sweep.DefaultsOf(own.Get(Flags.ValueSize))) : own;
             own = SideOf(own, systems, SystemOf(cells[cell], sides[side]), flag => sides[side].Spec.Has(flag)
                 || (IsSaid(flag) && systems.All(system => Overrides.Lacked(system).Contains(flag))));
