@@ -63,7 +63,7 @@ internal static class KubeRefusal
                     ? "; list the contexts with: kubectl config get-contexts" : ""));
     }
 
-    /// <summary>Why nothing was heard of an API server, not even a refusal.</summary>
+    /// <summary>Creates the exception for an API server that did not respond at all.</summary>
     public static KubeException OfSilence(string host, Exception e)
     {
         var said = Line(Root(e).Message);
@@ -79,10 +79,10 @@ internal static class KubeRefusal
         });
     }
 
-    /// <summary>The innermost cause, which says most.</summary>
+    /// <summary>Returns the innermost exception, which is the most specific.</summary>
     public static Exception Root(Exception e) => e.InnerException is { } inner ? Root(inner) : e;
 
-    /// <summary>A text as one line, without the trace that some messages bring along.</summary>
+    /// <summary>Joins a message into one line and strips any embedded stack trace.</summary>
     public static string Line(string text) => text.Split("\n   at ")[0].ReplaceLineEndings(" ").Trim();
 
     private static string Said(HttpStatusCode? status, string said) =>

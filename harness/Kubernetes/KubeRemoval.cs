@@ -5,32 +5,33 @@ using k8s.Models;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Removes what clusters made in a namespace: one's own, and those of harnesses that died. Everything is
-/// found by its label, and nothing else is touched.
+/// Deletes the Kubernetes objects of this harness's cluster, or those left behind by dead harnesses. Only objects with
+/// a Testbed label are touched.
 /// </summary>
 internal static class KubeRemoval
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What was removed.</summary>
-    /// <param name="Others">Services, volumes and secrets.</param>
-    /// <param name="Left">A part of each cluster that was left alone.</param>
+    /// <summary>Counts the removed objects.</summary>
+    /// <param name="Others">The number of Services, volume claims and Secrets.</param>
+    /// <param name="Left">The metadata of one object from each cluster that was not removed.</param>
     public sealed record Removed(int Clusters, int Pods, int Others, IReadOnlyList<V1ObjectMeta> Left);
 
     /// <summary>
-    /// Removes everything of a cluster and returns once nothing is left; throws <see cref="KubeException"/>.
+    /// Deletes all objects of a cluster and waits until they are gone. Throws <see cref="KubeException"/>.
     /// </summary>
     public static Task<Removed> ClusterAsync(KubeApi api, string cluster) =>
         MatchingAsync(api, KubeLabels.Selector(cluster), _ => true);
 
     /// <summary>
-    /// Removes what harnesses that died left behind; with <paramref name="all"/> what living ones use, too.
+    /// Deletes the objects left behind by dead harnesses. With <paramref name="all"/>, also deletes those of running
+    /// harnesses.
     /// </summary>
     public static Task<Removed> LeftoversAsync(KubeApi api, bool all) =>
         MatchingAsync(api, KubeLabels.Selector(null), part => all || KubeOwners.OfUser.IsLeftOver(part));
 
-    /// <summary>Ids of clusters whose harness is dead.</summary>
+    /// <summary>Returns the ids of the clusters whose harness is no longer running.</summary>
     public static async Task<IReadOnlyList<string>> OrphansAsync(KubeApi api) =>
         [.. (await PartsAsync(api, KubeLabels.Selector(null)).ConfigureAwait(false))
             .Select(part => part.Metadata).Where(KubeOwners.OfUser.IsLeftOver).Select(KubeOwners.ClusterOf)
@@ -70,7 +71,7 @@ internal static class KubeRemoval
             }
             catch (KubeException e) when (e.MayPass && Stopwatch.GetElapsedTime(begun) < WaitTimeout)
             {
-                // A server that is busy for a moment must not keep anything alive.
+                // Retry, so that a transient server error does not leave objects behind.
             }
         }
     }

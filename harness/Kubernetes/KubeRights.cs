@@ -3,7 +3,9 @@ using k8s.Models;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>What a user must be allowed in the namespace; docs/guides/kubernetes.md has it as a Role.</summary>
+/// <summary>
+/// The permissions that a user needs in the namespace. docs/guides/kubernetes.md lists them as a Role.
+/// </summary>
 internal static class KubeRights
 {
     public static IReadOnlyList<(string Resource, IReadOnlyList<string> Verbs)> Needed { get; } =
@@ -17,13 +19,13 @@ internal static class KubeRights
         ("secrets", ["create", "delete", "list"]),
     ];
 
-    /// <summary>Those that the user does not have, such as <c>create pods/exec</c>.</summary>
+    /// <summary>Returns the permissions that the user lacks, such as <c>create pods/exec</c>.</summary>
     public static Task<IReadOnlyList<string>> MissingAsync(KubeApi api) => MissingAsync(api, All);
 
     /// <summary>
-    /// Throws <see cref="KubeException"/> where the user may not do what a cluster needs. To be asked before
-    /// anything is made: who may not connect into Pods is told no reason there, and who may not list things
-    /// leaves them behind.
+    /// Throws <see cref="KubeException"/> if the user lacks a permission that the cluster needs. Call this before
+    /// creating anything: a forbidden connection to a Pod fails without an explanation, and objects that cannot be
+    /// listed cannot be cleaned up.
     /// </summary>
     public static async Task RequireAsync(KubeApi api, ClusterOptions options)
     {
@@ -34,7 +36,7 @@ internal static class KubeRights
         }
         catch (KubeException)
         {
-            // Not everybody may ask that. What is forbidden shows later then.
+            // The access review may itself be forbidden. Missing permissions then cause errors later.
             return;
         }
 
@@ -44,11 +46,11 @@ internal static class KubeRights
         }
     }
 
-    /// <summary>Those that a cluster cannot do without.</summary>
+    /// <summary>Returns the permissions that a cluster with these options requires.</summary>
     internal static IEnumerable<(string Resource, string Verb)> NeededBy(ClusterOptions options) =>
         All.Where(right => right switch
         {
-            // Whoever clears away looks for everything.
+            // Cleanup lists every resource type.
             (_, "list") => true,
             ("pods/log", _) => false,
             ("pods/portforward", _) => !options.Kube.IsDirect(options.NodeAccess),
@@ -69,7 +71,7 @@ internal static class KubeRights
         return [.. refused.OfType<string>()];
     }
 
-    /// <summary>What to say where some are missing.</summary>
+    /// <summary>Returns the error message for missing permissions.</summary>
     public static string Refusal(KubeApi api, IReadOnlyList<string> missing) =>
         $"{api.Name} does not allow you to {string.Join(", ", missing)}; docs/guides/kubernetes.md has the Role that is needed";
 

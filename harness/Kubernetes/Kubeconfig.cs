@@ -6,19 +6,21 @@ using k8s.KubeConfigModels;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Reads kubeconfig files as kubectl does. The client library fails on empty and missing entries of
-/// <c>KUBECONFIG</c>, takes all relative paths from the first file, and knows no <c>proxy-url</c>.
+/// Reads kubeconfig files as kubectl does. The client library fails on empty or missing entries in <c>KUBECONFIG</c>,
+/// resolves all relative paths against the first file, and ignores <c>proxy-url</c>.
 /// </summary>
 internal static partial class Kubeconfig
 {
-    /// <summary>A client for a context, and its namespace; throws <see cref="KubeException"/>.</summary>
-    /// <param name="context">Null: the current one.</param>
+    /// <summary>
+    /// Returns a client for a context, and the context's namespace. Throws <see cref="KubeException"/>.
+    /// </summary>
+    /// <param name="context">The context name, or null for the current context.</param>
     public static (k8s.Kubernetes Client, string? Namespace) Open(string? variable, string? context)
     {
         try
         {
             var (configuration, proxy) = Read(variable, context);
-            // Calls have timeouts of their own, and watches and logs have none.
+            // Each call sets its own timeout, and watches and log streams must not time out.
             configuration.HttpClientTimeout = Timeout.InfiniteTimeSpan;
             configuration.FirstMessageHandlerSetup = handler => handler.Proxy = proxy;
             var client = new k8s.Kubernetes(configuration);
@@ -51,7 +53,7 @@ internal static partial class Kubeconfig
                     + "; to run the nodes as processes, leave out --cluster kubernetes");
         }
 
-        // The library takes the first entry of each name, which is kubectl's rule for merging, too.
+        // The library uses the first entry with a given name, which matches kubectl's merge rule.
         var all = files.Select(Load).ToList();
         var merged = new K8SConfiguration
         {
@@ -85,7 +87,7 @@ internal static partial class Kubeconfig
             {
                 plugin.Command = Path.GetFileName(command) == command ? command : Rooted(command);
 
-                // The library joins them with spaces, and .NET splits them again by the rules of Windows.
+                // Quote the arguments: the library joins them with spaces, and .NET splits them by Windows rules.
                 plugin.Arguments = plugin.Arguments?.Select(Quoted).ToList();
             }
         }

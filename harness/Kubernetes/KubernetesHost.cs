@@ -10,7 +10,7 @@ using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Runs each life of a node in a new Pod, behind a Service whose address stays. Everything carries the
+/// Runs each incarnation of a node in a new Pod, behind a Service with a stable address. All objects carry the
 /// cluster's label.
 /// </summary>
 internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
@@ -147,7 +147,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
     {
         try
         {
-            // A Pod that did not go is found again by its label, with everything else.
+            // Ignore errors here: the cleanup by label below also deletes any remaining Pod.
             await Task.WhenAll(_pods.Select((_, node) => RemoveAsync(node)))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_cluster is not null)
@@ -191,7 +191,9 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         _isRouteChecked = true;
     }
 
-    /// <summary>Makes what outlives Pods; returns the addresses of the Services.</summary>
+    /// <summary>
+    /// Creates the volumes, Secret and Services, which outlive the Pods. Returns the Services' addresses.
+    /// </summary>
     private async Task<string[]> MakePartsAsync(KubeApi api, string[] names, Launch launch)
     {
         var labels = KubeLabels.Of(_id, options.Owner);
@@ -203,7 +205,7 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
 
         if (options.Certificates is { } certificates)
         {
-            // Neither on command lines nor in the image: only the cluster's own Pods get it.
+            // A Secret keeps the certificates out of command lines and the image. Only this cluster's Pods mount it.
             var files = Directory.EnumerateFiles(certificates, "*.pem")
                 .ToDictionary(file => Path.GetFileName(file), File.ReadAllBytes);
             await KubeApi.CallAsync(c => api.Client.CoreV1.CreateNamespacedSecretAsync(

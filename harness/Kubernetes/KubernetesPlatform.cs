@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>Runs nodes in Pods of a Kubernetes.</summary>
+/// <summary>Runs nodes in Kubernetes Pods.</summary>
 internal sealed class KubernetesPlatform : IPlatform
 {
     INodeHost IPlatform.CreateHost(ClusterOptions options) => new KubernetesHost(options);

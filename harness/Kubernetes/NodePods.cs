@@ -4,13 +4,13 @@ using Testbed.Harness.Clusters.Links;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>What the Pods of a cluster are made of, by its options.</summary>
+/// <summary>Derives the plans of the nodes' Pods from the cluster options.</summary>
 internal static class NodePods
 {
     public static string ImageOf(ClusterOptions options) =>
         options.NodeImage ?? options.System.Image ?? options.Kube.Image;
 
-    /// <summary>At the lowest level nothing is kept, and no volume is needed for it.</summary>
+    /// <summary>Returns true if nodes need a persistent volume. With durability <c>memory</c> they do not.</summary>
     public static bool KeepsData(ClusterOptions options) => !options.IsVolatile;
 
     public static IReadOnlyList<int> PortsOf(ClusterOptions options, Launch launch) =>
@@ -29,7 +29,7 @@ internal static class NodePods
             Labels = KubeLabels.Of(cluster, options.Owner),
             Image = ImageOf(options),
 
-            // An image that somebody named for the built-in nodes starts their program itself.
+            // A user-supplied image for the built-in nodes has its own entry point.
             Command = command.Program is { } program ? [program]
                 : options.NodeImage is null ? PodSpecs.CommandOf("node/testbed-node") : [],
             Arguments = command.Arguments,

@@ -4,23 +4,24 @@ using Testbed.Harness.Clusters.Kubernetes.Pods;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>
-/// How this process reaches Pods: by the addresses of their Services, or through the API server.
-/// </summary>
-/// <param name="chosen">What was asked for: <c>auto</c>, <c>direct</c> or <c>published</c>.</param>
+/// <summary>Connects this process to Pods, either through their Service addresses or through the API server.</summary>
+/// <param name="chosen">The value of <c>--node-access</c>: <c>auto</c>, <c>direct</c> or <c>published</c>.</param>
 internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : IAsyncDisposable
 {
     private readonly List<PodTunnel> _tunnels = [];
 
-    /// <summary>True when nothing is between this process and the Pods but the network.</summary>
+    /// <summary>True if connections go directly to the Services instead of through the API server.</summary>
     public bool IsDirect { get; } = place.IsDirect(chosen);
 
-    /// <summary>Only the user says that Service addresses lead to this cluster; see <see cref="RouteCheck"/>.</summary>
+    /// <summary>
+    /// True if the user requested direct access from outside the cluster, so <see cref="RouteCheck"/> must verify the
+    /// route.
+    /// </summary>
     public bool NeedsRouteCheck => IsDirect && !place.IsOwnCluster;
 
     /// <summary>
-    /// Makes the Service of a Pod that may come later; returns its address, which stays whatever becomes of
-    /// the Pod. Throws <see cref="KubeException"/>.
+    /// Creates the Service for a Pod, which need not exist yet. Returns the Service's address, which stays the same
+    /// when the Pod is replaced. Throws <see cref="KubeException"/>.
     /// </summary>
     public async Task<string> ServeAsync(
         string cluster, string name, IReadOnlyDictionary<string, string> labels, IEnumerable<int> ports) =>
@@ -28,7 +29,7 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
             PodSpecs.Service(cluster, name, labels, ports), api.Namespace, cancellationToken: c))
             .ConfigureAwait(false)).Spec.ClusterIP;
 
-    /// <summary>host:port at which this process reaches a port of a Pod.</summary>
+    /// <summary>Returns the host:port for connecting to a Pod's port, opening a tunnel if necessary.</summary>
     public string WayTo(string pod, string host, int port)
     {
         if (IsDirect)
@@ -45,7 +46,7 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
         return tunnel.Address;
     }
 
-    /// <summary>Why a Pod that runs may not be reached from here; null: nothing is known.</summary>
+    /// <summary>Returns a hint on why a running Pod may be unreachable, or null if there is none.</summary>
     public string? TroubleOf(string pod)
     {
         lock (_tunnels)

@@ -6,18 +6,18 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// The links of a cluster whose nodes have a link proxy beside each: it carries what clients send to its
-/// node, and what its node dials. Together they take commands as one does.
+/// Controls the nodes' sidecar link proxies as if they were a single proxy. Each one forwards client connections to its
+/// node, and the node's outgoing connections to its peers.
 /// </summary>
-/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+/// <param name="certificates">The directory of the cluster's certificates, or null without TLS.</param>
 internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
 {
-    /// <summary>Where clients dial.</summary>
+    /// <summary>The proxy port that clients connect to.</summary>
     public const int DoorPort = 7090;
 
     public const int ControlPort = 7091;
 
-    /// <summary>Within a Pod: the first port at which its node dials the others.</summary>
+    /// <summary>The first of the loopback ports through which a node connects to its peers.</summary>
     private const int FirstPort = 7100;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
@@ -29,9 +29,9 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     private readonly List<string> _former = [];
     private string _rules = "rules";
 
-    /// <summary>The links that run through the proxy beside a node.</summary>
-    /// <param name="port">Where it listens for clients.</param>
-    /// <param name="direct">host:port of all nodes for others in the cluster.</param>
+    /// <summary>Plans the links that pass through a node's proxy.</summary>
+    /// <param name="port">The node's client port.</param>
+    /// <param name="direct">The in-cluster address (host:port) of each node.</param>
     public static LinkPlan PlanOf(int node, int port, IReadOnlyList<string> direct)
     {
         var name = LinkPlan.NodeName(node);
@@ -49,8 +49,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
         plan.Arguments(Anywhere(ControlPort), exitWithParent: false, certificates);
 
     /// <summary>
-    /// Takes the proxy beside a node into service, which has started anew; the rules in force hold for it
-    /// from then on. False: it does not answer.
+    /// Connects to a node's newly started proxy and sends it the current rules. Returns false if it does not respond.
     /// </summary>
     public async Task<bool> AttachAsync(int node, string control, CancellationToken cancel)
     {
@@ -126,8 +125,7 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     }
 
     /// <summary>
-    /// The part of a command that the proxy beside a node understands: pairs to which the node belongs. Null
-    /// when nothing is left to be said.
+    /// Filters a command down to the links that involve a node. Returns null if there is nothing to send.
     /// </summary>
     internal static string? For(int node, string command)
     {
@@ -138,7 +136,9 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
         return words[0] == "reset" && text == words[0] ? null : text;
     }
 
-    /// <summary>What a proxy that has ended had carried; nothing waits there any more.</summary>
+    /// <summary>
+    /// Keeps only the byte totals of a counter line. Used for a proxy that has exited and so has nothing queued.
+    /// </summary>
     internal static string BytesIn(string line)
     {
         var words = line.Split(' ');
@@ -147,8 +147,8 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
     }
 
     /// <summary>
-    /// Has a proxy get all further commands if it was told the rules in force; else returns these. So it gets
-    /// no older ones after newer ones.
+    /// Registers a proxy and returns null if it has the current rules. Otherwise returns the rules to send first. This
+    /// ensures that a proxy never receives older rules after newer ones.
     /// </summary>
     private string? Take(int node, LinkControl proxy, string? told)
     {
@@ -167,7 +167,9 @@ internal sealed class PodLinks(int nodes, string? certificates) : ILinkControl
         }
     }
 
-    /// <summary>A proxy whose Pod is gone carries nothing: it is passed over.</summary>
+    /// <summary>
+    /// Sends a command to one proxy. Returns null if the command does not apply to it or its Pod is gone.
+    /// </summary>
     private static async Task<IReadOnlyList<string>?> AskAsync(
         LinkControl? proxy, int node, string command, CancellationToken cancel)
     {

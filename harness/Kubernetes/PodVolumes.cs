@@ -5,7 +5,9 @@ using Testbed.Harness.Clusters.Kubernetes.Pods;
 
 namespace Testbed.Harness.Clusters.Kubernetes;
 
-/// <summary>Volumes on which nodes' data outlive their Pods, from the usual storage of the cluster.</summary>
+/// <summary>
+/// Manages the persistent volumes that preserve node data across Pods. Uses the default storage class.
+/// </summary>
 internal sealed class PodVolumes(
     KubeApi api, string cluster, IReadOnlyDictionary<string, string> labels, long bytes)
 {
@@ -14,12 +16,12 @@ internal sealed class PodVolumes(
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Makes that of a node; throws <see cref="KubeException"/>.</summary>
+    /// <summary>Creates a node's volume claim. Throws <see cref="KubeException"/>.</summary>
     public Task MakeAsync(string node) => KubeApi.CallAsync(
         c => api.Client.CoreV1.CreateNamespacedPersistentVolumeClaimAsync(
             PodSpecs.Claim(cluster, node, labels, bytes), api.Namespace, cancellationToken: c));
 
-    /// <summary>Gives a node whose Pod is gone an empty one.</summary>
+    /// <summary>Replaces a node's volume with an empty one. The node's Pod must already be deleted.</summary>
     public async Task RenewAsync(string node, CancellationToken cancel)
     {
         await KubeApi.DeleteAsync((how, c) => api.Client.CoreV1.DeleteNamespacedPersistentVolumeClaimAsync(
@@ -34,7 +36,7 @@ internal sealed class PodVolumes(
             catch (KubeException e) when (
                 e.Status == HttpStatusCode.Conflict && Stopwatch.GetElapsedTime(begun) < WaitTimeout)
             {
-                // The former one is still about to go.
+                // The old claim is still being deleted.
             }
         }
     }

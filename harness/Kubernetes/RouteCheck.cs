@@ -6,24 +6,26 @@ using Testbed.Harness.Clusters.Links;
 namespace Testbed.Harness.Clusters.Kubernetes;
 
 /// <summary>
-/// Checks that a Service's address leads to its Pod, before a byte is sent there: outside its cluster the same
-/// address may be another server's. Connections that are opened and closed here must come and go in the Pod.
-/// They are counted, since NAT changes their addresses and ports.
+/// Verifies that a Service address routes to its Pod before any data is sent, because outside the cluster the address
+/// may belong to another server. Opens and closes connections and checks that they appear and disappear in the Pod.
+/// They are matched by count, since NAT rewrites addresses and ports.
 /// </summary>
-/// <param name="socketTables">Reads the Pod's /proc/net/tcp by another way.</param>
-/// <param name="port">Where the node listens in its Pod.</param>
+/// <param name="socketTables">Reads the Pod's /proc/net/tcp without using the route under test.</param>
+/// <param name="port">The node's listening port in the Pod.</param>
 internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
 {
-    /// <summary>The route of a new Service takes a moment to appear.</summary>
+    /// <summary>How long to wait for the route, which takes a moment to appear for a new Service.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>More than other nodes open and close by chance at just the same moments.</summary>
+    /// <summary>
+    /// The number of probe connections. It exceeds what other nodes could open and close at the same time by chance.
+    /// </summary>
     private const int Connections = 8;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Waits until the node listens; false: it has exited, or the time is over.</summary>
+    /// <summary>Waits until the node is listening. Returns false if it exits or the timeout expires.</summary>
     public async Task<bool> ListensAsync(Task exit, TimeSpan timeout, CancellationToken cancel)
     {
         var waited = Stopwatch.StartNew();
@@ -63,7 +65,9 @@ internal sealed class RouteCheck(Func<Task<string>> socketTables, int port)
         return during.Except(before).Except(after).Count() >= Connections;
     }
 
-    /// <summary>Empty where the address takes no connections.</summary>
+    /// <summary>
+    /// Opens the probe connections and returns the peers that the Pod sees. Returns an empty list if connecting fails.
+    /// </summary>
     private async Task<List<IPEndPoint>> PeersWhileConnectedAsync(IPEndPoint address, CancellationToken cancel)
     {
         List<Socket> sockets = [];

@@ -13,7 +13,9 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StateTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>A machine that goes down may take one container a moment before the other.</summary>
+    /// <summary>
+    /// The delay before an exit is classified, because a failing machine may stop one container before the other.
+    /// </summary>
     private static readonly TimeSpan Doubt = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource<NodeEnd> _exit = new(
@@ -21,7 +23,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     private readonly Lock _lock = new();
     private Task _judging = Task.CompletedTask;
 
-    // How the exit is worded that our last signal causes; null: none was sent.
+    // The exit description for the last signal sent. Null if no signal was sent.
     private volatile string? _signalled;
 
     public string Where { get; } = $"Pod {pod.ShortId} on {pod.Machine}";
@@ -31,11 +33,12 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     public Task<NodeEnd> Exit => _exit.Task;
 
     /// <summary>
-    /// Opens the shell, so that no fault waits for that. Throws <see cref="NodeControlException"/>.
+    /// Opens the shell in advance, so that opening it does not delay a fault. Throws
+    /// <see cref="NodeControlException"/>.
     /// </summary>
     public async Task OpenAsync(CancellationToken cancel)
     {
-        // A container is said to run a little before its program does.
+        // A container is reported as running shortly before its program starts.
         if (await UntilAsync(states => states.Length > 0, null, cancel).ConfigureAwait(false) is "")
         {
             throw new NodeControlException("the sidecar finds none of the node's processes; its log ends with: "
@@ -45,7 +48,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         Consider();
     }
 
-    /// <summary>To be called at each piece of news of the Pod, from any thread.</summary>
+    /// <summary>Checks whether the node has stopped. Call this on every watch event for the Pod. Thread-safe.</summary>
     public void Consider()
     {
         lock (_lock)
@@ -59,7 +62,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
 
     public async Task SignalAsync(bool orderly, CancellationToken cancel)
     {
-        // Finds out whether the shell is there: a signal that may have arrived is not sent again.
+        // Reconnect the shell first if necessary, because a signal that may have been delivered is not retried.
         _ = await shell.StatesAsync().ConfigureAwait(false);
         if (!await shell.SignalAsync(orderly ? "TERM" : "KILL").ConfigureAwait(false) && _signalled is null)
         {
@@ -69,7 +72,10 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         _signalled = orderly ? "processes gone" : "processes gone after SIGKILL";
     }
 
-    /// <summary>The cluster learns of an exit a second or two later than the shell.</summary>
+    /// <summary>
+    /// Waits for the node to exit. After a signal, polls the shell, which sees the exit a second or two before
+    /// Kubernetes does.
+    /// </summary>
     public async Task<NodeEnd> WaitForExitAsync(CancellationToken cancel)
     {
         for (; !Exit.IsCompleted; await Task.Delay(Poll, cancel).ConfigureAwait(false))
@@ -95,7 +101,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
 
     public Task<string> LastLogLineAsync() => pod.LastLogLineAsync();
 
-    /// <summary>Only for a node that is down, or whose cluster ends.</summary>
+    /// <summary>Closes the shell. Call this only if the node is down or the cluster is shutting down.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_lock)
@@ -119,8 +125,8 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
     }
 
     /// <summary>
-    /// The states of its processes once they are as wanted, or at the timeout. The signal is repeated until
-    /// then, for a child that was forked meanwhile.
+    /// Polls the process states until the condition holds or the timeout expires, and returns them. Resends the signal
+    /// on each poll to reach newly forked children.
     /// </summary>
     private async Task<string> UntilAsync(
         Func<string, bool> isReached, string? signal, CancellationToken cancel)
@@ -135,7 +141,7 @@ internal sealed class RunningPod(NamedPod pod, PodShell shell, PodAccess access,
         }
     }
 
-    /// <summary>Says what took the node, once that is sure.</summary>
+    /// <summary>Waits for the Pod's status to settle, then reports the node's exit and its cause.</summary>
     private async Task JudgeAsync()
     {
         await Task.WhenAny(Exit, Task.Delay(Doubt)).ConfigureAwait(false);

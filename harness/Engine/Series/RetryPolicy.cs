@@ -2,13 +2,13 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series;
 
-/// <summary>What the runs of a series are for. That decides which are made again, and which stay on the disk.</summary>
+/// <summary>The purpose of a series, which determines which runs are retried and which are kept on disk.</summary>
 internal enum SeriesPurpose
 {
-    /// <summary>Timings count, and no retry may hide a failure of the store. Every run stays.</summary>
+    /// <summary>Timings matter, and a retry must not hide a failure of the store. Every run is kept.</summary>
     Measuring,
 
-    /// <summary>Timings do not count. There may be thousands of runs, so only a few stay.</summary>
+    /// <summary>Timings do not matter. There may be thousands of runs, so only a few are kept.</summary>
     FindingFailures,
 }
 
@@ -18,22 +18,22 @@ internal enum RetryReason
     Disturbed,
 }
 
-/// <summary>Decides which attempts of a series are made again. Pure.</summary>
+/// <summary>Decides which attempts of a series are retried. Does no I/O.</summary>
 internal sealed class RetryPolicy(SeriesPurpose purpose)
 {
     /// <summary>
-    /// A series may repeat one disturbed attempt, and earns more by quiet ones. So a machine that is always busy
-    /// costs it one attempt, and then its runs are kept as they are.
+    /// The number of undisturbed attempts that earn one more retry of a disturbed attempt. A series starts with one
+    /// retry, so a constantly busy machine costs only one extra attempt.
     /// </summary>
     private const int QuietAttemptsPerRepeat = 4;
 
     private int _quietAttempts;
     private int _disturbedRepeats;
 
-    /// <summary>Takes note of an attempt, and says why it is made again. Null: it stands.</summary>
+    /// <summary>Records an attempt and returns the reason to retry it, or null to accept it.</summary>
     public RetryReason? Decide(IReadOnlyList<Summary> runs, SeriesStep step, bool isLastAttempt)
     {
-        // Runs that take turns in slices share a disturbance, so their ratio still counts.
+        // A disturbance affects time-sliced runs equally, so their ratio remains valid.
         var isDisturbed = runs.Any(run => run is { IsDisturbed: true, Slices: null })
             && !step.ToleratesDisturbance(runs);
         if (!isDisturbed)
@@ -68,6 +68,8 @@ internal sealed class RetryPolicy(SeriesPurpose purpose)
 
     private static bool IsReplaceable(Summary run) => run.Verdict.Counts() || run.HasFailedByChance();
 
-    /// <summary>Damage that a store is allowed is a result, however busy the machine was.</summary>
+    /// <summary>
+    /// Returns true if the run shows data loss or damage. Even if permitted, that is a valid result on a busy machine.
+    /// </summary>
     private static bool ShowsDamage(Summary run) => run.LostWrites > 0 || run.Reactions is not null;
 }

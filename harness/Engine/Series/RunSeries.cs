@@ -5,26 +5,28 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Series;
 
-/// <summary>A run that does not count.</summary>
-/// <param name="Verdict">Its verdict with the reason.</param>
-/// <param name="DirectoryPath">Null: its files were removed.</param>
+/// <summary>A run that is excluded from the results.</summary>
+/// <param name="Verdict">The run's verdict and its reason.</param>
+/// <param name="DirectoryPath">The run's directory, or null if it was deleted.</param>
 internal sealed record UncountedRun(string Verdict, string? DirectoryPath);
 
 /// <summary>
-/// Makes the runs of compare, gate, find-rate, shrink and hunt. It owns their directory, budget, retries, progress
-/// lines and kept files. The commands decide only the next step, and when to stop.
+/// Executes the runs of compare, gate, find-rate, shrink and hunt. Manages their directory, time budget, retries,
+/// progress lines and file retention. The commands only choose the next step and when to stop.
 /// </summary>
-/// <param name="command">Begins the name of the directory.</param>
+/// <param name="command">The prefix of the directory name.</param>
 internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpose purpose, SeriesHost host)
     : IDisposable
 {
-    /// <summary>Holds the runs that proved nothing, in the directory of the series.</summary>
+    /// <summary>The subdirectory of the series for inconclusive runs.</summary>
     public const string VoidDirectory = "void";
 
-    /// <summary>Holds the disturbed runs that were made again, beside the runs that replaced them.</summary>
+    /// <summary>
+    /// The directory for disturbed runs that were retried. It is next to the runs that replaced them.
+    /// </summary>
     public const string DisturbedDirectory = "disturbed";
 
-    /// <summary>A search for failures keeps so many of the runs that proved nothing.</summary>
+    /// <summary>The maximum number of inconclusive runs that a search for failures keeps.</summary>
     private const int MaxKeptVoidRuns = 5;
 
     private readonly RetryPolicy _retries = new(purpose);
@@ -34,34 +36,35 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     private TimeSpan? _budget;
     private string? _directory;
 
-    /// <summary>Is created at first use, and removed in the end if it is empty.</summary>
+    /// <summary>The directory of the series. Created on first use, and deleted on disposal if empty.</summary>
     public string DirectoryPath =>
         _directory ??= SeriesDirectory.Create(resultsRoot, command, host.Time.GetUtcNow(), DirectorySuffix);
 
-    /// <summary>Ends the name of the directory.</summary>
     public string DirectorySuffix { get; init; } = "";
 
-    /// <summary>The screen as runs and reports use it: without <c>--verbose</c> it prints no phases.</summary>
+    /// <summary>The view for runs and reports. It prints phases only with <c>--verbose</c>.</summary>
     public IRunView View { get; } = new SeriesView(host.View);
 
     public CancellationToken Cancel => host.Cancel;
 
     public TimeSpan Elapsed => host.Time.GetElapsedTime(_begun);
 
-    /// <summary>The budget is spent, or the user has interrupted the command.</summary>
+    /// <summary>True if the budget is spent or the user has interrupted the command.</summary>
     public bool IsOver => !HasTimeFor(TimeSpan.Zero);
 
-    /// <summary>The runs that were put aside, in order.</summary>
+    /// <summary>The runs that were excluded, in order.</summary>
     public IReadOnlyList<UncountedRun> Uncounted => _uncounted;
 
-    /// <summary>A run's verdict with its reason, fit for a terminal.</summary>
+    /// <summary>Formats a run's verdict and reason as printable text.</summary>
     public static string Describe(Summary run) =>
         TableLayout.Printable($"{Standing.Of(run).Word}: {run.VerdictReason}");
 
-    /// <summary>Goes on in the directory of an earlier series.</summary>
+    /// <summary>Continues in the directory of an earlier series.</summary>
     public void Resume(string directory) => _directory = directory;
 
-    /// <summary>Starts the clock anew, so that builds and other preparations take nothing from the budget.</summary>
+    /// <summary>
+    /// Sets the time budget and restarts the clock, so that builds and other preparation do not count.
+    /// </summary>
     public void StartBudget(long nanos)
     {
         _begun = host.Time.GetTimestamp();
@@ -72,8 +75,8 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         !Cancel.IsCancellationRequested && (_budget is null || Elapsed + time < _budget);
 
     /// <summary>
-    /// Makes the runs of a step, all of them again if <see cref="RetryPolicy"/> says so. In a search for failures
-    /// their files last until the next step, unless the command calls <see cref="Keep"/>.
+    /// Executes the runs of a step, and retries all of them if <see cref="RetryPolicy"/> says so. In a search for
+    /// failures, their files are deleted at the next step unless the command calls <see cref="Keep"/>.
     /// </summary>
     public async Task<StepResult> MakeAsync(SeriesStep step)
     {
@@ -104,10 +107,10 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         }
     }
 
-    /// <summary>Keeps the files of a run of the last step.</summary>
+    /// <summary>Prevents a run of the last step from being deleted.</summary>
     public void Keep(FinishedRun run) => _temporaryRuns.Remove(run.DirectoryPath);
 
-    /// <summary>Lets the files of a kept run go, at the next step or the end of the series.</summary>
+    /// <summary>Marks a kept run for deletion at the next step or at the end of the series.</summary>
     public void Release(FinishedRun run) => _temporaryRuns.Add(run.DirectoryPath);
 
     public void Dispose()
@@ -132,7 +135,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         return finished;
     }
 
-    /// <summary>Decides what becomes of the files of a step's last attempt.</summary>
+    /// <summary>Decides whether the files of a step's last attempt are kept, moved or deleted.</summary>
     private StepResult Settle(StepResult result)
     {
         if (purpose == SeriesPurpose.Measuring)
@@ -181,7 +184,9 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
         _temporaryRuns.Clear();
     }
 
-    /// <summary>The end of a step's line. Only runs that did not pass give their reason.</summary>
+    /// <summary>
+    /// Formats the outcome for a step's progress line. Includes reasons only for runs that did not pass.
+    /// </summary>
     private string Outcome(List<Summary> runs)
     {
         var parts = runs.ConvertAll(run => run.ExitCode == ExitCodes.Ok ? Standing.Of(run).Word : Describe(run));
@@ -195,7 +200,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
 
     private static void RemoveIfEmpty(string directory) => new DiskGuard().Try(() =>
     {
-        // Deleting would succeed for a link such as "latest", whatever lies behind it.
+        // Check first, because deleting a symlink such as "latest" succeeds even if its target is not empty.
         if (!Directory.EnumerateFileSystemEntries(directory).Any())
         {
             Directory.Delete(directory);

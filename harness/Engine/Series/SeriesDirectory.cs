@@ -6,7 +6,7 @@ namespace Testbed.Harness.Series;
 /// <summary>Gives each series a directory of its own, even if several commands start in the same second.</summary>
 internal static class SeriesDirectory
 {
-    /// <summary>Creates <c>COMMAND-UTC</c> under the root, named after the first second that is free.</summary>
+    /// <summary>Creates <c>COMMAND-UTC</c> under the root, advancing the timestamp until the name is unused.</summary>
     public static string Create(string root, string command, DateTimeOffset now, string suffix)
     {
         ResultsException.Guard(root, () => Directory.CreateDirectory(root));
@@ -21,7 +21,10 @@ internal static class SeriesDirectory
         }
     }
 
-    /// <summary>Creating a directory succeeds even if it exists, so a new file decides who may create it.</summary>
+    /// <summary>
+    /// Creates a directory exclusively. Uses a lock file, because <c>CreateDirectory</c> succeeds even if the directory
+    /// exists.
+    /// </summary>
     private static bool TryCreate(string path)
     {
         var claim = path + ".claim";

@@ -2,7 +2,7 @@ using Testbed.Harness.Runs;
 
 namespace Testbed.Harness.Series;
 
-/// <summary>What a series of runs needs from outside. Tests give it fake runs and a fake clock.</summary>
+/// <summary>The external dependencies of a series. Tests supply fake runs and a fake clock.</summary>
 internal sealed record SeriesHost(IRunView View, CancellationToken Cancel)
 {
     public Func<RunOptions, IRunView, CancellationToken, Task<FinishedRun>> MakeRun { get; init; } =

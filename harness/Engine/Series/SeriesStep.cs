@@ -3,9 +3,9 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series;
 
-/// <summary>What a command asks of its series next: one run, or a round of runs that count only together.</summary>
-/// <param name="Label">Begins the step's line on the screen, such as <c>run 3: baseline, seed 7</c>.</param>
-/// <param name="Runs">The runs of an attempt, given its number from 0.</param>
+/// <summary>One step of a series: a single run, or a round of runs that are accepted or retried together.</summary>
+/// <param name="Label">The start of the step's progress line, such as <c>run 3: baseline, seed 7</c>.</param>
+/// <param name="Runs">Returns the runs for a zero-based attempt number.</param>
 internal sealed record SeriesStep(string Label, Func<int, IReadOnlyList<RunOptions>> Runs)
 {
     public const int DefaultAttempts = 3;
@@ -15,41 +15,41 @@ internal sealed record SeriesStep(string Label, Func<int, IReadOnlyList<RunOptio
     {
     }
 
-    /// <summary>Makes all runs of an attempt, for example at once. Null: one is made after the other.</summary>
+    /// <summary>Executes the runs of an attempt, for example concurrently. If null, they run sequentially.</summary>
     public Func<IReadOnlyList<RunOptions>, IRunView, SeriesHost, Task<IReadOnlyList<FinishedRun>>>? MakeRuns
     {
         get;
         init;
     }
 
-    /// <summary>Whether a run answers the command's question. Runs that do not are worth another attempt.</summary>
+    /// <summary>Decides whether a run gave a usable result. Other runs may be retried.</summary>
     public Func<Summary, bool> IsConclusive { get; init; } = IsJudged;
 
     public int MaxAttempts { get; init; } = DefaultAttempts;
 
-    /// <summary>Whether the runs of an attempt stand, although other programs disturbed one of them.</summary>
+    /// <summary>Decides whether to accept an attempt even though other programs disturbed one of its runs.</summary>
     public Func<IReadOnlyList<Summary>, bool> ToleratesDisturbance { get; init; } = _ => false;
 
-    /// <summary>True where no further attempt begins once the budget is spent.</summary>
+    /// <summary>Whether retries stop once the budget is spent.</summary>
     public bool EndsWithBudget { get; init; }
 
     /// <summary>
-    /// The command can do without this step. Once the budget is spent, an attempt that would be made again is only put
-    /// aside, and the result has no runs.
+    /// Whether the command can do without this step. If so, an attempt that needs a retry after the budget is spent is
+    /// excluded instead, and the result has no runs.
     /// </summary>
     public bool IsOptional { get; init; }
 
-    /// <summary>Is told the runs of an attempt before the next attempt replaces them.</summary>
+    /// <summary>Called with the runs of an attempt before it is retried.</summary>
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 
-    /// <summary>The run has a verdict on the store, good or bad.</summary>
+    /// <summary>Returns true if the run reached a verdict on the store, whether good or bad.</summary>
     public static bool IsJudged(Summary run) => run.Verdict.Counts() || run.Verdict == VerdictKind.Invalid;
 }
 
 /// <summary>The last attempt of a step.</summary>
-/// <param name="IsConclusive">Every run answers the command's question.</param>
+/// <param name="IsConclusive">True if every run gave a usable result.</param>
 internal sealed record StepResult(IReadOnlyList<FinishedRun> Runs, bool IsConclusive, int Attempts)
 {
-    /// <summary>The run of a step that has only one.</summary>
+    /// <summary>The only run of a single-run step.</summary>
     public FinishedRun Run => Runs.Single();
 }

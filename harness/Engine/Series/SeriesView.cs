@@ -5,8 +5,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Series;
 
 /// <summary>
-/// The view that the runs of a series get. Their progress reaches only a screen that follows each run, and a warning
-/// that all runs share is said once.
+/// The view for the runs of a series. Forwards their progress only if the underlying view follows each run, and
+/// suppresses duplicate notes.
 /// </summary>
 internal sealed class SeriesView(IRunView screen) : IRunView
 {
@@ -40,7 +40,7 @@ internal sealed class SeriesView(IRunView screen) : IRunView
 
     public void Note(string text)
     {
-        // The runs of a round may go on at once.
+        // The runs of a round may be concurrent.
         lock (_notes)
         {
             if (_notes.Add(text))

@@ -5,13 +5,13 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
 
-/// <summary>Carries out <c>harness compare</c>.</summary>
+/// <summary>Implements <c>harness compare</c>.</summary>
 internal static class CompareExecutor
 {
-    /// <summary>After so many runs that prove nothing, a side makes no more in its cell.</summary>
+    /// <summary>The number of void runs after which a side is skipped in that cell.</summary>
     private const int MaxVoid = 2;
 
-    /// <summary>Compares finished runs, or makes the runs first; returns the exit code.</summary>
+    /// <summary>Compares finished runs, or executes the runs first. Returns the exit code.</summary>
     public static Task<int> ExecuteAsync(CompareOptions options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, new SeriesHost(view, cancel));
 
@@ -53,11 +53,11 @@ internal static class CompareExecutor
         return worst;
     }
 
-    /// <summary>Makes rounds until they have decided, the budget is spent, or a run does not count.</summary>
+    /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
     private static async Task<int> CompareInRoundsAsync(
         CompareOptions options, RoundPlan plan, ComparisonRules rules, RunSeries series)
     {
-        // An open rule prolongs the rounds, so their number then depends on what they show.
+        // An undecided --fail-on rule adds rounds, so the sample size then depends on the data.
         rules = rules with { IsJudgedOnce = rules.FailOn.Count == 0 };
         series.StartBudget(options.BudgetNanos);
         var rounds = new RoundSeries(
@@ -89,7 +89,7 @@ internal static class CompareExecutor
 
         if (last.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid) is { } wrong)
         {
-            // The speed of a store that answers wrongly is of no interest.
+            // Report only the violation: performance is irrelevant if the store returns wrong results.
             series.View.Done(wrong.Text, wrong.DirectoryPath, wrong.Line);
             return worst;
         }
@@ -103,7 +103,9 @@ internal static class CompareExecutor
 
     private static bool Counts(Summary run) => run.ExitCode is ExitCodes.Ok or ExitCodes.Missed && run.Verdict.Counts();
 
-    /// <summary>Writes and shows the report; returns the exit code, given the worst one of the runs.</summary>
+    /// <summary>
+    /// Writes and prints the report. Returns the worse of the report's exit code and the runs' exit code.
+    /// </summary>
     private static int Report(
         CompareOptions options, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
     {
@@ -126,17 +128,18 @@ internal static class CompareExecutor
             : result.Runs.Select(r => r.ExitCode).Append(CodeOf(result.Fails)).Aggregate(worst, ExitCodes.Worse);
     }
 
-    /// <summary>A rule that failed decides, whatever the others say.</summary>
+    /// <summary>Returns the exit code for the rules. A failed rule takes precedence over an undecided one.</summary>
     private static int CodeOf(IReadOnlyList<FailState> rules) =>
         rules.Contains(FailState.Failed) ? ExitCodes.Missed
             : rules.Contains(FailState.Open) ? ExitCodes.Undecided : ExitCodes.Ok;
 
-    /// <summary>A finished run under limits that were given now.</summary>
+    /// <summary>Evaluates a finished run against the thresholds given to this command.</summary>
     internal static Summary Held(Summary summary, Thresholds limits)
     {
         if (!summary.Complete)
         {
-            // Whoever interrupted it did not interrupt this comparison; wrong answers stay wrong.
+            // An interrupted run counts as void, since this comparison was not interrupted. An invalid run stays
+            // invalid.
             return summary with
             {
                 ExitCode = summary.Verdict == VerdictKind.Invalid ? ExitCodes.Invalid : ExitCodes.Void,
@@ -149,8 +152,8 @@ internal static class CompareExecutor
     private static bool IsInterrupted(RunData run) => run.Summary.ExitCode == ExitCodes.Interrupted;
 
     /// <summary>
-    /// Makes the runs that are missing, round by round through all cells and there in <see cref="Turns"/>.
-    /// One that is invalid or interrupted ends all; so does one that is void, unless something is varied.
+    /// Executes the missing runs. Each round visits every cell, and runs its sides in the order of <see cref="Turns"/>.
+    /// An invalid or interrupted run stops the comparison, as does a void run if there is only one cell.
     /// </summary>
     private static async Task<List<SweepRun>> MakeRunsAsync(
         CompareOptions options, SweepPlan plan, CompareProgress progress, RunSeries series)

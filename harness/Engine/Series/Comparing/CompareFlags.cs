@@ -80,7 +80,7 @@ internal static class CompareFlags
         + $"against what the design predicts; with {Sweep.Defaults} by default.")
     { Default = [], Section = Flags.OfWorkload };
 
-    /// <summary>Stands in place of <see cref="Flags.Cluster"/>, whose attach is refused.</summary>
+    /// <summary>Replaces <see cref="Flags.Cluster"/>, because <c>compare</c> does not support <c>attach</c>.</summary>
     public static readonly Flag Cluster = Flags.Cluster with
     {
         Help = "What the nodes run in: child processes, containers, or Kubernetes Pods.",

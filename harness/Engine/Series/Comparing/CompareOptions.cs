@@ -11,29 +11,30 @@ using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Series.Comparing;
 
-/// <summary>What to compare: finished runs, or runs to be made now.</summary>
+/// <summary>The options of a comparison, either of finished runs or of new runs.</summary>
 internal sealed record CompareOptions
 {
-    /// <summary>Run directories; empty when runs are made now, as is <see cref="Candidate"/>.</summary>
+    /// <summary>The baseline's run directories. Like <see cref="Candidate"/>, empty when comparing new runs.</summary>
     public IReadOnlyList<string> Baseline { get; init; } = [];
 
     public IReadOnlyList<string> Candidate { get; init; } = [];
 
     /// <summary>
-    /// For each cell of <see cref="Plan"/> the first run of each side, the baseline first; empty: finished runs.
+    /// The first run of each side in each cell of <see cref="Plan"/>, baseline first. Empty when comparing finished
+    /// runs.
     /// </summary>
     public IReadOnlyList<IReadOnlyList<RunOptions>> Cells { get; init; } = [];
 
-    /// <summary>Null: finished runs.</summary>
+    /// <summary>The sides and the varied options. Null when comparing finished runs.</summary>
     public SweepPlan? Plan { get; private init; }
 
-    /// <summary>The run of a cell and a side under a seed, which also decides its random faults.</summary>
+    /// <summary>Returns the run for a cell, a side and a seed. The seed also determines its random faults.</summary>
     public Func<int, int, ulong, RunOptions> RunOf { get; private init; } = null!;
 
-    /// <summary>Says what all runs share, such as thresholds and the results directory.</summary>
+    /// <summary>The options shared by all runs, such as thresholds and the results directory.</summary>
     public required RunOptions Run { get; init; }
 
-    /// <summary>Names of the systems when runs are made now.</summary>
+    /// <summary>The names of the systems to run. Empty when comparing finished runs.</summary>
     public IReadOnlyList<string> Strategies =>
         [.. Cells.Take(1).SelectMany(c => c.Select(run => run.Strategy))];
 
@@ -43,7 +44,9 @@ internal sealed record CompareOptions
 
     public long BudgetNanos => Run.Spec.Get(CompareFlags.Budget);
 
-    /// <summary>The rounds that go on until they have decided; null: the number of runs is fixed.</summary>
+    /// <summary>
+    /// The plan for running rounds until the result is conclusive. Null if the number of runs is fixed.
+    /// </summary>
     public RoundPlan? Rounds => Plan is not { Axes: [] } || Run.Spec.Has(CompareFlags.Repeat) ? null
         : new RoundPlan(Cells[0], Plan.Sides)
         {
@@ -51,7 +54,7 @@ internal sealed record CompareOptions
             Soak = SoakNanos == 0 ? null
                 : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == SoakChecks.Recovery) },
 
-            // Any other node may be compiling its code, which must not count against it.
+            // Non-native nodes get a longer warm-up, so that JIT compilation is not measured.
             WarmupNanos = Cells[0].All(IsNative) ? RoundPlan.ShortWarmupNanos : RoundPlan.LongWarmupNanos,
         };
 
@@ -66,13 +69,13 @@ internal sealed record CompareOptions
         }
     }
 
-    /// <summary>True where the spec asks for runs to be made.</summary>
+    /// <summary>Returns true if the spec asks for new runs.</summary>
     public static bool MakesRuns(RunSpec spec) =>
         new Flag[] { CompareFlags.Systems, CompareFlags.Sides, CompareFlags.Programs, CompareFlags.Vary }.Any(spec.Has);
 
     /// <summary>
-    /// Of finished runs. The first release took --label, --fail-fast and --no-report beside them, where they
-    /// change nothing: scripts have them.
+    /// Creates the options for comparing finished runs. --label, --fail-fast and --no-report have no effect here, but
+    /// the first release accepted them and scripts may still pass them.
     /// </summary>
     public static CompareOptions Of(
         IReadOnlyList<string> baseline, IReadOnlyList<string> candidate, RunSpec spec, RunContext context)
@@ -90,9 +93,7 @@ internal sealed record CompareOptions
             };
     }
 
-    /// <summary>
-    /// Of runs to be made. All are checked, so that what one refuses is said before the first.
-    /// </summary>
+    /// <summary>Creates the options for comparing new runs. Validates all runs before the first one starts.</summary>
     public static CompareOptions Of(RunSpec spec, RunContext context)
     {
         var (programs, sides, variations) = (spec.Get(CompareFlags.Programs), SidesOf(spec), VariationsOf(spec));
