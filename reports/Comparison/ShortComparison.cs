@@ -24,8 +24,8 @@ internal static class ShortComparison
         int pairs = (model.Sides.Count / 2) - model.Soaks.Count();
         notes.AddRange(model.Rules.Cautions);
         notes.AddRange(CompareText.Unequal([model]));
-        notes.Add($"ratio = {model.CandidateLabel} / {model.BaselineLabel}, of {Units.Count(pairs, "pair")} "
-            + $"of runs. The page and --verbose have all {model.Outcomes.Count} metrics, and the method.");
+        notes.Add($"ratio = {model.CandidateLabel} / {model.BaselineLabel}, from {Units.Count(pairs, "pair")} "
+            + $"of runs. See the page or --verbose for all {model.Outcomes.Count} metrics and the method.");
         return whole with
         {
             Blocks =

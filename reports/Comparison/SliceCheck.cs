@@ -50,6 +50,6 @@ public static class SliceCheck
         return isSlower ? Clause("a goodput", run => Units.Rate(run.Goodput)) : null;
 
         string Clause(string what, Func<SoakRun, string> value) =>
-            $"{what} of {value(real)} in real time, but of {value(sliced)} in slices";
+            $"{what} of {value(real)} in real time, but {value(sliced)} in slices";
     }
 }

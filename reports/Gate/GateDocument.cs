@@ -104,7 +104,7 @@ internal static class GateDocument
     }
 
     private static LabelledList HowToSee(GateFindings gate) => Command(gate) is not { } command ? new() : new(
-        new Labelled("next", "This command runs the candidate by itself; repeat it with the baseline as --node-program."),
+        new Labelled("next", "This command runs only the candidate; repeat it with the baseline as --node-program."),
         new Labelled("command", command) { IsCommand = true });
 
     private static IEnumerable<string> Checks(GateFindings gate, FailState state) =>
@@ -150,7 +150,7 @@ internal static class GateDocument
 
         if (Checks(gate, FailState.Open).Any())
         {
-            return string.Join(", ", Checks(gate, FailState.Open)) + "; a longer --budget would repeat the measurement";
+            return string.Join(", ", Checks(gate, FailState.Open)) + "; use a longer --budget to repeat the measurement";
         }
 
         string[] doubts =
@@ -160,10 +160,10 @@ internal static class GateDocument
                     && Math.Abs(r - 1) >= gate.Allowed)
                 .Select(Changed),
         ];
-        return (doubts.Length == 0 ? $"{Units.Percent(gate.Allowed)} more is not ruled out for "
+        return (doubts.Length == 0 ? $"a {Units.Percent(gate.Allowed)} regression is not ruled out for "
                 + string.Concat(gate.Deciding.Take(1).Select(Changed))
-            : string.Join(", ", doubts) + $" may be chance where {gate.Deciding.Count} metrics are looked at")
-            + "; a longer --budget would tell";
+            : string.Join(", ", doubts) + $" may be chance, since {gate.Deciding.Count} metrics are tested")
+            + "; try a longer --budget";
     }
 
     private static string Changed(MetricOutcome outcome) => outcome.HasNoAnswer ? CompareText.Change(outcome)
@@ -173,8 +173,8 @@ internal static class GateDocument
     private static string More(int others) => others switch
     {
         <= 0 => "",
-        1 => ", and one counter more",
-        _ => $", and {others} counters more",
+        1 => ", and one more counter",
+        _ => $", and {others} more counters",
     };
 
     private static IEnumerable<string> Facts(GateFindings gate)
@@ -184,7 +184,7 @@ internal static class GateDocument
         yield return $"candidate: {Build(gate.Candidate)}";
         if (gate.Baseline.Kind != gate.Candidate.Kind)
         {
-            yield return "FORCED although the two were not compiled alike";
+            yield return "FORCED although the two builds were compiled differently";
         }
 
         int equal = gate.Counted?.Costs.Count ?? 0;
@@ -193,7 +193,7 @@ internal static class GateDocument
             : $"counters: {gate.Costs.Count(c => c.IsWorse)} rose by more than is allowed";
         if (gate.Series.Pairs > 0)
         {
-            yield return $"runs: {gate.Series.RunCount} in turns" + Again(gate.VoidRuns);
+            yield return $"runs: {gate.Series.RunCount} interleaved" + Again(gate.VoidRuns);
         }
 
         foreach (string sentence in gate.Series.Method)
@@ -209,7 +209,7 @@ internal static class GateDocument
         if (gate.Verdict == GateVerdict.Passed
             && gate.Deciding.Any(o => o.Verdict == MetricVerdict.Inconclusive))
         {
-            yield return "inconclusive: not shown to be worse, but only what lies beyond its interval is ruled out";
+            yield return "inconclusive: not shown to be worse, but only changes outside the interval are ruled out";
         }
 
         foreach (GateThreshold threshold in gate.Series.Limits)
@@ -219,11 +219,11 @@ internal static class GateDocument
 
         if (GateLead.Of(gate).Count > 0)
         {
-            yield return "charts: the gate's index.html draws what has become worse";
+            yield return "charts: the gate's index.html shows the regressions";
         }
 
         yield return $"time: {Units.Seconds(gate.Seconds)} of {Units.Seconds(gate.BudgetSeconds)}; changes "
-            + $"below {Units.Percent(gate.Allowed)} do not matter";
+            + $"below {Units.Percent(gate.Allowed)} are ignored";
     }
 
     private static string Again(int runs) => runs switch
@@ -234,7 +234,7 @@ internal static class GateDocument
     };
 
     private static string Kept(GateThreshold threshold) =>
-        $"{threshold.Limit}, kept by {threshold.Runs - threshold.Missed} of {threshold.Runs} runs of the candidate";
+        $"{threshold.Limit}, met by {threshold.Runs - threshold.Missed} of {threshold.Runs} runs of the candidate";
 
     private static string Build(GateBuild build) =>
         build.Name + (build.Kind.Length == 0 ? "" : $", {BuildWords.Of(build.Kind)}")

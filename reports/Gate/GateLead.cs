@@ -24,7 +24,7 @@ internal sealed record GateLead(
 
     /// <summary>Each metric over time in one pair, and in all pairs.</summary>
     public static Chart ChartOf(IReadOnlyList<GateLead> leads, ComparisonModel model) => new(
-        "gate-regression", "What has become worse", RunWords.Workload(leads[0].Pair.Candidate.Run.Manifest),
+        "gate-regression", "Regressed metrics", RunWords.Workload(leads[0].Pair.Candidate.Run.Manifest),
         [.. leads.SelectMany(lead => lead.Panels())
             .Select(panel => panel with { Legend = [.. ComparisonCharts.Legend(model), .. panel.Legend] })]);
 
@@ -94,7 +94,7 @@ internal sealed record GateLead(
         {
             TimedValue[] candidate = [.. Curve(new SoakRun(Pair.Candidate))];
             double[] times = [.. baseline.Concat(candidate).Select(each => each.Seconds)];
-            Axis time = AxisScales.Linear("seconds since the measured time began", times.Min(), times.Max(), 12);
+            Axis time = AxisScales.Linear("seconds since measurement began", times.Min(), times.Max(), 12);
             yield return PanelOf($"{title}: one pair over time", time, baseline, candidate, dotRadius: 0);
         }
 

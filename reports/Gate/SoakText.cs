@@ -13,7 +13,7 @@ internal static class SoakText
 
         if (model.Soaks.FirstOrDefault() is not { } soak)
         {
-            return $"; without a soak round, the store was watched for only {Life(model.Candidate[0])}";
+            return $"; without a soak round, the store was observed for only {Life(model.Candidate[0])}";
         }
 
         SoakOutcome[] kept = [.. series.Checks.Where(each => each is { State: FailState.Kept, IsTooNoisy: false })];
@@ -21,10 +21,10 @@ internal static class SoakText
 
         // On a busy machine the baseline stalls too, and the reader must see how much that leaves open.
         SoakOutcome? stall = Array.Find(kept, each => each is { Check.Name: SoakChecks.Stall, Beyond: 0 });
-        return (topics.Length > 0 ? $"; no large one in {PlainAnswer.List(topics)}" : "; the store was watched")
+        return (topics.Length > 0 ? $"; no large regression in {PlainAnswer.List(topics)}" : "; the store was observed")
             + $" over {Life(soak.Candidate)}"
             + (stall is null ? "" : $", with stalls of up to {Units.Micros(stall.Values.Max(pair => pair.Candidate))}")
-            + Clause("seen too seldom to count", Names(each => each is { Beyond: > 0, IsTooNoisy: false }))
+            + Clause("exceeded too rarely to count", Names(each => each is { Beyond: > 0, IsTooNoisy: false }))
             + Clause("too noisy to judge", Names(each => each.IsTooNoisy))
             + Clause("not measured", Names(each => each.State is null))
             + Clause("switched off", [.. SoakChecks.Names.Except(Names(_ => true))]);
@@ -38,7 +38,7 @@ internal static class SoakText
         if (series.Checks.Any(each => each is { State: FailState.Failed, Check.Topic: SoakTopic.Speed })
             && series.Model!.Example.IsSliced && series.Deciding.All(each => each.Verdict != MetricVerdict.Worse))
         {
-            yield return "The short rounds in slices did not establish this. The soak rounds ran in real time, and decide.";
+            yield return "The short time-sliced rounds did not show this. The soak rounds ran in real time and take precedence.";
         }
     }
 
@@ -68,7 +68,7 @@ internal static class SoakText
         SoakTopic.Memory => "memory",
         SoakTopic.Disk => "disk use",
         SoakTopic.Failures => "failures",
-        SoakTopic.Start => "start",
+        SoakTopic.Start => "startup",
         SoakTopic.Recovery => "recovery",
         _ => "speed in real time",
     };

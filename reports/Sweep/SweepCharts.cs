@@ -26,7 +26,7 @@ internal static class SweepCharts
         [
             Of(model, "sweep-cost", "Latency and cost", model.Metrics.Where(m => m.Metric.IsPrimary)
                 .OrderBy(m => m.Metric.Name is "node-cpu" or "goodput")),
-            Of(model, "sweep-bytes", model.Plan.HasSizes ? "Bytes per byte of the values" : "Bytes",
+            Of(model, "sweep-bytes", model.Plan.HasSizes ? "Bytes per value byte" : "Bytes",
                 bytes.Select(model.Find).OfType<SweepMetric>()),
             Of(model, "sweep-faults", "During faults", model.Metrics.Where(m => m.Metric.IsOfFaults)),
         ];
@@ -87,7 +87,7 @@ internal static class SweepCharts
 
         Tick[] ticks = [.. axis.Sizes.Zip(axis.Values, (size, value) => new Tick(Math.Log10(size), value))];
         double margin = (ticks[^1].Position - ticks[0].Position) * 0.08;
-        return new Axis("size of values", ticks[0].Position - margin, ticks[^1].Position + margin, ticks)
+        return new Axis("value size", ticks[0].Position - margin, ticks[^1].Position + margin, ticks)
         {
             Reading = Reading.Size,
         };

@@ -39,20 +39,20 @@ internal static class SweepDocument
                 Section.Appendix("More metrics", Metrics(model, isFirst[false])),
                 Section.Appendix("Where the predictions come from",
                     new Paragraphs(plan.HasSizes ? [.. SweepFormulas.Lines(model)] : [], ParagraphStyle.Bullets)),
-                Section.Appendix("What clients did beyond the healthy path", Effort(model)),
-                Section.Appendix("Two by two, with charts", new LinkList([.. model.Links.Select(link => (
+                Section.Appendix("Client retries and other extra work", Effort(model)),
+                Section.Appendix("Pairwise comparisons, with charts", new LinkList([.. model.Links.Select(link => (
                     $"{plan.NameOf(link.Point.Cell, link.Point.Side)} against {link.Pair.BaselineLabel}",
                     link.DirectoryPath + "/index.html"))])),
                 Provenance.Runs(model.AllRuns.Select(run => (plan.NameOf(run.Cell, run.Side), run.Findings))),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
                 [
-                    "Every run is a fresh cluster. Each round goes through all cells, and its runs are paired.",
+                    "Every run uses a fresh cluster. Each round covers all cells, and runs from the same round are paired.",
                     .. model.Metrics.Where(m => m.Meaning.Length > 0).DistinctBy(m => m.Meaning)
                         .Select(m => $"{ChartNames.Sentence(m.Label.TrimStart('-', ' '))}: {m.Meaning}"),
-                    "Off by: how far a measured value lies outside of its prediction, 0 % within the bounds.",
-                    "Bytes are counted on sockets by those who send them, HTTP/2 and gRPC included, TCP and IP not. "
-                        + "Where nodes seem slow ECC asks and stores more.",
+                    "Off by: how far a measured value is outside its predicted range; 0 % if it is inside.",
+                    "Bytes are counted at the sender's socket, including HTTP/2 and gRPC but not TCP or IP. "
+                        + "When nodes seem slow, ECC sends more requests and stores more.",
                 ]),
                 Provenance.Of(model.Runs[0].Run.Manifest, "Provenance of the first run"),
             ],

@@ -17,14 +17,14 @@ internal static class SweepFormulas
             yield return line;
         }
 
-        yield return $"Every message has {WireBytes.LengthPrefix} bytes of length before it, and so has "
+        yield return $"Every message has a {WireBytes.LengthPrefix}-byte length prefix, as does "
             + "every frame. Over gRPC streams a frame has "
             + $"{WireBytes.Alone(1000) - 1000 - WireBytes.LengthPrefix} bytes of gRPC and HTTP/2 instead. "
-            + "The least is that of full frames, the most that of one such frame for each message.";
+            + "The lower bound assumes full frames; the upper bound assumes one gRPC frame per message.";
         yield return "The indexes of the store take about 16 bytes per key. Rounding to blocks and "
-            + "free room in slabs are not predicted, nor is what lies in memory besides the store.";
-        yield return "Not counted: hellos, heartbeats while nothing is read, digests, flow control, and the "
-            + "nodes' answers to the sampler (some 10 kB per node and second), which weigh most where rates "
+            + "free space in slabs are not predicted, nor is memory outside the store.";
+        yield return "Not counted: hellos, idle heartbeats, digests, flow control, and the "
+            + "nodes' responses to the sampler (about 10 kB/s per node), which matter most when rates "
             + "are low and values small.";
         yield return "Nothing is predicted for CPU time, goodput and latency.";
     }
@@ -50,7 +50,7 @@ internal static class SweepFormulas
             + $"takes {Extra(RecordBytes.Replica(key, 1024) - 1024)} bytes more: a "
             + $"header, a key of {key}, indexes. An entry that every member holds leaves the log in memory.";
         yield return $"Raft put: {WireBytes.Request(key, 0, isWrite: true)} + V to the leader, an entry of "
-            + $"{WireBytes.Entry(key, 0)} + V to each of {p.Nodes - 1} followers behind an append head of "
+            + $"{WireBytes.Entry(key, 0)} + V to each of {p.Nodes - 1} followers after an append header of "
             + $"{WireBytes.AppendHead}, answered "
             + $"with {WireBytes.AppendReply}; {WireBytes.Reply(0)} to the client.";
         yield return $"Raft get: {WireBytes.Request(key, 0, isWrite: false)} to the "

@@ -36,13 +36,13 @@ internal static class SweepMetrics
 {
     /// <summary>All that the stores hold.</summary>
     public static readonly SweepMetric StoredTotal = new(
-        "stored_total", "stored, total", "All that the stores of all nodes hold, per byte of the values.",
+        "stored_total", "stored, total", "Total size of the stores on all nodes, per value byte.",
         f => PerLogical(f, f.Run.Summary.Bytes.StoredTotalBytes), Stored);
 
     /// <summary>Stores and the log in memory.</summary>
     public static readonly SweepMetric StoredAndLog = new(
-        "stored_and_log", "stored, and log",
-        "The same, and the memory that Raft's nodes hold for their log, free room in it included.",
+        "stored_and_log", "stored + log",
+        "The stored total plus the memory allocated for the Raft log, including unused capacity.",
         f => f.Run.Summary.Memory is { StoreTotalBytes: long store } m
             ? PerLogical(f, store + (m.LogAllocatedBytes ?? 0)) : null,
         Stored);
@@ -50,23 +50,23 @@ internal static class SweepMetrics
     /// <summary>Managed heap above that of an empty node.</summary>
     public static readonly SweepMetric Heap = new(
         "heap_over_empty", "heap over empty",
-        "Managed memory of all nodes after a collection, less that of the same nodes "
-            + "before the first record, per byte of the values.",
+        "Managed memory of all nodes after a garbage collection, minus its size "
+            + "before loading, per value byte.",
         f => Over(f, m => m.GcHeapBytes, m => m.EmptyGcHeapBytes), Stored);
 
     /// <summary>Resident memory above that of an empty node.</summary>
     public static readonly SweepMetric Rss = new(
         "rss_over_empty", "RSS over empty",
-        "Resident memory likewise: compiled code and buffers of all that ran are in it.",
+        "Growth of resident memory since before loading, per value byte. Includes compiled code and buffers.",
         f => Over(f, m => m.RssBytes, m => m.EmptyRssBytes), Stored);
 
     public static readonly SweepMetric SentPerPut = Sent(
         "sent_per_put", "sent per put",
-        "Bytes that clients and nodes sent per put, over the value's bytes; while the "
+        "Bytes sent by clients and nodes per put, divided by the value size; measured while the "
             + "records were loaded.", "put", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
     public static readonly SweepMetric SentPerGet = Sent(
-        "sent_per_get", "sent per get", "The same per get; while every key was read once more in the end.",
+        "sent_per_get", "sent per get", "The same per get; measured during the final read of every key.",
         "get", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
     /// <summary>What stands for the bytes where sizes do not vary.</summary>
@@ -77,23 +77,23 @@ internal static class SweepMetrics
     {
         SweepMetric[] all =
         [
-            new("stored_payload", "stored, payload", "Values or elements alone, per byte of the values.",
+            new("stored_payload", "stored, payload", "Size of the values or coded elements only, per value byte.",
                 f => PerLogical(f, f.Run.Summary.Bytes.StoredPayloadBytes),
                 (f, v) => Bounds.Of(Prediction(f).StoredPayload(v) / v)),
             StoredTotal, StoredAndLog, Heap, Rss,
             SentPerPut,
-            Sent("sent_per_put_clients", "- by clients", "Of that, what clients sent.", "put",
+            Sent("sent_per_put_clients", "- by clients", "The part sent by clients.", "put",
                 t => t.ClientSentBytes, s => s.ByClients),
             Sent("sent_per_put_nodes", "- by nodes",
-                "Of that, what nodes sent, to clients and to each other.", "put",
+                "The part sent by nodes, to clients and to each other.", "put",
                 t => t.NodeSentBytes, s => s.ByNodes),
             SentPerGet,
-            Sent("sent_per_get_clients", "- by clients", "Of that, what clients sent.", "get",
+            Sent("sent_per_get_clients", "- by clients", "The part sent by clients.", "get",
                 t => t.ClientSentBytes, s => s.ByClients),
-            Sent("sent_per_get_nodes", "- by nodes", "Of that, what nodes sent.", "get",
+            Sent("sent_per_get_nodes", "- by nodes", "The part sent by nodes.", "get",
                 t => t.NodeSentBytes, s => s.ByNodes),
             new("sent_per_op", "sent per op, mixed",
-                "Bytes sent per operation of the measured time, over the value's bytes.",
+                "Bytes sent per operation during measurement, divided by the value size.",
                 f => f.Run.Summary.Bytes.SentPerOperation / BytePrediction.ValueBytes(f.Run.Manifest),
                 Mixed),
             .. Metrics.For(runs).Select(metric => new SweepMetric(metric)),
