@@ -71,7 +71,7 @@ internal static class PlainAnswer
     private static string Doubt(MetricOutcome outcome) =>
         outcome.Verdict == MetricVerdict.Inconclusive ? " (inconclusive)" : "";
 
-    /// <summary>Of writes, unless the workload has none.</summary>
+    /// <summary>Describes the write stalls caused by kills, or the read stalls if the workload has no writes.</summary>
     private static string? Stalls(ComparisonModel model)
     {
         foreach (string kind in (string[])["write", "read"])

@@ -3,10 +3,12 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Two runs that were made to be compared.</summary>
+/// <summary>A baseline run and its matching candidate run.</summary>
 internal sealed record RunPair(Findings Baseline, Findings Candidate)
 {
-    /// <summary>Null: no side has a leader that is known, nothing was killed, or the sides differ in this.</summary>
+    /// <summary>
+    /// Whether a kill hit the leader. Null if neither side has a known leader, nothing was killed, or the sides differ.
+    /// </summary>
     public bool? KillsLeader { get; } =
         new[] { KilledLeader(Baseline.Run), KilledLeader(Candidate.Run) }.OfType<bool>().Distinct().ToList()
             is [var same] ? same : null;
@@ -26,10 +28,10 @@ internal sealed record RunPair(Findings Baseline, Findings Candidate)
     }
 }
 
-/// <summary>The metrics that only some pairs of a comparison have: those with kills, and those at saturation.</summary>
+/// <summary>Defines the additional metrics measured in kill rounds and saturation rounds.</summary>
 internal static class RoundMetrics
 {
-    /// <summary>Adds them to the metrics of the main rounds.</summary>
+    /// <summary>Appends the saturation and kill metrics to the metrics of the main rounds.</summary>
     public static IReadOnlyList<Metric> Extend(IReadOnlyList<Metric> main, ILookup<RoundKind, RunPair> pairs)
     {
         List<Metric> all = [.. main, .. AtSaturation(pairs[RoundKind.Saturation]), .. WithKills(pairs[RoundKind.Kill])];
@@ -37,8 +39,8 @@ internal static class RoundMetrics
     }
 
     /// <summary>
-    /// Programs read a key without a prefix as that of runs with the kills that they asked for. So in a file it stays
-    /// with the rounds that have kills, and the main rounds get a prefix.
+    /// Returns the variants of a metric for the CSV file. Scripts expect unprefixed keys to describe runs with the
+    /// kills they requested, so kill rounds keep the plain key and main rounds get a prefix.
     /// </summary>
     public static IEnumerable<Metric> WithAndWithoutKills(Metric metric)
     {
@@ -77,7 +79,7 @@ internal static class RoundMetrics
                 .Select(metric => metric with { IsMixture = metric.Latency is not null }),
         ];
 
-        // There are few such rounds, so no precision is asked of them.
+        // Kill rounds are few, so their metrics have no target precision.
         return metrics.Select(metric => metric with { Round = RoundKind.Kill, Precision = null, Stake = 0.5 });
     }
 
@@ -92,7 +94,10 @@ internal static class RoundMetrics
         };
     }
 
-    /// <summary>An election takes a thousand times as long as an operation: a mean over both says nothing.</summary>
+    /// <summary>
+    /// Splits a fault metric by whether the leader was killed. An election takes a thousand times as long as an
+    /// operation, so a mean over both cases is meaningless.
+    /// </summary>
     private static IEnumerable<Metric> ByVictim(Metric metric, IEnumerable<RunPair> pairs)
     {
         bool?[] victims = [.. pairs.Select(pair => pair.KillsLeader).Distinct()];
@@ -111,7 +116,10 @@ internal static class RoundMetrics
         ];
     }
 
-    /// <summary>The longest stall of a run may be that of a restart, or of the machine, and not of a kill.</summary>
+    /// <summary>
+    /// Restricts a stall metric to kills, because a run's longest stall may instead be caused by a restart or by the
+    /// machine.
+    /// </summary>
     private static Metric AtKills(Metric metric, IEnumerable<RunPair> pairs)
     {
         if (metric is not { Round: RoundKind.Kill, StallNanos: { } stall }
@@ -128,8 +136,8 @@ internal static class RoundMetrics
     }
 
     /// <summary>
-    /// The geometric mean over a run's waves of kills. The kills of a wave come before any of its nodes is back, and
-    /// the longest of their stalls counts. A wave that met a rebuild measures something else, and is left out.
+    /// Computes the geometric mean of the longest stall in each wave of kills. A wave is a group of kills with no
+    /// restart between them. A wave that overlaps a rebuild is excluded, because it measures something else.
     /// </summary>
     private static double? MeanStallMicros(RunData run, Func<FaultMetrics, long?> stall)
     {

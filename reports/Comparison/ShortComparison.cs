@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a terminal shows of a comparison: the answer, and about a dozen rows that are decided.</summary>
+/// <summary>Builds the terminal version of a comparison: the conclusion and about a dozen conclusive rows.</summary>
 internal static class ShortComparison
 {
     public static Document Of(ComparisonModel model, Document whole)
@@ -58,7 +58,7 @@ internal static class ShortComparison
         return metric.IsPrimary && (metric.Round == RoundKind.Main || outcome.Verdict == MetricVerdict.Worse);
     }
 
-    /// <summary>Costs, then each operation's percentiles in their order, then what faults did.</summary>
+    /// <summary>Returns the sort key: costs first, then latency percentiles by operation, then fault metrics.</summary>
     private static (int Group, bool IsWrite, int PerMille) PlaceOf(ComparisonModel model, MetricOutcome outcome) =>
         model.MetricOf(outcome) switch
         {
@@ -69,7 +69,8 @@ internal static class ShortComparison
         };
 
     /// <summary>
-    /// A narrow interval is an answer even without a verdict. Rows that can have no interval keep their values.
+    /// Returns true if a metric is inconclusive and its interval is wide. Rows with a narrow interval or no interval
+    /// are still informative, so they stay in the table.
     /// </summary>
     private static bool IsUndecided(MetricOutcome outcome) =>
         outcome is { Verdict: MetricVerdict.Inconclusive, Ratio: not null, Pairs: >= PairedComparison.MinPairs }

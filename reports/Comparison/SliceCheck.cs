@@ -3,13 +3,13 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Holds sliced runs against runs in real time. A store works off its backlog while the other side has its turn, so
-/// slices flatter one that waits for a disk or a quota.
+/// Checks time-sliced runs against real-time runs. A store can clear its backlog during the other side's slice, so
+/// slicing favours a store that is limited by a disk or a quota.
 /// </summary>
 public static class SliceCheck
 {
-    /// <summary>Says for each side that is far slower in real time how much, as a clause.</summary>
-    /// <param name="sliced">A run of each side, as is <paramref name="real"/>.</param>
+    /// <summary>Describes the slowdown of each side that is much slower in real time, keyed by side name.</summary>
+    /// <param name="sliced">One time-sliced run per side, in the same order as <paramref name="real"/>.</param>
     public static IReadOnlyDictionary<string, string> Disagreements(
         IReadOnlyList<string> names, IReadOnlyList<RunData> sliced, IReadOnlyList<RunData> real)
     {
@@ -34,7 +34,7 @@ public static class SliceCheck
             return Clause("a p50", run => Units.Micros(run.Latency(LatencyPoint.P50)));
         }
 
-        // A tail that all sides share is the machine's.
+        // High tail latency on all sides is attributed to the machine.
         double? p99 = real.Latency(LatencyPoint.P99);
         if (p99 > (4 * sliced.Latency(LatencyPoint.P99)) + 25_000 && p99 > 4 * quietestP99)
         {

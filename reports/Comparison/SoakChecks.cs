@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>What a check is about. An answer names these topics rather than each check.</summary>
+/// <summary>The category of a soak check. Summaries list categories instead of individual checks.</summary>
 internal enum SoakTopic
 {
     Memory,
@@ -14,23 +14,25 @@ internal enum SoakTopic
 }
 
 /// <summary>A metric of soak rounds, which <see cref="RepeatRule"/> judges.</summary>
-/// <param name="Name">What <c>--allow</c> and <c>--fail-on</c> call it.</param>
-/// <param name="Margin">The default, as a share of the baseline.</param>
+/// <param name="Name">The name used with <c>--allow</c> and <c>--fail-on</c>.</param>
+/// <param name="Margin">The default allowed regression, as a fraction of the baseline.</param>
 internal sealed record SoakCheck(string Name, string Label, SoakTopic Topic, double Margin)
 {
     public required Func<SoakRun, double?> Value { get; init; }
 
-    /// <summary>The largest difference that never matters, given the runs of baseline and candidate.</summary>
+    /// <summary>
+    /// Computes the largest absolute difference that is always ignored, given the baseline and candidate runs.
+    /// </summary>
     public required Func<SoakRun, SoakRun, double> Floor { get; init; }
 
     public Func<double?, string> Format { get; init; } = Units.Micros;
 
-    /// <summary>What shows it over time; null: it happens once in a run.</summary>
+    /// <summary>Gets the time series to chart. Null if the metric has only one value per run.</summary>
     public Func<SoakRun, IEnumerable<TimedValue>>? Curve { get; init; }
 
     public Direction Direction { get; init; }
 
-    /// <summary>It is summed over processes, and so may be incomplete.</summary>
+    /// <summary>True if the metric is summed over processes and may therefore be incomplete.</summary>
     public bool IsOfProcesses { get; init; } = Topic == SoakTopic.Memory;
 }
 
@@ -43,7 +45,9 @@ public static class SoakChecks
 
     private const double MiB = 1 << 20;
 
-    /// <summary>An allocator or a garbage collector takes and returns a few segments as it likes.</summary>
+    /// <summary>
+    /// Allows for the few segments that an allocator or garbage collector acquires and releases unpredictably.
+    /// </summary>
     private const double MemoryFloorPerNode = 4 * MiB;
 
     internal static IReadOnlyList<SoakCheck> All { get; } =
@@ -115,21 +119,29 @@ public static class SoakChecks
 
     public static IReadOnlyList<string> Names { get; } = [.. All.Select(check => check.Name)];
 
-    /// <summary>Null unless the rule names a check, and limits a change for the worse.</summary>
+    /// <summary>
+    /// Returns the check that a rule names, or null if there is none or the rule limits an improvement.
+    /// </summary>
     internal static SoakCheck? Find(FailRule rule) => All.FirstOrDefault(check =>
         check.Name == rule.Metric && rule.IsRise == (check.Direction == Direction.LowerIsBetter));
 
     private static double? MemoryGrowth(SoakRun run) =>
         run.LateMedian(run.Memory) - run.Footprint?.LoadedRssBytes is double grown ? Math.Max(0, grown) : null;
 
-    /// <summary>A candidate may take early what the baseline takes later, such as the buffers of replicas.</summary>
+    /// <summary>
+    /// Computes the floor for memory after loading. The candidate may allocate up front what the baseline allocates
+    /// later, such as replica buffers.
+    /// </summary>
     private static double LoadedFloor(SoakRun baseline, SoakRun candidate)
     {
         double takenLater = MemoryGrowth(baseline) - MemoryGrowth(candidate) ?? 0;
         return (MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, takenLater);
     }
 
-    /// <summary>A large heap varies by more, and a candidate that starts smaller may grow by what it saved.</summary>
+    /// <summary>
+    /// Computes the floor for memory growth. It scales with heap size, and a candidate that starts smaller may also
+    /// grow by the amount it saved.
+    /// </summary>
     private static double GrowthFloor(SoakRun baseline, SoakRun candidate)
     {
         double ofHeap = baseline.LateMedian(baseline.Memory) / 10 ?? 0;

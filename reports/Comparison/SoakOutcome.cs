@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>What some pairs say of a check.</summary>
+/// <summary>The outcome of a soak check over a set of run pairs.</summary>
 internal sealed class SoakOutcome
 {
     private readonly RepeatRule rule;
@@ -55,16 +55,19 @@ internal sealed class SoakOutcome
 
     public IReadOnlyList<FlooredPair> Values { get; }
 
-    /// <summary>Null: it was not measured.</summary>
+    /// <summary>The verdict, or null if the metric was not measured.</summary>
     public FailState? State { get; }
 
-    /// <summary>The last pair whose candidate was beyond the limit; null: none was.</summary>
+    /// <summary>The last pair whose candidate exceeded the limit, or null if there is none.</summary>
     public RunPair? Example { get; }
 
-    /// <summary>It is open, and only a further soak round can decide it.</summary>
+    /// <summary>True if the check is undecided and needs another soak round.</summary>
     public bool WantsSoak => State == FailState.Open && Check.Topic != SoakTopic.Start;
 
-    /// <summary>Many pairs were beyond the limit, but chance explains them. Nothing is ruled out then.</summary>
+    /// <summary>
+    /// True if many pairs exceeded the limit but chance could explain it, so that a regression is neither shown nor
+    /// ruled out.
+    /// </summary>
     public bool IsTooNoisy => State == FailState.Kept && rule.Judge(Values) != FailState.Kept;
 
     public int Beyond => rule.CountBeyond(Values);
@@ -90,7 +93,7 @@ internal sealed class SoakOutcome
 
     private double? Median(Func<FlooredPair, double> value)
     {
-        // Interpolating would make no number of an infinite value.
+        // Interpolation would turn an infinite value into NaN.
         double[] sorted = [.. Values.Select(value).Order()];
         return sorted.Length == 0 ? null : (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }

@@ -2,10 +2,12 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <param name="Seconds">Since the measured time began.</param>
+/// <param name="Seconds">The time since measurement began.</param>
 internal readonly record struct TimedValue(double Seconds, double Value);
 
-/// <summary>What a store did over time, until the first fault of a run. Unknown values are null or left out.</summary>
+/// <summary>
+/// Time series of a store's behaviour up to the run's first fault. Unknown values are null or omitted.
+/// </summary>
 internal sealed class SoakRun(Findings findings)
 {
     private const double WindowSeconds = WindowSeries.WindowNs / 1e9;
@@ -14,10 +16,13 @@ internal sealed class SoakRun(Findings findings)
 
     public Footprint? Footprint => Run.Summary.Footprint;
 
-    /// <summary>How long it was measured without a fault.</summary>
+    /// <summary>The measured duration before the first fault.</summary>
     public double Seconds { get; } = findings.Clock.Phases.FirstOrDefault(phase => phase.Name == PhaseNames.Steady).End;
 
-    /// <summary>In a closed loop the faster side writes more, so what the sides pile up cannot be compared.</summary>
+    /// <summary>
+    /// True for an open-loop run. In a closed loop the faster side writes more, so accumulated memory and disk use are
+    /// not comparable.
+    /// </summary>
     public bool HasFixedRate => Run.Manifest.OfferedRate is not null;
 
     public IEnumerable<TimedValue> Memory => OfAllNodes(row => row.RssBytes);
@@ -25,7 +30,10 @@ internal sealed class SoakRun(Findings findings)
     public IEnumerable<TimedValue> DiskKept => (Footprint?.DataSizes ?? [])
         .Select(size => new TimedValue(findings.Clock.Seconds(size.AtNs), size.Bytes));
 
-    /// <summary>Since the nodes started. Linux counts no writes to a file system in memory.</summary>
+    /// <summary>
+    /// Bytes written to disk since the nodes started. Empty for an in-memory file system, whose writes Linux does not
+    /// count.
+    /// </summary>
     public IEnumerable<TimedValue> DiskWritten
     {
         get
@@ -35,7 +43,7 @@ internal sealed class SoakRun(Findings findings)
         }
     }
 
-    /// <summary>The nodes' CPU time for each operation, from one second to the next.</summary>
+    /// <summary>Node CPU time per operation, for each second.</summary>
     public IEnumerable<TimedValue> CpuMicros
     {
         get
@@ -54,7 +62,7 @@ internal sealed class SoakRun(Findings findings)
 
     public IEnumerable<TimedValue> P99Micros => WorstOf(Windows((series, i) => series.P99Us[i]));
 
-    /// <summary>The longest wait in each window, less the time for which the harness itself was held up.</summary>
+    /// <summary>The highest latency in each window, minus any pause in the harness itself.</summary>
     public IEnumerable<TimedValue> StallMicros
     {
         get
@@ -79,12 +87,15 @@ internal sealed class SoakRun(Findings findings)
 
     public double? Goodput => Offered > 0 ? Operations.Sum(each => each.GoodputPerSecond) : null;
 
-    /// <summary>Leaves out the second before a fault, since a kill takes the operations in flight.</summary>
+    /// <summary>
+    /// The fraction of operations that failed. Excludes the second before a fault, because a kill fails the operations
+    /// in flight.
+    /// </summary>
     public double? FailedShare => Run.Faults.Count > 0
         ? FailedShares.Where(at => at.Seconds + 1.5 < Seconds).Average(at => Units.Finite(at.Value))
         : Units.Finite(1 - ((double)Operations.Sum(each => each.Answered) / Offered));
 
-    /// <summary>From the restart of a killed node until it had caught up; infinite if it never did.</summary>
+    /// <summary>The time from restarting a killed node until it caught up, or infinity if it never did.</summary>
     public double? RecoveryMicros => Run.Faults
         .Where(row => row.Kind == Faults.FaultKinds.Kill.Name && row.HealRequestedNs is not null)
         .Join(Run.Summary.Faults, row => row.Id, kill => kill.Id, (row, kill) => kill.CaughtUpNs - row.HealRequestedNs)
@@ -94,7 +105,9 @@ internal sealed class SoakRun(Findings findings)
 
     private IEnumerable<TimedValue> CpuSeconds => OfAllNodes(row => row.CpuSeconds);
 
-    /// <summary>Of the slowest kind of operation. Failures are left out: they have a check of their own.</summary>
+    /// <summary>
+    /// Returns the percentile for the slowest operation type. Failures are excluded because they have a separate check.
+    /// </summary>
     public double? Latency(LatencyPoint point) => Operations.Max(point.Good);
 
     /// <summary>The median over the last third of the time.</summary>

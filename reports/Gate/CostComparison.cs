@@ -4,13 +4,13 @@ namespace Testbed.Reports;
 
 /// <summary>A counter that differs between two builds, per operation.</summary>
 /// <param name="Operation">put, get or cas.</param>
-/// <param name="Baseline">Per operation before.</param>
-/// <param name="IsWorse">It rose by more than is allowed.</param>
+/// <param name="Baseline">The baseline's count per operation.</param>
+/// <param name="IsWorse">True if the counter rose by more than is allowed.</param>
 public sealed record CostChange(
     string Strategy, string Operation, int ValueBytes, string Counter, double Baseline, double Candidate,
     bool IsWorse)
 {
-    /// <summary>One line for people: what costs how much more.</summary>
+    /// <summary>A one-line description of the change.</summary>
     public string Sentence =>
         $"{Title}: {Units.Three(Candidate)} {Counter.Replace('-', ' ')} instead of {Units.Three(Baseline)}";
 
@@ -21,13 +21,13 @@ public sealed record CostChange(
 }
 
 /// <summary>
-/// Compares what is counted. It does not vary, so the least difference is one of the builds; memory may
-/// differ a little, since the runtime has some of its own.
+/// Compares the cost counters of two builds. The counters are deterministic, so any difference is caused by the build.
+/// Allocated bytes may vary slightly because the runtime also allocates.
 /// </summary>
 public static class CostComparison
 {
     /// <summary>
-    /// With the share by which each may rise; and how much is no finding where there was none before.
+    /// The counters, each with its allowed relative increase and an absolute tolerance for baselines near zero.
     /// </summary>
     private static readonly
         (string Name, double Allowed, double Few, Func<OperationCost, long> Of)[] Counters =
@@ -39,9 +39,10 @@ public static class CostComparison
 
     public static IReadOnlyList<string> Names { get; } = [.. Counters.Select(c => c.Name)];
 
-    /// <summary>What differs, the worst first; operations that only one build knows are left out.</summary>
-    /// <param name="baseline">Before.</param>
-    /// <param name="allowed">Rises that are allowed, by counter, where not the usual ones hold.</param>
+    /// <summary>
+    /// Returns the counters that differ, regressions first. Operations that only one build supports are omitted.
+    /// </summary>
+    /// <param name="allowed">Overrides for the allowed relative increase, by counter name.</param>
     public static IReadOnlyList<CostChange> Compare(
         CostSheet baseline, CostSheet candidate, IReadOnlyDictionary<string, double> allowed)
     {

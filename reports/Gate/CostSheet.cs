@@ -3,9 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// What operations cost a build of the node program, as <c>testbed-node --costs</c> prints it.
-/// </summary>
+/// <summary>The operation costs of a node build, as printed by <c>testbed-node --costs</c>.</summary>
 public sealed record CostSheet
 {
     public required string Schema { get; init; }
@@ -13,10 +11,10 @@ public sealed record CostSheet
     /// <summary>The commit the nodes were built from.</summary>
     public required string Source { get; init; }
 
-    /// <summary>One row per strategy, operation and size of values.</summary>
+    /// <summary>One row per strategy, operation and value size.</summary>
     public required IReadOnlyList<OperationCost> Costs { get; init; }
 
-    /// <summary>Reads what the program printed; null for anything else.</summary>
+    /// <summary>Parses a cost sheet. Returns null if the JSON is invalid or has a different schema.</summary>
     public static CostSheet? Read(string json)
     {
         try
@@ -31,12 +29,12 @@ public sealed record CostSheet
     }
 }
 
-/// <summary>What so many operations of one kind cost a whole cluster and its client, in sum.</summary>
+/// <summary>The total cost of a batch of operations of one kind, across the cluster and its client.</summary>
 public sealed record OperationCost(
     string Strategy, string Operation, int ValueBytes, long Operations, long Messages, long MessageBytes,
     long Rounds, long LogRecords, long LogBytes, long AllocatedBytes);
 
-/// <summary>JSON of gates, written by generated code like that of run directories.</summary>
+/// <summary>Source-generated JSON serialization for the gate's files.</summary>
 [JsonSourceGenerationOptions(
     WriteIndented = true, NewLine = "\n", PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]

@@ -5,12 +5,15 @@ namespace Testbed.Reports;
 /// <summary>The report of a gate.</summary>
 internal static class GateDocument
 {
-    /// <summary>GitHub takes a summary of 1 MiB, but comments only of 65,536 characters.</summary>
+    /// <summary>GitHub allows 1 MiB in a job summary, but only 65,536 characters in a comment.</summary>
     private const int MaxMarkdown = 60_000;
 
     private const int MaxCosts = 40;
 
-    /// <summary>A share. A metric that must change by more to be seen is not measured, whatever the digits.</summary>
+    /// <summary>
+    /// The cap on the displayed minimum detectable change, as a fraction. Larger values mean that the metric was
+    /// effectively not measured.
+    /// </summary>
     private const double MaxDetectable = 9;
 
     public static string Sentence(GateFindings gate) => gate.Verdict switch
@@ -47,7 +50,7 @@ internal static class GateDocument
         ],
     };
 
-    /// <summary>The page of the comparison, under the gate's answer and with what has become worse.</summary>
+    /// <summary>Builds the HTML report: the gate's verdict and regression charts, followed by the comparison.</summary>
     public static Document Page(GateFindings gate, Document comparison)
     {
         IReadOnlyList<GateLead> leads = GateLead.Of(gate);
@@ -66,11 +69,13 @@ internal static class GateDocument
         };
     }
 
-    /// <summary>The <c>run</c> command that shows a regression; null without one.</summary>
+    /// <summary>Returns the <c>run</c> command that reproduces a regression, or null if there is none.</summary>
     public static string? Command(GateFindings gate) =>
         GateLead.Of(gate) is [var first, ..] ? first.Command(gate.Candidate) : null;
 
-    /// <summary>For a pull request, where nothing else says what it is about.</summary>
+    /// <summary>
+    /// Renders the report for a pull request. The title is included because a comment has no other context.
+    /// </summary>
     public static string Markdown(GateFindings gate)
     {
         Document document = Of(gate);
@@ -78,7 +83,10 @@ internal static class GateDocument
         return text.Length <= MaxMarkdown ? text : text[..MaxMarkdown] + "...\n";
     }
 
-    /// <summary>A case for each operation that was counted and for each metric that decides.</summary>
+    /// <summary>
+    /// Returns a test case for each counted operation, primary metric, soak check and threshold, and one for the
+    /// verdict.
+    /// </summary>
     public static IReadOnlyList<JUnitCase> Cases(GateFindings gate)
     {
         List<JUnitCase> cases = [];
@@ -110,7 +118,9 @@ internal static class GateDocument
     private static IEnumerable<string> Checks(GateFindings gate, FailState state) =>
         gate.Series.Checks.Where(check => check.State == state).Select(check => check.Sentence);
 
-    /// <summary>CI servers follow a case by its name, and the released one is that of the nodes' time.</summary>
+    /// <summary>
+    /// Returns a metric's test name. CI servers track tests by name, so node CPU keeps its released name.
+    /// </summary>
     private static string CaseName(MetricOutcome outcome) => outcome.Metric.Key switch
     {
         Metrics.NodeCpu => "CPU per operation",
@@ -125,7 +135,9 @@ internal static class GateDocument
         double share => Units.WholePercent(share),
     };
 
-    /// <summary>What a pass has shown, and for which steady metrics the time was too short to show it.</summary>
+    /// <summary>
+    /// Describes the regressions that a pass ruled out, and the low-noise metrics that needed more time.
+    /// </summary>
     private static string RuledOut(GateFindings gate)
     {
         string margin = Units.Percent(gate.Allowed);

@@ -4,10 +4,10 @@ internal sealed record GateFile
 {
     public string Schema { get; init; } = "testbed.gate/1";
 
-    /// <summary>passed, regression, undecided, invalid, void or missed.</summary>
+    /// <summary>One of passed, regression, undecided, invalid, void or missed.</summary>
     public required string Verdict { get; init; }
 
-    /// <summary>The same as a sentence.</summary>
+    /// <summary>The verdict as a sentence.</summary>
     public required string Sentence { get; init; }
 
     public required string Store { get; init; }
@@ -18,30 +18,30 @@ internal sealed record GateFile
     /// <summary>Counters that differ, per operation.</summary>
     public required IReadOnlyList<CostChange> Counters { get; init; }
 
-    /// <summary>Why counters were not compared; null: they were.</summary>
+    /// <summary>The reason why counters were not compared, or null if they were.</summary>
     public string? NotCounted { get; init; }
 
     public required int Pairs { get; init; }
 
-    /// <summary>Runs that proved nothing and were made again.</summary>
+    /// <summary>The number of void runs, which were repeated.</summary>
     public required int VoidRuns { get; init; }
 
-    /// <summary>Runs that count although they were disturbed.</summary>
+    /// <summary>The number of runs that were used despite interference from other load.</summary>
     public required int DisturbedRuns { get; init; }
 
-    /// <summary>The metrics that decide.</summary>
+    /// <summary>The primary metrics, which determine the verdict.</summary>
     public required IReadOnlyList<GateMetric> Figures { get; init; }
 
-    /// <summary>The checks of soak rounds that are switched on.</summary>
+    /// <summary>The enabled soak checks.</summary>
     public required IReadOnlyList<GateCheck> Checks { get; init; }
 
-    /// <summary>The <c>run</c> command that shows a regression.</summary>
+    /// <summary>The <c>run</c> command that reproduces a regression.</summary>
     public string? Command { get; init; }
 
-    /// <summary>The thresholds that runs were to keep.</summary>
+    /// <summary>The thresholds that the runs had to meet.</summary>
     public required IReadOnlyList<GateThreshold> Limits { get; init; }
 
-    /// <summary>Change that matters, as a share.</summary>
+    /// <summary>The allowed relative change, as a fraction.</summary>
     public required double Allowed { get; init; }
 
     public required double Seconds { get; init; }
@@ -62,8 +62,8 @@ internal sealed record GateFile
 }
 
 /// <summary>
-/// A metric of <c>gate.json</c>: its medians in base units, the mean ratio with its 95 % interval, the least
-/// relative change that would have been seen, and better, worse, equivalent or inconclusive.
+/// A metric in <c>gate.json</c>: its medians in base units, the mean ratio with its 95 % interval, the minimum
+/// detectable relative change, and the verdict.
 /// </summary>
 internal sealed record GateMetric(
     string Name, string Key, double? Baseline, double? Candidate, double? Ratio, double? RatioLow,

@@ -5,40 +5,41 @@ namespace Testbed.Reports;
 
 public enum GateVerdict
 {
-    /// <summary>Nothing says that the candidate is worse.</summary>
+    /// <summary>No regression was found.</summary>
     Passed = 0,
 
     Regression = 1,
 
-    /// <summary>The candidate looks worse, or the runs were too noisy, and the time is over.</summary>
+    /// <summary>Time ran out while the candidate still looked worse or the runs were too noisy.</summary>
     Undecided = 2,
 
-    /// <summary>Wrong answers: no metric counts.</summary>
+    /// <summary>The store returned incorrect results, so its metrics are not used.</summary>
     Invalid = 3,
 
-    /// <summary>The runs prove nothing.</summary>
+    /// <summary>The runs did not produce a usable measurement.</summary>
     Void = 4,
 
     /// <summary>The candidate misses a threshold, whether or not it is worse than the baseline.</summary>
     Missed = 5,
 }
 
-/// <summary>One of the two builds.</summary>
-/// <param name="Program">Path of the node program; empty: none was built, for there is nothing to compare.</param>
-/// <param name="Kind">How it was compiled, in the word that manifests have for it; empty: none was.</param>
+/// <summary>The baseline or candidate build.</summary>
+/// <param name="Program">The path of the node program. Empty if nothing was built because there is nothing to
+/// compare.</param>
+/// <param name="Kind">The compilation mode, as named in manifests. Empty if nothing was compiled.</param>
 public sealed record GateBuild(string Name, string Program, string Kind)
 {
-    /// <summary>What the program that ran says it is: its version, or its commit. Null: nothing.</summary>
+    /// <summary>The version or commit that the program reported, or null if it reported neither.</summary>
     public string? Version { get; init; }
 
-    /// <summary>The program is removed when the gate ends.</summary>
+    /// <summary>True if the program is deleted when the gate finishes.</summary>
     [JsonIgnore]
     public bool IsTemporary { get; init; }
 }
 
 public sealed record GateThreshold(string Limit, int Missed, int Runs)
 {
-    /// <summary>Most do: a single run may have met a busy moment.</summary>
+    /// <summary>True if most runs missed the threshold. A single miss may be due to a busy machine.</summary>
     public bool IsMissed => 2 * Missed > Runs;
 }
 
@@ -46,15 +47,14 @@ public sealed record GateFindings
 {
     public required GateVerdict Verdict { get; init; }
 
-    /// <summary>Why, where neither counters nor runs say it; null otherwise.</summary>
+    /// <summary>The reason for the verdict, or null if the counters or runs already explain it.</summary>
     public string? Reason { get; init; }
 
     public string Store { get; init; } = "";
 
-    /// <summary>Size and durability of its clusters, in words.</summary>
+    /// <summary>A description of the cluster size and durability level.</summary>
     public string Setting { get; init; } = "";
 
-    /// <summary>What the candidate is held against.</summary>
     public required GateBuild Baseline { get; init; }
 
     public required GateBuild Candidate { get; init; }
@@ -62,26 +62,26 @@ public sealed record GateFindings
     /// <summary>Counters that differ.</summary>
     public IReadOnlyList<CostChange> Costs { get; init; } = [];
 
-    /// <summary>What the candidate counted; null where nothing was compared.</summary>
+    /// <summary>The candidate's cost counters, or null if counters were not compared.</summary>
     public CostSheet? Counted { get; init; }
 
-    /// <summary>Why counters were not compared; null: they were.</summary>
+    /// <summary>The reason why counters were not compared, or null if they were.</summary>
     public string? NotCounted { get; init; }
 
     public required GateSeries Series { get; init; }
 
-    /// <summary>Change that matters, as a share.</summary>
+    /// <summary>The allowed relative change, as a fraction.</summary>
     public required double Allowed { get; init; }
 
-    /// <summary>Runs that proved nothing and were made again.</summary>
+    /// <summary>The number of void runs, which were repeated.</summary>
     public int VoidRuns { get; init; }
 
     public required double Seconds { get; init; }
 
-    /// <summary>How long it might have taken.</summary>
+    /// <summary>The time that the gate was allowed to take.</summary>
     public required double BudgetSeconds { get; init; }
 
-    /// <summary>The same with the version that a run of one side has recorded.</summary>
+    /// <summary>Returns a copy with one side's version taken from a run's manifest.</summary>
     public GateFindings Ran(bool isBaseline, Manifest run)
     {
         string? version = RunWords.Version(run) ?? run.KnownNodeSource;

@@ -3,8 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Where to look into a metric that has become worse: a pair of runs, and its chart.</summary>
-/// <param name="Curve">Null: the metric happens once in a run.</param>
+/// <summary>
+/// A starting point for investigating a regression: a representative pair of runs and its chart data.
+/// </summary>
+/// <param name="Curve">Gets the time series to chart, or null if there is none.</param>
 internal sealed record GateLead(
     string Label, RunPair Pair, IReadOnlyList<double?> Baseline, IReadOnlyList<double?> Candidate,
     Func<double?, string> Format, Func<SoakRun, IEnumerable<TimedValue>>? Curve)
@@ -13,7 +15,7 @@ internal sealed record GateLead(
 
     private bool IsOfRecovery { get; init; }
 
-    /// <summary>Null: the metric is judged by its ratio.</summary>
+    /// <summary>The soak check's limit, or null if the metric is judged by its ratio.</summary>
     private double? Limit { get; init; }
 
     public static IReadOnlyList<GateLead> Of(GateFindings gate) =>
@@ -22,13 +24,13 @@ internal sealed record GateLead(
         .. gate.Deciding.Where(o => o.Verdict == MetricVerdict.Worse).Select(o => Of(gate.Series.Model!, o)),
     ];
 
-    /// <summary>Each metric over time in one pair, and in all pairs.</summary>
+    /// <summary>Charts each regressed metric over time for one pair, and by pair for all pairs.</summary>
     public static Chart ChartOf(IReadOnlyList<GateLead> leads, ComparisonModel model) => new(
         "gate-regression", "Regressed metrics", RunWords.Workload(leads[0].Pair.Candidate.Run.Manifest),
         [.. leads.SelectMany(lead => lead.Panels())
             .Select(panel => panel with { Legend = [.. ComparisonCharts.Legend(model), .. panel.Legend] })]);
 
-    /// <summary>Makes the candidate's run again by itself, with its report.</summary>
+    /// <summary>Returns the command that repeats only the candidate's run and writes its report.</summary>
     public string Command(GateBuild candidate)
     {
         List<string> words = [.. AgainCommand.Arguments(Pair.Candidate.Run.Manifest)];
@@ -75,7 +77,9 @@ internal sealed record GateLead(
             CurveOf(metric));
     }
 
-    /// <summary>The comparison's timeline already draws a round with kills.</summary>
+    /// <summary>
+    /// Selects a metric's time series. Returns null for kill rounds, which the comparison's timeline already shows.
+    /// </summary>
     private static Func<SoakRun, IEnumerable<TimedValue>>? CurveOf(Metric metric) => metric switch
     {
         { Round: RoundKind.Kill } => null,

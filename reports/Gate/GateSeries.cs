@@ -2,25 +2,27 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The pairs of runs of a gate so far, and what they say.</summary>
+/// <summary>Accumulates a gate's run pairs and judges them.</summary>
 public sealed class GateSeries(ComparisonRules rules)
 {
     private readonly List<RunData> baseline = [];
     private readonly List<RunData> candidate = [];
 
-    /// <summary>The pairs of the main rounds.</summary>
+    /// <summary>The number of pairs from main rounds.</summary>
     public int Pairs => Model?.Pairs ?? 0;
 
-    /// <summary>How the rounds were made, in sentences.</summary>
+    /// <summary>Sentences that describe how the rounds were run.</summary>
     public IReadOnlyList<string> Method { get; set; } = [];
 
-    /// <summary>Margins of checks by name, in place of their defaults. An infinite one switches a check off.</summary>
+    /// <summary>Overrides for soak check margins, by name. An infinite margin disables the check.</summary>
     public IReadOnlyDictionary<string, double> Margins { get; init; } = new Dictionary<string, double>();
 
-    /// <summary>A soak round has shown something that counts only once it is repeated.</summary>
+    /// <summary>True if another soak round is needed to confirm a possible regression.</summary>
     public bool WantsSoak => Checks.Any(check => check.WantsSoak);
 
-    /// <summary>The kinds of rounds that have ruled out a regression, so that the others can have their time.</summary>
+    /// <summary>
+    /// The kinds of round that have ruled out a regression, so that the remaining time can go to the others.
+    /// </summary>
     public IEnumerable<RoundKind> Settled => Checks.Any(check => check.State == FailState.Open) ? [] :
         from outcome in Deciding
         group outcome by Model!.MetricOf(outcome).Round into kind
@@ -30,7 +32,7 @@ public sealed class GateSeries(ComparisonRules rules)
     /// <inheritdoc cref="Summary.IncompleteResources"/>
     public string? IncompleteResources => Model?.IncompleteResources;
 
-    /// <summary>The checks that are switched on.</summary>
+    /// <summary>The outcomes of the enabled soak checks.</summary>
     internal IReadOnlyList<SoakOutcome> Checks { get; private set; } = [];
 
     internal int RunCount => baseline.Count + candidate.Count;
@@ -40,23 +42,23 @@ public sealed class GateSeries(ComparisonRules rules)
         [.. baseline.Concat(candidate).Where(run => run.Manifest.Round == RoundKind.Main).Select(run => run.Summary)];
 
     /// <summary>
-    /// The metrics that decide. Both builds get the same client, which only dilutes a change: the CPU time of the nodes
-    /// comes first, and the sum last.
+    /// The primary metrics. Node CPU comes first and total CPU last, because both builds use the same client, whose CPU
+    /// time only dilutes a change.
     /// </summary>
     internal IReadOnlyList<MetricOutcome> Deciding =>
         [.. (Model?.Outcomes ?? []).Where(o => o.Metric.IsPrimary).OrderBy(o => o.Metric.Key == Metrics.TotalCpu)];
 
-    /// <summary>The comparison as it stands; null before the first pair.</summary>
+    /// <summary>The comparison so far, or null before the first pair.</summary>
     internal ComparisonModel? Model { get; private set; }
 
-    /// <summary>Thresholds that runs were to keep, and how many of the candidate's did.</summary>
+    /// <summary>The thresholds, each with the number of candidate runs that missed it.</summary>
     public IReadOnlyList<GateThreshold> Limits =>
     [
         .. candidate.SelectMany(run => run.Summary.Limits).GroupBy(threshold => threshold.Limit)
             .Select(one => new GateThreshold(one.Key, one.Count(threshold => threshold.IsMet == false), one.Count())),
     ];
 
-    /// <summary>Adds runs of both sides, as many of each.</summary>
+    /// <summary>Adds an equal number of baseline and candidate runs.</summary>
     public void Add(IEnumerable<string> baselineDirectories, IEnumerable<string> candidateDirectories)
     {
         baseline.AddRange(baselineDirectories.Select(RunData.Load));
@@ -71,7 +73,7 @@ public sealed class GateSeries(ComparisonRules rules)
         ];
     }
 
-    /// <summary>What the pairs say; <paramref name="isLast"/> when there is no time for more.</summary>
+    /// <summary>Returns the verdict so far. Set <paramref name="isLast"/> if there is no time for more pairs.</summary>
     public SeriesVerdict Judge(bool isLast)
     {
         SeriesVerdict ofRounds = SeriesRule.Judge(Deciding, rules, isLast);
@@ -83,7 +85,7 @@ public sealed class GateSeries(ComparisonRules rules)
         return Checks.Any(check => check.State == FailState.Open) ? SeriesVerdict.Open : ofRounds;
     }
 
-    /// <summary>Where the deciding metrics stand, in one line.</summary>
+    /// <summary>The current ratios of the primary metrics, in one line.</summary>
     public string Standing => Model is null ? "" : string.Join(", ", Model.Outcomes
         .Where(o => o.Metric.IsPrimary).Select(o => $"{o.Metric.Label} {Units.Times(o.Ratio)}"));
 }

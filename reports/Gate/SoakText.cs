@@ -1,9 +1,12 @@
 namespace Testbed.Reports;
 
-/// <summary>What the report of a gate says of its soak rounds.</summary>
+/// <summary>Describes the soak rounds in a gate report.</summary>
 internal static class SoakText
 {
-    /// <summary>The end of a pass: what the checks ruled out over how long a life, and what they did not.</summary>
+    /// <summary>
+    /// Returns the closing clauses of a passing verdict: which regressions the soak checks did and did not rule out,
+    /// and how long the store ran.
+    /// </summary>
     public static string RuledOut(GateSeries series)
     {
         if (series.Model is not { } model)
@@ -19,7 +22,7 @@ internal static class SoakText
         SoakOutcome[] kept = [.. series.Checks.Where(each => each is { State: FailState.Kept, IsTooNoisy: false })];
         string[] topics = [.. kept.Select(each => WordOf(each.Check.Topic)).Distinct()];
 
-        // On a busy machine the baseline stalls too, and the reader must see how much that leaves open.
+        // On a busy machine the baseline also stalls, so report the longest stall that was tolerated.
         SoakOutcome? stall = Array.Find(kept, each => each is { Check.Name: SoakChecks.Stall, Beyond: 0 });
         return (topics.Length > 0 ? $"; no large regression in {PlainAnswer.List(topics)}" : "; the store was observed")
             + $" over {Life(soak.Candidate)}"
@@ -32,7 +35,7 @@ internal static class SoakText
         string[] Names(Func<SoakOutcome, bool> wanted) => [.. series.Checks.Where(wanted).Select(o => o.Check.Name)];
     }
 
-    /// <summary>Says so where only real time shows that the candidate is slower.</summary>
+    /// <summary>Returns a note if the slowdown appeared only in real-time rounds and not in time-sliced ones.</summary>
     public static IEnumerable<string> Disagreement(GateSeries series)
     {
         if (series.Checks.Any(each => each is { State: FailState.Failed, Check.Topic: SoakTopic.Speed })

@@ -4,7 +4,7 @@ internal static class Bisection
 {
     private const int Steps = 32;
 
-    /// <summary>The least value between two bounds from which on a condition holds.</summary>
+    /// <summary>Finds the smallest value between the bounds for which a monotonic condition is true.</summary>
     public static double Find(double low, double high, Func<double, bool> holds)
     {
         for (int step = 0; step < Steps; step++)

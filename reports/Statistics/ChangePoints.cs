@@ -1,36 +1,37 @@
 namespace Testbed.Reports;
 
-/// <summary>Where a series changes for good.</summary>
-/// <param name="Index">The first value after the change.</param>
-/// <param name="Before">Median since the change before, or from the beginning.</param>
-/// <param name="After">Median up to the next change, or to the end.</param>
+/// <summary>A point at which a series shifts to a new level.</summary>
+/// <param name="Index">The index of the first value after the change.</param>
+/// <param name="Before">The median of the segment before the change.</param>
+/// <param name="After">The median of the segment after the change.</param>
 public readonly record struct ChangePoint(int Index, double Before, double After);
 
 /// <summary>
-/// Finds the changes of a series by E-divisive means (Matteson and James, JASA 2014): the cut whose two sides
-/// are farthest apart is a change when hardly any order of the same values has such a cut; then both sides
-/// are searched. It assumes nothing of the values' distribution.
+/// Detects change points with E-divisive means (Matteson and James, JASA 2014). The algorithm finds the split that
+/// maximizes the energy distance between the two sides. If a permutation test shows that the split is significant, it
+/// is accepted and both sides are searched recursively. No particular distribution is assumed.
 /// </summary>
 public static class ChangePoints
 {
-    /// <summary>Values that are looked at; older ones are left out.</summary>
+    /// <summary>The maximum number of values analysed. Older values are ignored.</summary>
     public const int Max = 500;
 
-    /// <summary>
-    /// Of fewer values too many orders have as clear a cut by chance, so that a clear change can be missed.
-    /// </summary>
+    /// <summary>With fewer values than this, the permutation test can miss even a clear change.</summary>
     public const int Enough = 12;
 
     private const int MinSide = 3;
     private const int Orders = 199;
 
-    /// <summary>Orders that may have such a cut, the series' own included: 1 %.</summary>
+    /// <summary>
+    /// The number of permutations, including the original order, that may split at least as well. This gives a
+    /// significance level of 1 %.
+    /// </summary>
     private const int MaxAlike = 2;
 
-    // The same series has the same changes whenever it is asked.
+    // A fixed seed makes the result reproducible.
     private const ulong Seed = 20_140_401;
 
-    /// <summary>The changes, in the order of the series.</summary>
+    /// <summary>Returns the change points in order.</summary>
     public static IReadOnlyList<ChangePoint> Find(IReadOnlyList<double> series)
     {
         ArgumentNullException.ThrowIfNull(series);
@@ -69,7 +70,7 @@ public static class ChangePoints
             return;
         }
 
-        // One value alone at an end is an outlier, not a change for good.
+        // A single value at either end is an outlier, not a lasting change.
         cut = from + Place(values[from..to], cut);
         if (cut > from + 1 && cut < to - 1)
         {
@@ -80,8 +81,8 @@ public static class ChangePoints
     }
 
     /// <summary>
-    /// The test needs <see cref="MinSide"/> values on each side, so near an end it cuts too far in. This
-    /// moves such a cut past the values that are closer to the level of the long side.
+    /// Refines a split near either end. The test needs <see cref="MinSide"/> values on each side, which can force the
+    /// split too far inward, so this moves it past values that better match the longer side.
     /// </summary>
     private static int Place(double[] values, int cut)
     {
@@ -94,8 +95,8 @@ public static class ChangePoints
     }
 
     /// <summary>
-    /// The cut between whose sides the energy distance, weighted by their lengths, is greatest; a distance of
-    /// zero where there are too few values.
+    /// Finds the split with the greatest size-weighted energy distance between its sides. The distance is zero if there
+    /// are too few values.
     /// </summary>
     private static (int Cut, double Distance) Farthest(ReadOnlySpan<double> values)
     {
@@ -110,7 +111,7 @@ public static class ChangePoints
         (int Cut, double Distance) best = (0, 0);
         for (int n = 1; n <= values.Length - MinSide; n++)
         {
-            // The value before the cut leaves the right side for the left one.
+            // Move the value before the split from the right side to the left.
             within += To(values[n - 1], values[..(n - 1)]);
             right -= To(values[n - 1], values[n..]);
             double m = values.Length - n;

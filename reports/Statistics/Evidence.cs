@@ -1,27 +1,28 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// How many times likelier measurements are if there is a change than if there is none. Without a change it
-/// ever reaches x with a chance of 1/x at most, however often one measures more and looks again: so a series
-/// of runs may end as soon as it says enough.
+/// Computes e-values for an anytime-valid t-test. An e-value measures how much more likely the data is with a change
+/// than without one. If there is no change, the probability that it ever reaches x is at most 1/x, however often it is
+/// checked. A series of runs can therefore stop as soon as the e-value is large enough.
 /// </summary>
 /// <remarks>
-/// The likelihood ratio of the t statistic, where a change in units of the noise is drawn from a normal
-/// distribution (Perez-Ortiz, Lardy, de Heide, Grunwald: E-statistics, group invariance and anytime-valid
-/// testing, arXiv 2208.07610).
+/// The e-value is the likelihood ratio of the t statistic, with a normal prior on the standardized effect size
+/// (Perez-Ortiz, Lardy, de Heide, Grunwald: E-statistics, group invariance and anytime-valid testing, arXiv
+/// 2208.07610).
 /// </remarks>
 public static class Evidence
 {
     /// <summary>
-    /// Variance of the change that is reckoned with, in units of one run's noise: changes that matter here
-    /// are several times the noise. Another value costs some runs, never the guarantee.
+    /// The prior variance of the effect size, in units of single-run noise. Relevant changes are several times the
+    /// noise. A poor choice needs more runs but does not affect validity.
     /// </summary>
     private const double Spread = 30;
 
-    /// <summary>The evidence of a statistic.</summary>
-    /// <param name="t">The change over its standard error.</param>
-    /// <param name="weight">The noise's variance over that of the change.</param>
-    /// <param name="freedom">Degrees of freedom of the noise; 0: nothing is known of it.</param>
+    /// <summary>Computes the e-value of a t statistic.</summary>
+    /// <param name="t">The estimated change divided by its standard error.</param>
+    /// <param name="weight">The effective sample size: the noise variance divided by the variance of the
+    /// estimate.</param>
+    /// <param name="freedom">The degrees of freedom of the noise estimate, or 0 if there is no estimate.</param>
     public static double Of(double t, double weight, int freedom)
     {
         if (freedom < 1 || double.IsNaN(t))
@@ -36,7 +37,9 @@ public static class Evidence
         return Math.Exp(((freedom + 1) / 2.0 * perValue) - (Math.Log(room) / 2));
     }
 
-    /// <summary>The statistic that reaches an evidence; infinite where so few values never do.</summary>
+    /// <summary>
+    /// Returns the t statistic needed to reach an e-value, or infinity if the sample is too small to reach it.
+    /// </summary>
     public static double Needed(double evidence, double weight, int freedom)
     {
         if (freedom < 1)

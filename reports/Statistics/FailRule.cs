@@ -5,22 +5,22 @@ namespace Testbed.Reports;
 
 public enum FailState
 {
-    /// <summary>The metric has not changed so far.</summary>
+    /// <summary>The change is within the limit.</summary>
     Kept = 0,
 
-    /// <summary>It seems to have, but it is not certain that it changed at all.</summary>
+    /// <summary>The change may exceed the limit, but the evidence is inconclusive.</summary>
     Open = 1,
 
     Failed = 2,
 }
 
 /// <summary>A change that makes a comparison fail, such as <c>read-p99&gt;+20%</c>.</summary>
-/// <param name="Metric">Name of the metric, in small letters with hyphens.</param>
-/// <param name="IsRise">True: a change above the limit fails; false: one below it.</param>
-/// <param name="Change">The limit, as a share of the baseline.</param>
+/// <param name="Metric">The metric name, in lowercase with hyphens.</param>
+/// <param name="IsRise">True if a change above the limit fails, false if a change below it fails.</param>
+/// <param name="Change">The limit, as a fraction of the baseline.</param>
 public sealed partial record FailRule(string Metric, bool IsRise, double Change)
 {
-    /// <summary>Reads a rule; null for what is none.</summary>
+    /// <summary>Parses a rule. Returns null if the text is invalid.</summary>
     public static FailRule? Parse(string text)
     {
         Match rule = Form().Match(text);
@@ -36,8 +36,7 @@ public sealed partial record FailRule(string Metric, bool IsRise, double Change)
             ? new FailRule(NameOf(rule.Groups["figure"].Value), isRise, change) : null;
     }
 
-    /// <summary>A metric's name as rules have it, however it was written: <c>read.p99</c>, <c>Read P99</c>.
-    /// </summary>
+    /// <summary>Normalizes a metric name such as <c>read.p99</c> or <c>Read P99</c> to <c>read-p99</c>.</summary>
     public static string NameOf(string text) =>
         text.Trim().ToLowerInvariant().Replace('_', '-').Replace('.', '-').Replace(' ', '-');
 
@@ -50,7 +49,7 @@ public sealed partial record FailRule(string Metric, bool IsRise, double Change)
                 : outcome.Verdict == MetricVerdict.Worse == IsRise ? FailState.Failed : FailState.Kept;
         }
 
-        // From zero to anything is a rise beyond every limit.
+        // Any increase from zero exceeds every limit.
         double? ratio = outcome.Ratio ?? (outcome.CandidateMedian / outcome.BaselineMedian);
         if (!IsBeyond(ratio))
         {
@@ -63,7 +62,7 @@ public sealed partial record FailRule(string Metric, bool IsRise, double Change)
         return isCertain ? FailState.Failed : FailState.Open;
     }
 
-    /// <summary>True where the rule holds, but the interval leaves room for breaking it.</summary>
+    /// <summary>Returns true if the mean satisfies the rule but the interval does not rule out a violation.</summary>
     public bool HoldsOnlyByMean(MetricOutcome outcome) => Judge(outcome) == FailState.Kept
         && !outcome.Metric.IsCounted && outcome is not { Ratio: null, Lower: 0, Higher: 0 }
         && !outcome.StaysWithin(1 + Change, IsRise);

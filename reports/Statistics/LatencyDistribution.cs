@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The latencies of one kind of operation in one run, as its histograms in latency.csv have them.</summary>
+/// <summary>The latency distribution of one operation type in one run, read from latency.csv.</summary>
 public sealed class LatencyDistribution
 {
-    /// <summary>One for each outcome that is an answer.</summary>
+    /// <summary>One histogram for each outcome that counts as a response.</summary>
     private readonly Spectrum[] spectra;
     private readonly long offered;
 
@@ -16,7 +16,7 @@ public sealed class LatencyDistribution
         this.offered = offered;
     }
 
-    /// <summary>Null where the rows do not hold the operations that the summary counts.</summary>
+    /// <summary>Builds the distribution. Returns null if the rows do not match the summary's operation count.</summary>
     public static LatencyDistribution? Of(IEnumerable<LatencyRow> rows, OperationSummary counted)
     {
         Spectrum[] spectra =
@@ -29,7 +29,9 @@ public sealed class LatencyDistribution
         return isWhole ? new LatencyDistribution(spectra, counted.Offered) : null;
     }
 
-    /// <summary>A percentile of all operations of these runs. Those without an answer are infinitely slow.</summary>
+    /// <summary>
+    /// Computes a percentile over all operations in the runs. Unanswered operations count as infinitely slow.
+    /// </summary>
     public static double Pooled(IReadOnlyList<LatencyDistribution> runs, int perMille)
     {
         long rank = LatencyPoint.Rank(runs.Sum(run => run.offered), perMille);
@@ -46,7 +48,10 @@ public sealed class LatencyDistribution
 
         public double MaxMicros => values[^1];
 
-        /// <summary>Linear between two points, which are at most a sixth of the remaining tail apart.</summary>
+        /// <summary>
+        /// Returns the cumulative count at a latency by linear interpolation. Adjacent points are at most a sixth of
+        /// the remaining tail apart.
+        /// </summary>
         public double CountUpTo(double micros)
         {
             int found = Array.BinarySearch(values, micros);

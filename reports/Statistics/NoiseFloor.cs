@@ -1,12 +1,11 @@
 namespace Testbed.Reports;
 
-/// <summary>The A/A noise floor: how far apart runs of the same configuration lie.</summary>
+/// <summary>Estimates the A/A noise floor: the variation between runs of the same configuration.</summary>
 public static class NoiseFloor
 {
     /// <summary>
-    /// Ratio (at least 1) that 95 % of pairs of runs of one configuration stay within; null for fewer than
-    /// two positive values. Each pair of runs counts once; with few runs this is nearly the largest ratio
-    /// seen, and so cautious.
+    /// Returns the 95th percentile of the larger-to-smaller ratio over all pairs of runs, or null for fewer than two
+    /// positive values. With few runs this is close to the largest ratio, so it is conservative.
     /// </summary>
     public static double? Of(IReadOnlyList<double?> sameConfiguration)
     {

@@ -1,21 +1,21 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws in runs that lie far from the others of their side, as one does that met a busy machine: it would
-/// hide in its noise what all the others agree on.
+/// Winsorises runs that are far from their side's median, for example because the machine was busy. One such run can
+/// add enough variance to hide a change that all other runs show.
 /// </summary>
 internal static class Outliers
 {
-    /// <summary>Fewer pairs do not tell what is far.</summary>
+    /// <summary>The minimum number of pairs needed to identify outliers.</summary>
     public const int MinPairs = 4;
 
     /// <summary>
-    /// Three of four runs lie within some distance; what is so many times farther off is winsorised.
-    /// Of runs with normal noise that is one in 1,800.
+    /// Values are clamped at this multiple of the 75th percentile of absolute deviations from the median. With normal
+    /// noise, this affects one run in 1,800.
     /// </summary>
     private const double Far = 3;
 
-    /// <summary>The same pairs, without values that are far off.</summary>
+    /// <summary>Returns the pairs with their outliers clamped.</summary>
     public static IReadOnlyList<PairedValue> Winsorised(IReadOnlyList<PairedValue> pairs)
     {
         if (pairs.Count < MinPairs)

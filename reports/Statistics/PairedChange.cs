@@ -1,25 +1,28 @@
 namespace Testbed.Reports;
 
-/// <summary>One metric of both runs of a pair, and the seed that they share.</summary>
+/// <summary>A metric's values in the two runs of a pair, and their shared seed.</summary>
 public readonly record struct PairedValue(double Baseline, double Candidate, ulong Seed);
 
 /// <summary>
-/// By how much the candidate's runs differ from the baseline's, and how sure that is. Noise is what runs of
-/// one side under the same seed differ by, for they do the same work, and what the changes under different
-/// seeds differ by.
+/// The mean difference between candidate and baseline, with its uncertainty. The noise estimate pools two sources:
+/// variation between runs with the same side and seed, which do the same work, and variation of the difference across
+/// seeds.
 /// </summary>
-/// <param name="Error">Standard error of it; 0 where nothing varies.</param>
-/// <param name="Weight">The noise's variance over that of the mean.</param>
-/// <param name="Freedom">Degrees of freedom of the noise; 0: one pair says nothing of it.</param>
+/// <param name="Error">The standard error of the mean, or 0 if there is no variation.</param>
+/// <param name="Weight">The effective sample size: the noise variance divided by the variance of the mean.</param>
+/// <param name="Freedom">The degrees of freedom of the noise estimate, which is 0 for a single pair.</param>
 public readonly record struct PairedChange(double Mean, double Error, double Weight, int Freedom)
 {
     /// <summary>
-    /// The number of pairs did not depend on this change. Then Student's t holds, whose interval is about half as wide
-    /// as one that allows for stopping at a welcome result.
+    /// True if the number of pairs did not depend on the observed change. Student's t then applies, and its interval is
+    /// about half as wide as one that allows optional stopping.
     /// </summary>
     public bool IsJudgedOnce { get; init; }
 
-    /// <summary>Without a change, it reaches x with a chance of 1/x at most.</summary>
+    /// <summary>
+    /// The evidence for a change: an e-value, or 1/p for Student's t. If there is no change, it reaches x with
+    /// probability at most 1/x.
+    /// </summary>
     public double Evidence
     {
         get
@@ -31,7 +34,7 @@ public readonly record struct PairedChange(double Mean, double Error, double Wei
 
     private bool UsesStudent => IsJudgedOnce && Freedom > 0;
 
-    /// <summary>The change of at least one pair.</summary>
+    /// <summary>Estimates the change from one or more pairs.</summary>
     public static PairedChange Of(IReadOnlyList<PairedValue> pairs)
     {
         double mean = pairs.Average(p => p.Candidate - p.Baseline);
@@ -50,8 +53,8 @@ public readonly record struct PairedChange(double Mean, double Error, double Wei
     }
 
     /// <summary>
-    /// How far the true change may lie from the mean: changes farther off are refuted with this evidence.
-    /// Infinite where there are too few runs.
+    /// Returns the half-width of the confidence interval at level 1 - 1/evidence, or infinity if there are too few
+    /// runs.
     /// </summary>
     public double Reach(double evidence)
     {
@@ -61,10 +64,12 @@ public readonly record struct PairedChange(double Mean, double Error, double Wei
         return double.IsFinite(needed) ? needed * Error : double.PositiveInfinity;
     }
 
-    /// <summary>The same change over another number of pairs, which vary and share seeds alike.</summary>
+    /// <summary>
+    /// Projects the estimate to a different number of pairs, assuming the same variance and seed reuse.
+    /// </summary>
     public PairedChange Over(int pairs)
     {
-        // With a seed for each pair there is one degree of freedom less than there are pairs.
+        // If every pair has its own seed, there are pairs - 1 degrees of freedom.
         int seeds = Freedom < 2 * Weight ? pairs : (pairs + 1) / 2;
         double weight = pairs / 2.0;
         return this with

@@ -1,94 +1,100 @@
 namespace Testbed.Reports;
 
-/// <summary>
-/// What a comparison of one metric says. There is no silent pass: too little data is inconclusive.
-/// </summary>
+/// <summary>The verdict for one metric. Insufficient data is inconclusive, never a silent pass.</summary>
 public enum MetricVerdict
 {
-    /// <summary>Too few pairs, or an interval too wide to say.</summary>
+    /// <summary>There are too few pairs, or the interval is too wide.</summary>
     Inconclusive = 0,
 
-    /// <summary>The candidate is better by more than the smallest effect that matters.</summary>
+    /// <summary>The candidate is better by more than the minimum effect.</summary>
     Better = 1,
 
-    /// <summary>The candidate is worse by more than the smallest effect that matters.</summary>
+    /// <summary>The candidate is worse by more than the minimum effect.</summary>
     Worse = 2,
 
-    /// <summary>Any difference is smaller than the smallest effect that matters.</summary>
+    /// <summary>Any difference is smaller than the minimum effect.</summary>
     Equivalent = 3,
 }
 
 public enum Direction
 {
-    /// <summary>Latency, bytes, CPU.</summary>
+    /// <summary>Applies to costs such as latency, bytes and CPU time.</summary>
     LowerIsBetter = 0,
 
     HigherIsBetter = 1,
 }
 
-/// <summary>How strict a comparison is.</summary>
-/// <param name="Level">Chance that any metric that decides is called changed where nothing is.</param>
-/// <param name="MinimumEffect">Smallest relative change that matters: 0.05 is 5 %.</param>
+/// <summary>The statistical settings and fail rules of a comparison.</summary>
+/// <param name="Level">The significance level (alpha): the probability of a false positive in any primary
+/// metric.</param>
+/// <param name="MinimumEffect">The smallest relevant relative change, such as 0.05 for 5 %.</param>
 public sealed record ComparisonRules(double Level = 0.05, double MinimumEffect = 0.05)
 {
     public IReadOnlyList<FailRule> FailOn { get; init; } = [];
 
-    /// <summary>How the rounds were made, in sentences; empty where the user chose the number of runs.</summary>
+    /// <summary>Sentences that describe how the rounds were run. Empty if the user chose the number of runs.</summary>
     public IReadOnlyList<string> Method { get; init; } = [];
 
-    /// <summary>What went wrong with the rounds, in sentences.</summary>
+    /// <summary>Warnings about problems during the rounds.</summary>
     public IReadOnlyList<string> Cautions { get; init; } = [];
 
-    /// <summary>The rounds ended by their time or their precision, and never by what they showed.</summary>
+    /// <summary>
+    /// True if the rounds stopped because of time or precision, never because of the observed effect.
+    /// </summary>
     public bool IsJudgedOnce { get; init; }
 
     internal bool HasBudget => Method.Count > 0;
 }
 
-/// <summary>One metric's paired samples: the same index is the same repeat under the same seed.</summary>
-/// <param name="Key">Stable name, <c>read_latency_p99_us</c>.</param>
-/// <param name="Baseline">Baseline values; null where the run has none.</param>
-/// <param name="NoiseRatio">A/A noise floor as a ratio of at least 1; null when unknown.</param>
+/// <summary>
+/// The paired samples of one metric. Values at the same index come from the same repetition and seed.
+/// </summary>
+/// <param name="Key">The stable identifier, such as <c>read_latency_p99_us</c>.</param>
+/// <param name="Baseline">The baseline values, with null for a run that has none.</param>
+/// <param name="NoiseRatio">The A/A noise floor as a ratio of at least 1, or null if unknown.</param>
 public sealed record PairedMetric(
     string Key, string Label, Direction Direction, IReadOnlyList<double?> Baseline,
         IReadOnlyList<double?> Candidate,
     double? NoiseRatio)
 {
     /// <summary>
-    /// True for what is counted and not timed: a run has no luck with it, so pairs that agree decide, however
-    /// few they are.
+    /// True for an exact count, as opposed to a timing. Counts have no noise, so any number of pairs gives a verdict if
+    /// they all agree.
     /// </summary>
     public bool IsCounted { get; init; }
 
     /// <summary>
-    /// True for what a busy machine distorts in single runs. Winsorised values may then show a change that the raw
-    /// ones leave open, but never that there is none.
+    /// True if a busy machine can distort individual runs. Winsorised values may then establish a change when the raw
+    /// values are inconclusive, but never equivalence.
     /// </summary>
     public bool HasOutliers { get; init; }
 
     /// <summary>
-    /// The runs of each pair took turns in slices. They share the machine's drift, so only their ratio has noise.
+    /// True if the runs of each pair alternated in time slices. Machine drift then affects both equally, so only the
+    /// variation of their ratio counts as noise.
     /// </summary>
     public bool IsSliced { get; init; }
 
-    /// <summary>Minutes are enough to pin it down, unlike a tail latency.</summary>
+    /// <summary>True for a low-noise metric that can be measured precisely in minutes, unlike a tail latency.</summary>
     public bool IsSteady { get; init; }
 
-    /// <summary>One of the few that decide a comparison; the others only tell more about it.</summary>
+    /// <summary>True if the metric determines the comparison's result. Other metrics are informational.</summary>
     public bool IsPrimary { get; init; }
 
     /// <summary>
-    /// Its part of the allowed false alarms, beside those of the others that decide, or of those that do not.
+    /// The metric's weight when alpha is divided among metrics. Primary and secondary metrics form separate families.
     /// </summary>
     public double Stake { get; init; } = 1;
 
-    /// <summary>Takes the place of the runs' own percentiles; null: they count.</summary>
+    /// <summary>
+    /// The pooled percentile to use instead of per-run percentiles, or null to use the per-run values.
+    /// </summary>
     public PooledTail? Pooled { get; init; }
 
     /// <summary>See <see cref="PairedChange.IsJudgedOnce"/>.</summary>
     public bool IsJudgedOnce { get; init; }
 
-    /// <summary>Seed of each pair; empty: each has another one.</summary>
+    /// <summary>The seed of each pair. If empty, all pairs are assumed to have different seeds.</summary>
     public IReadOnlyList<ulong> Seeds { get; init; } = [];
 }
 
@@ -97,60 +103,58 @@ public sealed record PairedMetric(
 /// <param name="BaselineMedian">Median of the baseline; null without a value.</param>
 /// <param name="CandidateMedian">Median of the candidate; null without a value.</param>
 /// <param name="Ratio">Geometric mean of candidate / baseline; null when a value is not above zero.</param>
-/// <param name="RatioInterval">Its 95 % interval, or with two pairs the range of the ratios.</param>
-/// <param name="Lower">Pairs in which the candidate is lower.</param>
-/// <param name="Higher">Pairs in which the candidate is higher.</param>
+/// <param name="RatioInterval">The 95 % interval of the ratio, or the range of ratios if there are only two
+/// pairs.</param>
+/// <param name="Lower">The number of pairs in which the candidate is lower.</param>
+/// <param name="Higher">The number of pairs in which the candidate is higher.</param>
 public sealed record MetricOutcome(
     PairedMetric Metric, int Pairs, double? BaselineMedian, double? CandidateMedian, double? Ratio,
     Interval? RatioInterval, int Lower, int Higher, MetricVerdict Verdict)
 {
-    /// <summary>The change, of logarithms where there is a ratio.</summary>
+    /// <summary>The estimated change. It is on a log scale if <c>Ratio</c> is not null.</summary>
     public PairedChange Change { get; init; }
 
-    /// <summary>The change of the values as they were measured, where <see cref="Change"/> may be winsorised.</summary>
+    /// <summary>The change computed from the raw values. <see cref="Change"/> may use winsorised values.</summary>
     public PairedChange RawChange { get; init; }
 
     /// <summary>
-    /// A run has no such latency, for too many of its operations failed. There is no ratio then: only pairs
-    /// that all agree decide.
+    /// True if a run's latency is infinite because too many operations failed. There is then no ratio, and a verdict
+    /// requires all pairs to agree.
     /// </summary>
     public bool HasNoAnswer => Metric.Baseline.Concat(Metric.Candidate).Contains(double.PositiveInfinity);
 
-    /// <summary>Evidence at which a change counts as certain.</summary>
+    /// <summary>The evidence required for a change to be significant.</summary>
     public double Needed { get; init; } = 1;
 
-    /// <summary>
-    /// Chance of as much evidence for a change where there is none, the other metrics considered.
-    /// </summary>
+    /// <summary>The p-value, adjusted for multiple comparisons.</summary>
     public double AdjustedPValue { get; init; } = 1;
 
     /// <summary>
-    /// Relative change that nine of ten such comparisons would have called one; null where none would, or for
-    /// what is counted.
+    /// The minimum relative change detectable with 90 % power. Null for exact counts, or if no change is detectable.
     /// </summary>
     public double? Detectable { get; init; }
 
     /// <summary>
-    /// Fewest pairs that would decide a metric that looks changed and is inconclusive, if further ones vary
-    /// alike; null for all others.
+    /// The number of pairs needed for a verdict, assuming the same variance. Null unless the metric is inconclusive and
+    /// appears to have changed.
     /// </summary>
     public int? PairsNeeded { get; init; }
 
-    /// <summary>True where the interval by itself leaves no room for an unchanged metric.</summary>
+    /// <summary>True if the unadjusted interval excludes a ratio of 1.</summary>
     public bool ExcludesOne => RatioInterval is { Low: > 1 } or { High: < 1 };
 
-    /// <summary>True where it is certain that something changed, however little.</summary>
+    /// <summary>True if the change is statistically significant, regardless of its size.</summary>
     public bool IsCertain => Pairs >= PairedComparison.MinPairs && Change.Evidence >= Needed;
 
-    /// <summary>True where the candidate looks worse, certain or not.</summary>
+    /// <summary>True if the candidate is worse on average, whether or not the change is significant.</summary>
     public bool LooksWorse => Metric.Direction == Direction.LowerIsBetter ? Change.Mean > 0 : Change.Mean < 0;
 
-    /// <summary>Half the width of the 95 % interval, as a logarithm; infinite where there is none.</summary>
+    /// <summary>The half-width of the 95 % interval on a log scale, or infinity if there is no interval.</summary>
     public double HalfWidth =>
         Ratio is null ? double.PositiveInfinity : Change.Reach(PairedComparison.IntervalEvidence);
 
-    /// <summary>True where the 95 % interval of the raw values ends at or before a ratio.</summary>
-    /// <param name="isRise">True: the interval must lie below the ratio; false: above it.</param>
+    /// <summary>Returns true if the 95 % interval of the raw values does not extend past the given ratio.</summary>
+    /// <param name="isRise">True if the ratio is an upper limit, false if it is a lower limit.</param>
     public bool StaysWithin(double ratio, bool isRise)
     {
         double room = Math.Log(ratio) - RawChange.Mean;
@@ -159,8 +163,8 @@ public sealed record MetricOutcome(
     }
 
     /// <summary>
-    /// Further pairs, if they vary alike, after which the interval lies within a share of the ratio. Null: it does
-    /// already, or there is no interval.
+    /// Estimates how many more pairs are needed to reach the given relative precision, assuming the same variance.
+    /// Returns null if it is already reached or there is no interval.
     /// </summary>
     public int? PairsLacking(double precision)
     {
@@ -181,23 +185,30 @@ public sealed record MetricOutcome(
 }
 
 /// <summary>
-/// Compares paired runs metric by metric. The run on a fresh cluster is the sample, never the operation.
+/// Compares paired runs metric by metric. The unit of sampling is a run on a fresh cluster, never an operation.
 /// </summary>
+/// <remarks>
+/// For each timed metric, the mean log ratio of candidate to baseline is tested with an anytime-valid t-test, or with
+/// Student's t if the sample size did not depend on the result. A weighted Bonferroni correction divides alpha among
+/// the metrics. A metric is better or worse if its change is significant and at least the minimum effect, and
+/// equivalent if its whole 95 % interval is within the minimum effect. Otherwise it is inconclusive. Exact counts need
+/// no test and get a verdict if all pairs agree.
+/// </remarks>
 public static class PairedComparison
 {
-    /// <summary>Fewer pairs cannot tell chance from effect: they are shown, never judged.</summary>
+    /// <summary>The minimum number of pairs for a verdict. Fewer cannot distinguish an effect from chance.</summary>
     public const int MinPairs = 3;
 
-    /// <summary>As many as <c>compare</c> makes at most: nobody is advised to take more.</summary>
+    /// <summary>The largest number of pairs to recommend, which is the limit of <c>compare</c>.</summary>
     private const int MaxPairs = 100;
 
-    /// <summary>So much evidence is against what an interval excludes: 95 % hold the truth.</summary>
+    /// <summary>The evidence threshold for a 95 % confidence interval: 1 / 0.05.</summary>
     internal const double IntervalEvidence = 20;
 
-    /// <summary>So many standard errors above the limit, nine of ten estimates are above it.</summary>
+    /// <summary>The z-score for 90 % power.</summary>
     private const double NineOfTen = 1.3;
 
-    /// <summary>Outcomes in the order given; metrics without a single pair are left out.</summary>
+    /// <summary>Returns the outcomes in input order, omitting metrics that have no complete pair.</summary>
     public static IReadOnlyList<MetricOutcome> Compare(
         IReadOnlyList<PairedMetric> metrics, ComparisonRules rules)
     {
@@ -212,7 +223,7 @@ public static class PairedComparison
         ];
     }
 
-    /// <summary>What every pair says by itself; inconclusive where they differ.</summary>
+    /// <summary>Judges each pair separately. Returns their common verdict, or inconclusive if they disagree.</summary>
     private static MetricVerdict JudgeCounted(MetricOutcome outcome, ComparisonRules rules)
     {
         MetricVerdict[] each =
@@ -239,7 +250,10 @@ public static class PairedComparison
             : MetricVerdict.Inconclusive;
     }
 
-    /// <summary>The raw values decide. Winsorising can only make certain a change that their mean shows too.</summary>
+    /// <summary>
+    /// Judges the raw values first. If they are inconclusive, winsorised values may confirm a change in the same
+    /// direction.
+    /// </summary>
     private static MetricOutcome JudgeTimed(MetricOutcome measured, double share, ComparisonRules rules)
     {
         MetricOutcome raw = Judge(measured, share, rules);
@@ -289,7 +303,9 @@ public static class PairedComparison
         };
     }
 
-    /// <summary>Removes what both runs share. Its seed becomes its own, so that the pair is one sample.</summary>
+    /// <summary>
+    /// Centres a pair on its mean to remove shared drift, and gives it a unique seed so that it counts as one sample.
+    /// </summary>
     private static PairedValue AroundOwnMean(PairedValue pair, int index)
     {
         double half = (pair.Candidate - pair.Baseline) / 2;
@@ -332,17 +348,15 @@ public static class PairedComparison
         return judged with { PairsNeeded = PairsFor(judged, rules) };
     }
 
-    /// <summary>The least change, as a logarithm, that so many pairs may call one.</summary>
+    /// <summary>Returns the smallest log change that may be reported as a change with this number of pairs.</summary>
     private static double MinChange(PairedMetric metric, int pairs, ComparisonRules rules)
     {
-        // The floor is made of single runs, outliers and all, and would let them in again.
+        // The noise floor is computed from raw runs, so applying it would reintroduce the outliers.
         double floor = metric.HasOutliers ? 0 : Math.Log(metric.NoiseRatio ?? 1) / Math.Sqrt(pairs);
         return Math.Max(Math.Log(1 + rules.MinimumEffect), floor);
     }
 
-    /// <summary>
-    /// The fewest pairs with which nine of ten comparisons would call a change what looks like one in these.
-    /// </summary>
+    /// <summary>Returns the smallest number of pairs that would detect the observed change with 90 % power.</summary>
     private static int? PairsFor(MetricOutcome outcome, ComparisonRules rules)
     {
         if (outcome.Verdict != MetricVerdict.Inconclusive || !outcome.ExcludesOne
@@ -379,8 +393,8 @@ public static class PairedComparison
             return outcome.LooksWorse ? MetricVerdict.Worse : MetricVerdict.Better;
         }
 
-        // Equivalence is a claim of its own: the whole interval must lie inside the smallest effect that
-        // matters, not merely fail to differ.
+        // A non-significant difference does not prove equivalence: the whole interval must be within the minimum
+        // effect.
         double margin = Math.Log(1 + rules.MinimumEffect);
         return outcome is { Ratio: null, Lower: 0, Higher: 0 }
             || (outcome.RatioInterval is Interval i && Math.Log(i.Low) > -margin && Math.Log(i.High) < margin)

@@ -1,15 +1,15 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// A percentile of each side's histograms, pooled over all rounds: a short round has too few slow operations for one of
-/// its own. The pair stays the sample, since the error comes from resampling whole pairs.
+/// A tail percentile of each side, computed from histograms pooled over all rounds, because one short round has too few
+/// slow operations. The standard error comes from bootstrapping whole pairs, so the pair remains the unit of sampling.
 /// </summary>
-/// <param name="Change">Of the logarithms.</param>
+/// <param name="Change">The change on a log scale.</param>
 public sealed record PooledTail(double Baseline, double Candidate, PairedChange Change)
 {
     private const int Resamples = 200;
 
-    /// <summary>The same index is the same pair. Every run must have answered enough to have this percentile.</summary>
+    /// <summary>Pools runs that are paired by index. Every run must have a finite value for this percentile.</summary>
     public static PooledTail Of(
         IReadOnlyList<LatencyDistribution> baseline, IReadOnlyList<LatencyDistribution> candidate, int perMille)
     {

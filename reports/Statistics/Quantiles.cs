@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>Order statistics and means of small samples of runs.</summary>
+/// <summary>Computes medians and quantiles of small samples.</summary>
 public static class Quantiles
 {
     /// <summary>
@@ -11,8 +11,8 @@ public static class Quantiles
     /// <summary>
     /// Quantile with linear interpolation between order statistics (Hyndman and Fan's type 7).
     /// </summary>
-    /// <param name="sample">Any order; empty gives NaN.</param>
-    /// <param name="probability">0 to 1; values outside are clamped.</param>
+    /// <param name="sample">The values, in any order. An empty sample gives NaN.</param>
+    /// <param name="probability">The quantile to compute, clamped to between 0 and 1.</param>
     public static double Quantile(IReadOnlyList<double> sample, double probability)
     {
         double[] sorted = [.. sample.Order()];

@@ -1,23 +1,32 @@
 namespace Testbed.Reports;
 
-/// <summary>One metric of both runs of a pair.</summary>
-/// <param name="Floor">A smaller difference does not matter, whatever its ratio.</param>
+/// <summary>A metric's values in the two runs of a pair.</summary>
+/// <param name="Floor">The absolute difference below which a change is ignored, regardless of its ratio.</param>
 internal readonly record struct FlooredPair(double Baseline, double Candidate, double Floor);
 
 /// <summary>
-/// Judges a metric whose pairs are too few or too noisy for a narrow interval. It finds only large changes: those
-/// beyond a margin and a floor, which show again when the pair is repeated.
+/// Judges a metric whose pairs are too few or too noisy for a narrow interval, by counting the pairs that exceed both a
+/// relative margin and an absolute floor. The metric passes if at most a third do. It fails if at least three pairs and
+/// three quarters of all pairs do, or if two or more pairs all exceed twice the allowance. Only large, repeatable
+/// changes are detected.
 /// </summary>
-/// <param name="Margin">A share of the baseline.</param>
+/// <param name="Margin">The allowed regression, as a fraction of the baseline.</param>
 internal sealed record RepeatRule(Direction Direction, double Margin)
 {
-    /// <summary>Equal builds ever reach it with a chance of 1 in 200 at most, and half of those look better.</summary>
+    /// <summary>
+    /// Identical builds reach this e-value with probability at most 1/200, and in half of those cases the candidate
+    /// looks better.
+    /// </summary>
     private const double SignificantEvidence = 200;
 
-    /// <summary>Fewer pairs give little evidence for any change, so its absence says nothing.</summary>
+    /// <summary>
+    /// With fewer pairs, even a real change yields little evidence, so a low e-value is uninformative.
+    /// </summary>
     private const int MinPairsForChance = 6;
 
-    /// <summary>Raises the floors by what the baseline's own runs vary, once there are enough to tell.</summary>
+    /// <summary>
+    /// Raises each floor by twice the baseline's median absolute deviation, if there are enough pairs to estimate it.
+    /// </summary>
     public static IReadOnlyList<FlooredPair> WithNoise(IReadOnlyList<FlooredPair> pairs)
     {
         if (pairs.Count < PairedComparison.MinPairs)
@@ -30,21 +39,24 @@ internal sealed record RepeatRule(Direction Direction, double Margin)
         return [.. pairs.Select(pair => pair with { Floor = pair.Floor + (2 * deviation) })];
     }
 
-    /// <summary>The worst value that the candidate may have beside this one of the baseline.</summary>
+    /// <summary>Returns the worst acceptable candidate value for the given baseline value.</summary>
     public double Limit(double baseline, double floor, int times = 1)
     {
         double room = times * Math.Max(floor, Margin * Math.Abs(baseline));
         return Direction == Direction.LowerIsBetter ? baseline + room : baseline - room;
     }
 
-    /// <summary>The pairs whose candidate is beyond the limit, and not just because its baseline was lucky.</summary>
+    /// <summary>
+    /// Counts the pairs whose candidate exceeds the limit for both its own baseline and the median baseline, so that
+    /// one lucky baseline run has no effect.
+    /// </summary>
     public int CountBeyond(IReadOnlyList<FlooredPair> pairs)
     {
         double[] baselines = [.. pairs.Select(pair => pair.Baseline).OrderBy(Badness)];
         return pairs.Count(pair => IsBeyond(pair, pair.Baseline) && IsBeyond(pair, baselines[(pairs.Count - 1) / 2]));
     }
 
-    /// <summary>Takes at least one pair.</summary>
+    /// <summary>Judges the metric by how many pairs exceed the limit. Requires at least one pair.</summary>
     public FailState Judge(IReadOnlyList<FlooredPair> pairs)
     {
         int beyond = CountBeyond(pairs);
@@ -60,8 +72,9 @@ internal sealed record RepeatRule(Direction Direction, double Margin)
     }
 
     /// <summary>
-    /// Judges a metric that has many pairs, and may vary by far more than its limit: an election or a retry makes one
-    /// start ten times as long as the next. So a failure takes most pairs beyond the limit, and a significant change.
+    /// Judges a metric that has many pairs but may vary by far more than its limit. For example, an election or a retry
+    /// can make one startup ten times as long as the next. The metric fails only if most pairs exceed the limit and the
+    /// change is significant.
     /// </summary>
     public FailState JudgeAgainstChance(IReadOnlyList<FlooredPair> pairs)
     {

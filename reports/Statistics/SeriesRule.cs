@@ -1,38 +1,39 @@
 namespace Testbed.Reports;
 
-/// <summary>What a series of pairs says after so many of them.</summary>
+/// <summary>The verdict on the pairs measured so far.</summary>
 public enum SeriesVerdict
 {
     /// <summary>More pairs are needed.</summary>
     Open = 0,
 
-    /// <summary>No metric that decides has become worse, as far as such a series can tell.</summary>
+    /// <summary>No regression was detected in any primary metric.</summary>
     NotWorse = 1,
 
-    /// <summary>At least one has.</summary>
+    /// <summary>At least one primary metric regressed.</summary>
     Worse = 2,
 }
 
 /// <summary>
-/// Ends a gate as soon as its pairs say enough. Worse is what <see cref="PairedComparison"/> calls so, which allows
-/// looking after every pair. A gate passes once the 95 % intervals of all steady metrics end within the margin, and no
-/// other metric looks worse. When the time is over, the interval of the steadiest metric is enough.
+/// The gate's sequential stopping rule. The gate fails as soon as <see cref="PairedComparison"/> finds a metric worse;
+/// that test stays valid when checked after every pair. It passes once the 95 % intervals of all low-noise metrics rule
+/// out a regression beyond the margin and no other metric looks worse. When time runs out, only the least noisy
+/// metric's interval has to rule one out.
 /// </summary>
 public static class SeriesRule
 {
-    /// <summary>Pairs that it takes to pass: twice A B B A.</summary>
+    /// <summary>The minimum number of pairs for a pass: two ABBA sequences.</summary>
     public const int MinPairs = 4;
 
     /// <summary>
-    /// With more evidence for a change than against one, a metric is measured on; in the end it takes so much
-    /// to leave the series undecided.
+    /// The e-value at which a suspected regression leaves the gate undecided when time runs out. Until then, an e-value
+    /// of 1 is enough to keep measuring.
     /// </summary>
     private const double EvidenceInTheEnd = 10;
 
     /// <summary>The verdict so far.</summary>
-    /// <param name="outcomes">Metrics that decide; the steadiest first.</param>
-    /// <param name="rules">Those they were judged by.</param>
-    /// <param name="isLast">There is no time for more pairs.</param>
+    /// <param name="outcomes">The primary metrics, least noisy first.</param>
+    /// <param name="rules">The rules that produced the outcomes.</param>
+    /// <param name="isLast">True if there is no time for more pairs.</param>
     public static SeriesVerdict Judge(
         IReadOnlyList<MetricOutcome> outcomes, ComparisonRules rules, bool isLast = false)
     {
@@ -58,7 +59,7 @@ public static class SeriesRule
             ? SeriesVerdict.Open : SeriesVerdict.NotWorse;
     }
 
-    /// <summary>True when the metric's raw interval leaves no room for getting worse by more than a share.</summary>
+    /// <summary>Returns true if the interval of the raw values rules out a regression larger than the margin.</summary>
     public static bool RulesOut(MetricOutcome outcome, double margin)
     {
         bool isRiseWorse = outcome.Metric.Direction == Direction.LowerIsBetter;
@@ -66,7 +67,7 @@ public static class SeriesRule
             && outcome.StaysWithin(isRiseWorse ? 1 + margin : 1 / (1 + margin), isRiseWorse);
     }
 
-    /// <summary>The change, above zero where it is one for the worse.</summary>
+    /// <summary>Returns the mean change, signed so that a regression is positive.</summary>
     private static double Worsening(MetricOutcome outcome) =>
         outcome.LooksWorse ? Math.Abs(outcome.Change.Mean) : -Math.Abs(outcome.Change.Mean);
 }

@@ -1,8 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>
-/// A seeded generator, so that a report made twice from the same directories is the same report.
-/// </summary>
+/// <summary>A seeded SplitMix64 random number generator, which keeps reports reproducible.</summary>
 internal struct SplitMix(ulong seed)
 {
     private ulong state = seed;

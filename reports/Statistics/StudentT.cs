@@ -3,11 +3,11 @@ namespace Testbed.Reports;
 /// <summary>Student's t distribution, for a whole number of degrees of freedom.</summary>
 internal static class StudentT
 {
-    /// <summary>The chance of a statistic at least so far from zero (Abramowitz and Stegun, 26.7.3 and 4).</summary>
+    /// <summary>Returns the two-sided p-value (Abramowitz and Stegun, 26.7.3 and 26.7.4).</summary>
     public static double PValue(double t, int freedom) =>
         Beyond(Math.Atan(Math.Abs(t) / Math.Sqrt(freedom)), freedom);
 
-    /// <summary>The statistic that has this two-sided p-value.</summary>
+    /// <summary>Returns the critical t value for a two-sided p-value.</summary>
     public static double Critical(double pValue, int freedom)
     {
         double angle = Bisection.Find(0, Math.PI / 2, each => Beyond(each, freedom) <= pValue);

@@ -1,6 +1,6 @@
 namespace Testbed.Reports;
 
-/// <summary>Between what a prediction lies; both ends the same where it is one number.</summary>
+/// <summary>The lower and upper bounds of a prediction. They are equal for an exact prediction.</summary>
 internal readonly record struct Bounds(double Min, double Max)
 {
     public static Bounds Of(double value) => new(value, value);
@@ -8,12 +8,13 @@ internal readonly record struct Bounds(double Min, double Max)
     public static Bounds operator +(Bounds left, Bounds right) =>
         new(left.Min + right.Min, left.Max + right.Max);
 
-    /// <summary>Both ends times a number that is not negative.</summary>
+    /// <summary>Scales both bounds by a non-negative factor.</summary>
     public static Bounds operator *(Bounds bounds, double factor) =>
         new(bounds.Min * factor, bounds.Max * factor);
 
     /// <summary>
-    /// The ratio of two predictions of one situation: least to least and most to most, in order.
+    /// Divides minimum by minimum and maximum by maximum, because both predictions assume the same conditions, and
+    /// sorts the results.
     /// </summary>
     public static Bounds operator /(Bounds left, Bounds right)
     {
@@ -22,7 +23,7 @@ internal readonly record struct Bounds(double Min, double Max)
         return new Bounds(Math.Min(min, max), Math.Max(min, max));
     }
 
-    /// <summary>How far a value lies outside, as a share of the nearer end; 0 inside.</summary>
+    /// <summary>Returns a value's relative deviation from the nearer bound, or 0 if it is within the bounds.</summary>
     public double Deviation(double measured) =>
         measured < Min ? (measured / Min) - 1 : measured > Max ? (measured / Max) - 1 : 0;
 }

@@ -3,28 +3,27 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Bytes that one operation makes clients and nodes send, on their sockets.</summary>
+/// <summary>The bytes that clients and nodes write to their sockets for one operation.</summary>
 internal readonly record struct SentBounds(Bounds ByClients, Bounds ByNodes)
 {
     public Bounds Total => ByClients + ByNodes;
 }
 
 /// <summary>
-/// What the design of a strategy says about bytes, for a healthy cluster, from nothing but its geometry and
-/// the sizes of messages and records. Where the load decides, it gives bounds: the least is what remains when
-/// messages share frames, entries share appends and reads share rounds without end; the most is every message
-/// in a frame of its own. Left out are hellos, heartbeats without reads, digests, HTTP/2's flow control and
-/// answers to monitors.
+/// Predicts the bytes that a healthy cluster stores and sends, from its geometry and the sizes of messages and records.
+/// Results that depend on load are bounds. The lower bound assumes unlimited batching of messages into frames, entries
+/// into appends, and reads into rounds. The upper bound assumes one frame per message. Hellos, idle heartbeats,
+/// digests, HTTP/2 flow control and monitoring responses are excluded.
 /// </summary>
 internal sealed record BytePrediction
 {
-    /// <summary>A YCSB key: "user" and a hash of mostly 19 digits.</summary>
+    /// <summary>The length of a YCSB key: "user" plus a hash that usually has 19 digits.</summary>
     public const int DefaultKeyBytes = 23;
 
-    /// <summary>Values up to this size ECC keeps whole: coding them saves nothing.</summary>
+    /// <summary>ECC replicates values up to this size, because coding them saves no space.</summary>
     public const int TinyValueBytes = 64;
 
-    /// <summary>Elements as ECC has them, or copies that a leader sends, as Raft's does.</summary>
+    /// <summary>The redundancy scheme: erasure coding for ECC, or leader-based replication for Raft.</summary>
     public required Redundancy Redundancy { get; init; }
 
     public required int Nodes { get; init; }
@@ -34,16 +33,18 @@ internal sealed record BytePrediction
 
     public int KeyBytes { get; init; } = DefaultKeyBytes;
 
-    /// <summary>Raft's leaders answer reads by lease: without rounds.</summary>
+    /// <summary>True if Raft leaders serve reads under a lease, without a heartbeat round.</summary>
     public bool LeaseReads { get; init; }
 
-    /// <summary>Every put of ECC has k data elements, also that of a tiny value.</summary>
+    /// <summary>True if ECC always uses k data elements, even for tiny values.</summary>
     public bool IsFixedWidth { get; init; }
 
-    /// <summary>Followers that a leader asks in a round for reads: with itself they are a majority.</summary>
+    /// <summary>
+    /// The number of followers that a leader contacts to confirm a read. With the leader, they form a majority.
+    /// </summary>
     public int AskedFollowers => Nodes / 2;
 
-    /// <summary>Answers that form a quorum of ECC.</summary>
+    /// <summary>The size of an ECC quorum.</summary>
     private int Quorum => Nodes - Math.Min(Nodes - DataElements, (Nodes - 1) / 2);
 
     public static BytePrediction Of(Manifest manifest) => new()
@@ -56,9 +57,7 @@ internal sealed record BytePrediction
         IsFixedWidth = manifest.Options.GetValueOrDefault("width") == "fixed",
     };
 
-    /// <summary>
-    /// Bytes of a value in a run; null when values differ in size: then there is no prediction.
-    /// </summary>
+    /// <summary>Returns the run's value size, or null if sizes vary, in which case nothing is predicted.</summary>
     public static int? ValueBytes(Manifest manifest)
     {
         IReadOnlyDictionary<string, string> properties = manifest.WorkloadProperties;
@@ -76,8 +75,8 @@ internal sealed record BytePrediction
         : Nodes * (double)valueBytes;
 
     /// <summary>
-    /// All that the stores of all nodes hold for one value. Raft's log adds nothing in the long run: an entry
-    /// that every member holds is dropped from memory.
+    /// Returns the total bytes stored on all nodes for one value. The Raft log adds nothing in the long run, because an
+    /// entry is dropped from memory once every member has it.
     /// </summary>
     public double StoredTotal(int valueBytes) => Nodes * (Redundancy == Redundancy.ErasureCoding
         ? RecordBytes.Element(KeyBytes, ElementBytes(valueBytes), valueBytes)
@@ -90,8 +89,8 @@ internal sealed record BytePrediction
         Redundancy == Redundancy.ErasureCoding ? EccGet(valueBytes) : RaftGet(valueBytes);
 
     /// <summary>
-    /// The smallest value from which on this strategy sends less per put than another, both ends of the
-    /// bounds alike; null when there is none up to 1 MiB.
+    /// Returns the smallest value size at which this strategy sends fewer bytes per put than the other, comparing the
+    /// bound selected by <c>end</c>. Returns null if there is no such size up to 1 MiB.
     /// </summary>
     public int? SendsLessPerPutFrom(BytePrediction other, Func<Bounds, double> end)
     {
@@ -122,7 +121,9 @@ internal sealed record BytePrediction
             + Flow(Nodes, WireBytes.Finalize(KeyBytes)),
         Flow(Nodes, WireBytes.PreWriteAck) + Flow(Nodes, WireBytes.EccReply));
 
-    /// <summary>One round to q nodes, of which as many as the value is wide answer with an element.</summary>
+    /// <summary>
+    /// Predicts an ECC get: one round to a quorum, in which one node per data element returns an element.
+    /// </summary>
     private SentBounds EccGet(int valueBytes)
     {
         int width = Width(valueBytes);
@@ -133,7 +134,8 @@ internal sealed record BytePrediction
     }
 
     /// <summary>
-    /// Client to leader, leader to each follower; appends and their answers are shared by entries.
+    /// Predicts a Raft put: client to leader, then leader to each follower. Several entries may share an append and its
+    /// reply.
     /// </summary>
     private SentBounds RaftPut(int valueBytes)
     {
@@ -148,7 +150,9 @@ internal sealed record BytePrediction
             appends + Flow(1, WireBytes.Reply(0)));
     }
 
-    /// <summary>Client to leader and back; rounds to a majority are shared by reads.</summary>
+    /// <summary>
+    /// Predicts a Raft get: client to leader and back, plus a heartbeat round that several reads may share.
+    /// </summary>
     private SentBounds RaftGet(int valueBytes)
     {
         double round = LeaseReads ? 0 : AskedFollowers
@@ -158,7 +162,7 @@ internal sealed record BytePrediction
             Flow(1, WireBytes.Reply(valueBytes)) + new Bounds(0, round));
     }
 
-    /// <summary>Messages of one size, in full frames or each in its own.</summary>
+    /// <summary>Returns the bytes for equal-sized messages, ranging from fully batched to one frame each.</summary>
     private static Bounds Flow(int count, int messageBytes) => new(
         count * (double)(WireBytes.LengthPrefix + messageBytes),
         count * (double)WireBytes.Alone(messageBytes));

@@ -1,8 +1,8 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// What a record takes in a node's store, in bytes, without the rounding to blocks and the free room of
-/// slabs. A test compares it with stores.
+/// Predicts the size of a record in a node's store, excluding block rounding and free space in slabs. A test checks the
+/// prediction against real stores.
 /// </summary>
 internal static class RecordBytes
 {
@@ -16,14 +16,16 @@ internal static class RecordBytes
     // The largest length that two bytes hold; longer ones take four.
     private const int ShortLength = ushort.MaxValue;
 
-    // A slot of 8 bytes, filled to between 0.70 and 0.88; a reference of 4 bytes in nodes two thirds full.
+    // An 8-byte slot at a load factor of 0.70 to 0.88, plus a 4-byte reference in tree nodes that are two thirds full.
     private const double IndexBytes = (8 / 0.79) + (4 / 0.67);
 
-    /// <summary>One replica of a value, with its header, key and share of the indexes.</summary>
+    /// <summary>Returns the size of one replica, including its header, key and index overhead.</summary>
     public static double Replica(int keyBytes, int valueBytes) =>
         Fields + Long(valueBytes) + keyBytes + valueBytes + IndexBytes;
 
-    /// <summary>One element of a value; its length and that of the value differ, so both are kept.</summary>
+    /// <summary>
+    /// Returns the size of one coded element. Its record stores both the element length and the value length.
+    /// </summary>
     public static double Element(int keyBytes, int elementBytes, int valueBytes)
     {
         int payload = WireBytes.ElementPrefix + elementBytes;

@@ -1,19 +1,19 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// The charts of a sweep: a small panel for each metric, with the first axis across and a colour for each side.
-/// The values of a second axis stand side by side, on one scale. Dots are medians, and whiskers reach from the
-/// lowest run to the highest. Over sizes predictions are dashed, twice where they have bounds.
+/// Builds the charts of a sweep: one panel per metric, with the first sweep axis as X and a colour per side. Values of
+/// a second axis get adjacent panels on a shared scale. Dots are medians, and whiskers span the lowest to the highest
+/// run. Size sweeps show the predicted bounds as dashed lines.
 /// </summary>
 internal static class SweepCharts
 {
     private const int PredictedPoints = 48;
     private const int MaxColumns = 4;
 
-    /// <summary>Values that differ by more get a log axis.</summary>
+    /// <summary>A log axis is used if the values differ by more than this factor.</summary>
     private const double LinearSpan = 6;
 
-    /// <summary>Characters of ticks that fit across the chart.</summary>
+    /// <summary>The number of tick label characters that fit across the chart.</summary>
     private const int TickChars = 140;
 
     private static readonly SweepMetric[] OverSizes =
@@ -40,7 +40,7 @@ internal static class SweepCharts
         Axis x = Across(plan, TickChars / columns / plan.Width);
         Panel[] panels = [.. metrics.SelectMany(metric => Row(model, metric, x))];
 
-        // One legend, at the top right, speaks for all.
+        // All panels share one legend at the top right.
         LegendEntry[] legend = [.. panels.SelectMany(panel => panel.Legend).Distinct()];
         return new Chart(name, $"{title}: {SweepText.Title(model)}",
             SweepText.Conditions(model) + (model.Points.Max(point => point.Counted.Count()) is > 1 and int runs
@@ -74,7 +74,10 @@ internal static class SweepCharts
             : metric.Metric.Format == Units.Times ? Units.Three(value) + "x" : metric.Metric.Format(value);
     }
 
-    /// <summary>Sizes on a log axis; other values in their order, each shortened to so many characters.</summary>
+    /// <summary>
+    /// Builds the X axis. Sizes use a log scale. Other values are evenly spaced, with labels shortened to <c>chars</c>
+    /// characters.
+    /// </summary>
     private static Axis Across(SweepPlan plan, int chars)
     {
         SweepAxis axis = plan.Axes.Count > 0 ? plan.Axes[0] : new SweepAxis("", [""]);
@@ -93,7 +96,7 @@ internal static class SweepCharts
         };
     }
 
-    /// <summary>One side in one panel.</summary>
+    /// <summary>The data series of one side in one panel.</summary>
     private sealed class Series(SweepModel model, SweepMetric metric, Axis x, SweepPoint[] points)
     {
         private const string Predicted = "predicted";
@@ -125,7 +128,7 @@ internal static class SweepCharts
 
         public IEnumerable<Mark> Marks(Axis y, bool isLog)
         {
-            // Sides stand a little apart, so that no whisker hides another.
+            // Offset the sides slightly so that their whiskers do not overlap.
             int sides = model.Plan.Sides.Count;
             double shift = x.Reading == Reading.Size ? 0 : (Side - ((sides - 1) / 2.0)) * 0.5 / sides;
             double[] xs = [.. x.Ticks.Select(tick => tick.Position + shift)];
@@ -155,7 +158,7 @@ internal static class SweepCharts
                 }
             }
 
-            // Between words there is nothing, and between two sizes a prediction is no straight line.
+            // Do not connect the dots for categorical values, or when a curved prediction is drawn between them.
             bool isJoined = predictions.Length == 0 && x.Ticks.All(tick => tick.Label is [>= '0' and <= '9', ..]);
             double[] ys = [.. points.Select(point => Y(Units.Finite(point.Median(metric)) ?? double.NaN))];
             yield return new LineMark(xs, ys, Tone) { Width = isJoined ? 1.6 : 0, DotRadius = 4, Name = Label };

@@ -4,7 +4,7 @@ namespace Testbed.Reports;
 
 internal static class SweepDocument
 {
-    // What the ECC client does beyond its healthy path, which no prediction counts.
+    // Counters for the ECC client's extra work outside the fast path, which predictions exclude.
     private static readonly (string Key, string Label)[] Efforts =
     [
         ("hedges", "hedges"), ("width_steps", "width steps"), ("retags", "retags"),
@@ -59,7 +59,7 @@ internal static class SweepDocument
         };
     }
 
-    /// <summary>One row per metric and run, in base units; a run that proves nothing has no values.</summary>
+    /// <summary>Returns one row per metric and run, in base units. Unusable runs have no values.</summary>
     public static IEnumerable<SweepCsvRow> Rows(SweepModel model) =>
         from metric in model.Metrics
         from point in model.Points
@@ -80,7 +80,10 @@ internal static class SweepDocument
             outcome?.RatioInterval?.Low, outcome?.RatioInterval?.High,
             outcome is null ? null : CompareText.Word(outcome.Verdict));
 
-    /// <summary>What the terminal shows. Each metric takes a row for each cell, so with cells there are few.</summary>
+    /// <summary>
+    /// Returns true if the metric is shown in the terminal. Each metric needs one row per cell, so sweeps with several
+    /// cells show fewer metrics.
+    /// </summary>
     private static bool IsFirst(SweepModel model, SweepMetric metric) =>
         model.Plan.Axes.Count == 0 ? metric.Formula is null
             : metric.Metric.IsPrimary || metric.Metric.IsOfFaults || metric.Key == Reports.Metrics.GeneratorCpu
@@ -88,13 +91,13 @@ internal static class SweepDocument
                     : SweepMetrics.Totals.Contains(metric.Key))
                 || (metric.Key == "not_ok_share" && model.Runs.Any(run => metric.Metric.Value(run) > 0));
 
-    /// <param name="metrics">Null stands for the verdicts of the runs.</param>
+    /// <param name="metrics">The metrics to show. A null entry produces rows with the run verdicts.</param>
     private static Table Metrics(SweepModel model, IEnumerable<SweepMetric?> metrics)
     {
         SweepPlan plan = model.Plan;
         int pairs = model.Pairs.Select(pair => pair.Pairs).DefaultIfEmpty().Max();
 
-        // A terminal has no room for all of them.
+        // The prediction columns do not all fit in a terminal.
         Media predictions = !plan.HasSizes ? Media.None : plan.Sides.Count > 2 ? Media.Page : Media.All;
         Media ofRatios = pairs > 1 ? predictions & Media.Page : predictions;
         return Table.Of(from metric in metrics from cell in model.Cells select (Metric: metric, Cell: cell))
@@ -121,7 +124,7 @@ internal static class SweepDocument
     private static string Signed(double? share) =>
         share is double off ? (off >= 0.0005 ? "+" : "") + Units.Percent(Math.Round(off, 3) + 0.0) : "";
 
-    /// <summary>Space for those without, so that the numbers stand below each other.</summary>
+    /// <summary>Marks a significant change with an asterisk, or returns a space to keep the numbers aligned.</summary>
     private static string Mark(MetricOutcome outcome) =>
         outcome.Verdict is MetricVerdict.Better or MetricVerdict.Worse ? "*" : " ";
 

@@ -3,10 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>The formulas of the predictions in words, with the numbers of a sweep's strategies.</summary>
+/// <summary>Explains the prediction formulas, using the parameters of the sweep's strategies.</summary>
 internal static class SweepFormulas
 {
-    /// <summary>One line per strategy and kind of bytes.</summary>
+    /// <summary>Returns lines on each strategy's storage, puts and gets, followed by general notes.</summary>
     public static IEnumerable<string> Lines(SweepModel model)
     {
         IEnumerable<BytePrediction> sides =

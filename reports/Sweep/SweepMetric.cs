@@ -3,13 +3,12 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>A metric that a sweep follows over its cells.</summary>
-/// <param name="Formula">
-/// What the design says for a run like this one with values of some size; null for a metric of comparisons.
-/// </param>
+/// <summary>A metric tracked across the cells of a sweep.</summary>
+/// <param name="Formula">Predicts the metric for a run's configuration and a value size. Null for an ordinary
+/// comparison metric.</param>
 internal sealed record SweepMetric(Metric Metric, string Meaning = "", Func<Findings, int, Bounds?>? Formula = null)
 {
-    /// <summary>Bytes per byte of the values.</summary>
+    /// <summary>Creates a metric measured in bytes per value byte.</summary>
     public SweepMetric(
         string key, string label, string meaning, Func<Findings, double?> measured,
         Func<Findings, int, Bounds?> formula)
@@ -21,10 +20,13 @@ internal sealed record SweepMetric(Metric Metric, string Meaning = "", Func<Find
 
     public string Label => Metric.Label;
 
-    /// <summary>A part of the metric before it: left out of the terminal's table.</summary>
+    /// <summary>True if this is a component of the preceding metric. The terminal table omits components.</summary>
     public bool IsPart => Label[0] == '-';
 
-    /// <summary>For the run's own size unless one is given; null for a system whose design is not known here.</summary>
+    /// <summary>
+    /// Returns the prediction for the given value size, which defaults to the run's. Returns null if there is no model
+    /// for the system.
+    /// </summary>
     public Bounds? Predicted(Findings run, int? valueBytes = null) =>
         run.Run.Manifest.SystemFacts.IsPredicted
         && (valueBytes ?? BytePrediction.ValueBytes(run.Run.Manifest)) is int size
@@ -34,12 +36,12 @@ internal sealed record SweepMetric(Metric Metric, string Meaning = "", Func<Find
 /// <summary>The metrics of a sweep, in the order of its tables.</summary>
 internal static class SweepMetrics
 {
-    /// <summary>All that the stores hold.</summary>
+    /// <summary>The total size of the stores on all nodes.</summary>
     public static readonly SweepMetric StoredTotal = new(
         "stored_total", "stored, total", "Total size of the stores on all nodes, per value byte.",
         f => PerLogical(f, f.Run.Summary.Bytes.StoredTotalBytes), Stored);
 
-    /// <summary>Stores and the log in memory.</summary>
+    /// <summary>The size of the stores plus the in-memory log.</summary>
     public static readonly SweepMetric StoredAndLog = new(
         "stored_and_log", "stored + log",
         "The stored total plus the memory allocated for the Raft log, including unused capacity.",
@@ -69,10 +71,10 @@ internal static class SweepMetrics
         "sent_per_get", "sent per get", "The same per get; measured during the final read of every key.",
         "get", t => t.ClientSentBytes + t.NodeSentBytes, s => s.Total);
 
-    /// <summary>What stands for the bytes where sizes do not vary.</summary>
+    /// <summary>The keys of the byte metrics shown when the sweep does not vary the value size.</summary>
     public static readonly string[] Totals = [StoredTotal.Key, "sent_bytes_per_op"];
 
-    /// <summary>All, those without a value anywhere left out.</summary>
+    /// <summary>Returns the metrics for which at least one run has a value.</summary>
     public static IReadOnlyList<SweepMetric> For(IReadOnlyList<Findings> runs)
     {
         SweepMetric[] all =
@@ -101,7 +103,7 @@ internal static class SweepMetrics
         return [.. all.Where(m => runs.Any(r => m.Metric.Value(r) is not null))];
     }
 
-    /// <summary>What the design says about the cluster of a run.</summary>
+    /// <summary>Returns the prediction model for a run's cluster.</summary>
     public static BytePrediction Prediction(Findings findings) => BytePrediction.Of(findings.Run.Manifest);
 
     private static Bounds? Stored(Findings f, int valueBytes) =>
@@ -115,7 +117,9 @@ internal static class SweepMetrics
             ? (double)measured(t) / t.Operations / BytePrediction.ValueBytes(f.Run.Manifest) : null,
         (f, v) => part(operation == "put" ? Prediction(f).Put(v) : Prediction(f).Get(v)) * (1.0 / v));
 
-    /// <summary>By the run's own shares of reads and writes; a read-modify-write is one of each.</summary>
+    /// <summary>
+    /// Predicts the bytes sent for the run's mix of reads and writes. A read-modify-write counts as one of each.
+    /// </summary>
     private static Bounds? Mixed(Findings f, int valueBytes)
     {
         double gets = 0;

@@ -1,7 +1,8 @@
 namespace Testbed.Reports;
 
-/// <summary>One side in one cell.</summary>
-/// <param name="Pair">Beside its baseline; null for that itself, and where no round has both.</param>
+/// <summary>The results of one side in one cell of a sweep.</summary>
+/// <param name="Pair">The comparison with the baseline. Null for the baseline itself, or if no round has both
+/// runs.</param>
 internal sealed record SweepPoint(
     int Cell, int Side, IReadOnlyList<SweepRun> Runs, ComparisonModel? Pair, IReadOnlyList<MetricOutcome> Outcomes)
 {
@@ -14,14 +15,16 @@ internal sealed record SweepPoint(
 
     public Bounds? Predicted(SweepMetric metric) => Counted.Select(run => metric.Predicted(run)).FirstOrDefault();
 
-    /// <summary>How far the median lies outside of the prediction, as a share; null without one.</summary>
+    /// <summary>
+    /// Returns the median's relative deviation from the predicted range, or null if either is missing.
+    /// </summary>
     public double? Deviation(SweepMetric metric) =>
         Median(metric) is double measured ? Predicted(metric)?.Deviation(measured) : null;
 
     public MetricOutcome? Outcome(SweepMetric metric) => Outcomes.FirstOrDefault(o => o.Metric.Key == metric.Key);
 }
 
-/// <summary>Everything a sweep's text, charts and page state; computed once so that they agree.</summary>
+/// <summary>The results of a sweep. They are computed once so that text, charts and HTML agree.</summary>
 internal sealed class SweepModel
 {
     private const int MaxDirectoryChars = 60;
@@ -57,7 +60,7 @@ internal sealed class SweepModel
 
     public SweepPlan Plan { get; }
 
-    /// <summary>Those that count.</summary>
+    /// <summary>The usable runs of the main rounds.</summary>
     public IReadOnlyList<Findings> Runs { get; }
 
     public IReadOnlyList<SweepMetric> Metrics { get; }
