@@ -69,7 +69,7 @@ internal static class HtmlWriter
                 + "</div>",
         LinkList links => "<ul>" + Each(links.Items, link =>
             $"<li><a href=\"{WebUtility.HtmlEncode(link.Path)}\">{WebUtility.HtmlEncode(link.Text)}</a></li>") + "</ul>",
-        _ => throw new ArgumentException($"no way to write {block.GetType().Name}", nameof(block)),
+        _ => throw new ArgumentException($"unsupported block type {block.GetType().Name}", nameof(block)),
     };
 
     private static string Write(Labelled fact) => Element("dt", fact.Label)

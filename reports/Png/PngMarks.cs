@@ -30,7 +30,7 @@ internal static class PngMarks
                 Text(plot, text);
                 break;
             default:
-                throw new InvalidOperationException($"no way to draw {mark.GetType().Name}");
+                throw new InvalidOperationException($"unsupported mark type {mark.GetType().Name}");
         }
     }
 

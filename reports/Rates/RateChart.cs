@@ -8,7 +8,7 @@ internal static class RateChart
     private const double DotRadius = 2.6;
 
     private static readonly LegendEntry Bound = new("threshold", Tone.Vermilion, LegendShape.Dashed);
-    private static readonly LegendEntry Found = new("rate that was found", Tone.Green, LegendShape.Dashed);
+    private static readonly LegendEntry Found = new("highest passing rate", Tone.Green, LegendShape.Dashed);
 
     private static readonly (string Metric, LegendEntry Entry)[] Curves =
     [

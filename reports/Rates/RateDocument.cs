@@ -12,11 +12,11 @@ internal static class RateDocument
         {
             (double met, double missed) =>
                 $"{Units.Rate(met)} is the highest rate that meets {thresholds}; {TooHigh(search, missed)}",
-            (double met, null) => $"{Units.Rate(met)} meets {thresholds}, and none was too high",
+            (double met, null) => $"{Units.Rate(met)} meets {thresholds}, and no upper limit was found",
             (null, double missed) => $"no rate was found that meets {thresholds}; {TooHigh(search, missed)}",
-            _ => $"nothing is known of {thresholds}",
+            _ => $"no result for {thresholds}",
         };
-        return search.Ended is string why ? $"not done, for {why}; so far: {answer}" : answer;
+        return search.Ended is string why ? $"stopped early because {why}; so far: {answer}" : answer;
     }
 
     public static Document Of(RateFindings search)
@@ -36,14 +36,14 @@ internal static class RateDocument
                 new Section("Runs", Runs(search), new LabelledList(Provenance.Again(search.Again))),
                 Provenance.HowToRead(
                 [
-                    "Every dot is a run on a fresh cluster, whose whole history was checked; one whose load could "
-                        + "not be offered in full has none. Where a rate was tried more than once, the line goes "
-                        + "through the middle one.",
-                    "Latency counts from the intended start of an operation and covers all that were offered: one "
-                        + "without an answer takes for ever.",
-                    "Two runs met the thresholds at the rate that was found, or above it. Other work on the machine "
-                        + "makes runs worse, never better; so a search is done when a rate 9 % higher is unlikely. "
-                        + "Misses below the rate that was found show how often that happened here: leave room for it.",
+                    "Each dot is a run on a fresh cluster, with its whole history checked. Runs whose load could "
+                    + "not be offered in full are omitted. If a rate was tried more than once, the line goes "
+                    + "through the median.",
+                    "Latency is measured from the intended start and covers all offered operations. An unanswered "
+                    + "operation counts as infinitely slow.",
+                    "Two runs met the thresholds at or above the reported rate. Other load on the machine "
+                    + "only makes runs worse, so the search ends when a 9 % higher rate is unlikely to pass. "
+                    + "Misses below the reported rate show how often runs were affected; leave headroom accordingly.",
                 ]),
                 Provenance.Of(m, "Provenance of the first run"),
             ],

@@ -79,7 +79,7 @@ internal sealed class SvgMarks
                 Text(text);
                 break;
             default:
-                throw new InvalidOperationException($"no way to draw {mark.GetType().Name}");
+                throw new InvalidOperationException($"unsupported mark type {mark.GetType().Name}");
         }
     }
 

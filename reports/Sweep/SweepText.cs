@@ -76,24 +76,24 @@ internal static class SweepText
         from step in decided.Zip(decided.Skip(1))
         where step.First.Verdict != step.Second.Verdict
         select $"crossover in {metric.Label}: {model.Plan.NameOf(step.First.Cell, line.Key.Side)} is "
-            + $"{CompareText.Word(step.First.Verdict!.Value)} than {model.Plan.Sides[0]}, and at "
-            + $"{model.Plan.ValueOf(step.Second.Cell, 0)} {CompareText.Word(step.Second.Verdict!.Value)}.";
+            + $"{CompareText.Word(step.First.Verdict!.Value)} than {model.Plan.Sides[0]}, but "
+            + $"{CompareText.Word(step.Second.Verdict!.Value)} at {model.Plan.ValueOf(step.Second.Cell, 0)}.";
 
     public static IEnumerable<string> Notes(SweepModel model)
     {
         SweepPlan plan = model.Plan;
         string?[] notes =
         [
-            (plan.Sides.Count > 1 ? $"ratio = a side / {plan.Sides[0]}"
-                : $"ratio = a row / that of {plan.Axes[0].Option} {plan.Axes[0].Values[0]}")
-            + "; * is statistically significant. Values are medians, without runs that prove nothing.",
+            (plan.Sides.Count > 1 ? $"ratio = each side / {plan.Sides[0]}"
+                : $"ratio = each row / the row for {plan.Axes[0].Option} {plan.Axes[0].Values[0]}")
+            + "; * is statistically significant. Values are medians, excluding unusable runs.",
             model.Pairs.MaxBy(pair => pair.Pairs)?.IntervalNote,
             model.Pairs.Max(pair => pair.PairsNeeded) is int needed
-                ? $"some ratios without * look like changes, too; {needed} pairs would decide "
+                ? $"some ratios without * may also be real changes; {needed} pairs are needed to decide "
                     + $"({model.Pairs[0].HowToGet(needed)})." : null,
-            plan.HasSizes ? "stored, sent and memory are per byte of the values. predicted: from the design alone, not "
-                + "fitted; its bounds are messages that share frames and rounds without end, and messages that share "
-                + "nothing." : null,
+            plan.HasSizes ? "stored, sent and memory are per value byte. predicted: derived from the design, not "
+                + "fitted; the bounds range from unlimited batching of frames and rounds to no "
+                + "batching." : null,
             .. plan.HasSizes ? model.Pairs.Select(PredictedCrossover) : [],
 
             // The pairs of a side alone differ in what is varied, which is no news.
@@ -128,8 +128,8 @@ internal static class SweepText
             [candidate.SendsLessPerPutFrom(baseline, b => b.Min), candidate.SendsLessPerPutFrom(baseline, b => b.Max)];
         return baseline.Redundancy != candidate.Redundancy && pair.Runs.All(r => r.Run.Manifest.SystemFacts.IsPredicted)
             && from.Min() is int low && from.Max() is int high
-            ? $"predicted: {pair.CandidateLabel} sends less per put from values of {Units.Size(low)} to "
-                + $"{Units.Size(high)} on, by how much messages share frames."
+            ? $"predicted: {pair.CandidateLabel} sends less per put once values reach {Units.Size(low)} to "
+                + $"{Units.Size(high)}, depending on batching."
             : null;
     }
 }
