@@ -3,23 +3,23 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// A report, whatever it is written as. All its texts are plain: each writer escapes them for its medium.
+/// A format-independent report. All strings are plain text, which each writer escapes for its format.
 /// </summary>
-/// <param name="Answer">What a reader needs first, in a sentence.</param>
+/// <param name="Answer">The report's conclusion, in one sentence.</param>
 internal sealed record Document(string Title, string Answer)
 {
     public string Subtitle { get; init; } = "";
 
-    /// <summary>The answer in capitals, for the banner of the page.</summary>
+    /// <summary>The uppercase verdict for the page's banner.</summary>
     public string Word { get; init; } = "";
 
-    /// <summary>The colour of the banner; null: it is no news, good or bad.</summary>
+    /// <summary>The colour of the banner, or null for a neutral result.</summary>
     public Look? Look { get; init; }
 
-    /// <summary>The answer does not stand without the word, in any medium.</summary>
+    /// <summary>True if every format must show <c>Word</c> before the conclusion.</summary>
     public bool NeedsWord { get; init; }
 
-    /// <summary>Sentences that belong to the answer.</summary>
+    /// <summary>Additional sentences shown directly after the conclusion.</summary>
     public IReadOnlyList<string> Remarks { get; init; } = [];
 
     public IReadOnlyList<Block> Blocks { get; init; } = [];
@@ -50,7 +50,7 @@ internal enum Media
     All = Brief | Page,
 }
 
-/// <summary>A part of a document. One without content is left out, and so is a section of such.</summary>
+/// <summary>A part of a document. Empty blocks are omitted, as are sections that contain only empty blocks.</summary>
 internal abstract record Block
 {
     public Media In { get; init; } = Media.All;
@@ -62,12 +62,12 @@ internal abstract record Block
             && (block is not Section section || Shown(section.Blocks, medium).Any()));
 }
 
-/// <summary>Blocks under a heading, which only pages and folds show.</summary>
+/// <summary>A group of blocks. Its heading appears only in HTML and in collapsible Markdown sections.</summary>
 internal sealed record Section(string Heading, params IReadOnlyList<Block> Blocks) : Block
 {
     public Media FoldedIn { get; init; }
 
-    /// <summary>For those who look closer: only on the page, and folded there.</summary>
+    /// <summary>Creates a collapsed section of details that appears only in HTML.</summary>
     public static Section Appendix(string heading, params IReadOnlyList<Block> blocks) =>
         new(heading, blocks) { In = Media.Page, FoldedIn = Media.Page };
 }
@@ -85,10 +85,10 @@ internal sealed record Paragraphs(IReadOnlyList<string> Lines, ParagraphStyle St
     protected override bool IsEmpty => Lines.Count == 0;
 }
 
-/// <summary>Sentences beside a label of one or two words.</summary>
+/// <summary>Lines of text with a short label.</summary>
 internal sealed record Labelled(string Label, params IReadOnlyList<string> Lines)
 {
-    /// <summary>It is there to be copied, so it is never broken.</summary>
+    /// <summary>True if the text is a command to be copied, so it must not be wrapped.</summary>
     public bool IsCommand { get; init; }
 }
 
@@ -97,26 +97,26 @@ internal sealed record LabelledList(params IReadOnlyList<Labelled> Items) : Bloc
     protected override bool IsEmpty => Items.All(fact => fact.Lines.Count == 0);
 }
 
-/// <summary>Lines that keep their breaks.</summary>
+/// <summary>Preformatted text whose line breaks are preserved.</summary>
 internal sealed record Listing(string Label, string Text) : Block
 {
     protected override bool IsEmpty => string.IsNullOrWhiteSpace(Text);
 }
 
-/// <summary>Only pages have it.</summary>
+/// <summary>A chart, shown only in HTML.</summary>
 internal sealed record ChartBlock(Chart Chart, string Note = "") : Block
 {
-    /// <summary>False where the answer says the same.</summary>
+    /// <summary>False to omit a title that would repeat the report's conclusion.</summary>
     public bool HasTitle { get; init; } = true;
 }
 
-/// <summary>A picture of the cycle, with the sentences of its edges; only for pages.</summary>
+/// <summary>A diagram of a dependency cycle with an explanation of each edge, shown only in HTML.</summary>
 internal sealed record CycleBlock(AnomalyEntry Anomaly) : Block;
 
-/// <summary>Numbers to be seen at a glance; only pages have them.</summary>
+/// <summary>Tiles with key metrics, shown only in HTML.</summary>
 internal sealed record Tiles(IReadOnlyList<(string Name, string Value, string Context)> Items) : Block;
 
-/// <summary>To files beside the page; only pages have them.</summary>
+/// <summary>Links to related files, shown only in HTML.</summary>
 internal sealed record LinkList(IReadOnlyList<(string Text, string Path)> Items) : Block
 {
     protected override bool IsEmpty => Items.Count == 0;

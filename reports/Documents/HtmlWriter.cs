@@ -4,13 +4,13 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Writes a document as a page: one file, nothing loaded from anywhere, light and dark. Its own script lets
-/// one look into charts; no other may run, and without it the page says the same.
+/// Writes a document as a self-contained HTML page with light and dark themes. An embedded script makes the charts
+/// interactive, and the content security policy blocks all other scripts. The page is complete without JavaScript.
 /// </summary>
 internal static class HtmlWriter
 {
-    // Of the script as it stands in the page; a test says the right one after a change. To compute it here
-    // would take OpenSSL, which a machine without .NET may lack.
+    // The SHA-256 hash of the embedded script. After a change, a test reports the new value. Computing it at run time
+    // would need OpenSSL, which a machine without .NET may lack.
     private const string ScriptHash = "w+eZc1forpigZIRrDqtf0WcNwb/mVqqsHBjEQfGavWg=";
     private const string Policy =
         $"default-src 'none';style-src 'unsafe-inline';script-src 'sha256-{ScriptHash}';"
@@ -50,7 +50,7 @@ internal static class HtmlWriter
 
     private static string Write(Block block) => block switch
     {
-        // The script folds it: without one, and on paper, it is open.
+        // The script collapses the section. It stays open without JavaScript and when printed.
         Section section when section.FoldedIn.HasFlag(Media.Page) =>
             $"<details class=\"fold\" open>{Element("summary", section.Heading)}{Write(section.Blocks)}</details>",
         Section section => Element("h2", section.Heading) + Write(section.Blocks),
@@ -101,9 +101,7 @@ internal static class HtmlWriter
             + $"</tr></thead><tbody>{Each(Enumerable.Range(0, rows), i => $"<tr>{Row(i)}</tr>")}</tbody></table></div>";
     }
 
-    /// <summary>
-    /// As a sentence, unless it begins with a label, which may be a name such as <c>etcd:</c>.
-    /// </summary>
+    /// <summary>Capitalizes a note, unless it begins with a label, which may be a name such as <c>etcd:</c>.</summary>
     private static string Note(string line) =>
         line.Split(' ')[0].EndsWith(':') ? line : ChartNames.Sentence(line);
 
@@ -118,7 +116,7 @@ internal static class HtmlWriter
     private static string Each<T>(IEnumerable<T> items, Func<T, string> html) =>
         string.Concat(items.Select(html));
 
-    /// <summary>With its text encoded; nothing for an empty one.</summary>
+    /// <summary>Returns an element with HTML-encoded text, or an empty string if the text is empty.</summary>
     private static string Element(string tag, string text, string cssClass = "") => text.Length == 0 ? ""
         : $"<{tag}{(cssClass.Length == 0 ? "" : $" class=\"{cssClass}\"")}>{WebUtility.HtmlEncode(
             text)}</{tag}>";
@@ -129,7 +127,7 @@ internal static class HtmlWriter
         Each(Enum.GetValues<Tone>(), tone => $"--{Name(tone)}:{colour(tone)};")
         + $"--ground:{ground};--card:{card};--line:{line}";
 
-    /// <summary>A file that comes with the assembly, without what only its authors need.</summary>
+    /// <summary>Reads an embedded resource and strips its comment lines, blank lines and indentation.</summary>
     private static string Read(string name)
     {
         using StreamReader reader = new(typeof(HtmlWriter).Assembly.GetManifestResourceStream(name)

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Writes a document for a pull request. Texts from outside stay text, on GitHub too, where plain words
-/// become links, mentions and references.
+/// Writes a document as Markdown for a pull request. Text is escaped so that GitHub does not turn it into markup,
+/// links, mentions or issue references.
 /// </summary>
 internal static partial class MarkdownWriter
 {
@@ -16,7 +16,7 @@ internal static partial class MarkdownWriter
         + Write(new Section("", [new Paragraphs(document.Remarks), .. document.Blocks]))).TrimEnd('\n')
             + "\n";
 
-    /// <summary>A text that begins a line, where it could become a heading or a list.</summary>
+    /// <summary>Escapes text at the start of a line, where it could also become a heading or list item.</summary>
     internal static string Line(string text) => Beginning().Replace(Escape(text), @"\$0");
 
     internal static string Fenced(string text)
@@ -64,11 +64,11 @@ internal static partial class MarkdownWriter
         return References().Replace(Signs().Replace(line, @"\$0"), "$0" + Invisible);
     }
 
-    /// <summary>Signs of Markdown, and those that make a link of http://... and www. ...</summary>
+    /// <summary>Matches Markdown special characters and the parts of a URL that trigger autolinking.</summary>
     [GeneratedRegex(@"[\\`*_\[\]<>|~&$]|(?<=\w)://|(?<=\bwww)\.", RegexOptions.IgnoreCase)]
     private static partial Regex Signs();
 
-    /// <summary>@somebody notifies, #17 refers to an issue.</summary>
+    /// <summary>Matches the start of a GitHub mention (@name) or issue reference (#17).</summary>
     [GeneratedRegex(@"@(?=\w)|#(?=\d)")]
     private static partial Regex References();
 

@@ -2,9 +2,7 @@ using System.Text;
 
 namespace Testbed.Reports;
 
-/// <summary>
-/// Writes a document for a terminal: no colour codes, and no control characters from outside.
-/// </summary>
+/// <summary>Writes a document as plain text for a terminal, without colour codes or control characters.</summary>
 internal sealed class PlainWriter
 {
     private const int LabelWidth = 10;
@@ -15,7 +13,9 @@ internal sealed class PlainWriter
 
     private PlainWriter(int width) => this.width = width;
 
-    /// <summary>At most so many columns; paths, commands and single cells may be longer.</summary>
+    /// <summary>
+    /// Renders the document wrapped to the given width. Paths, commands and single cells may exceed it.
+    /// </summary>
     public static string Write(Document document, int width = 100)
     {
         PlainWriter writer = new(width);
@@ -94,7 +94,7 @@ internal sealed class PlainWriter
                 cut = rest.LastIndexOf(' ', cut - 1);
             }
 
-            // A word longer than the line (a path) stays whole: it is there to be copied.
+            // Do not split an overlong word, such as a path, so that it can still be copied.
             cut = cut <= hang ? rest.IndexOf(' ', Math.Min(Math.Max(width, hang + 1), rest.Length)) : cut;
             if (cut < 0 || string.IsNullOrWhiteSpace(rest[cut..]))
             {
@@ -108,7 +108,7 @@ internal sealed class PlainWriter
         Line(rest);
     }
 
-    /// <summary>The space between a number and its unit is no place for a break.</summary>
+    /// <summary>Returns true if the space separates a number from its unit, where a line must not break.</summary>
     private static bool PartsUnit(string text, int space)
     {
         int end = text.AsSpan(space + 1).IndexOfAny(" ,;:)");

@@ -2,7 +2,7 @@ namespace Testbed.Reports;
 
 internal sealed record Column(string Header, IReadOnlyList<string> Cells, bool IsLeft, Media In)
 {
-    /// <summary>The colour of each cell, where they are verdicts.</summary>
+    /// <summary>The colour of each cell in a verdict column, or null for other columns.</summary>
     public IReadOnlyList<Tone>? Tones { get; init; }
 }
 
@@ -14,7 +14,7 @@ internal abstract record Table(int RowCount) : Block
 
     public static Table<T> Of<T>(IEnumerable<T> rows) => new([.. rows]);
 
-    /// <summary>Without those whose cells are all empty.</summary>
+    /// <summary>Returns the columns for an output format, omitting any whose cells are all empty.</summary>
     public List<Column> Columns(Media medium) =>
         All.FindAll(column => column.In.HasFlag(medium) && column.Cells.Any(cell => cell.Length > 0));
 }
@@ -32,7 +32,7 @@ internal sealed record Table<T>(IReadOnlyList<T> Rows) : Table(Rows.Count)
         With(new Column(header, [.. Rows.Select(cell)], IsLeft: true, Media.All) { Tones =
             [.. Rows.Select(tone)] });
 
-    /// <summary>Adds columns for each of some things.</summary>
+    /// <summary>Calls <c>add</c> for each item to append its columns.</summary>
     public Table<T> Each<TItem>(IEnumerable<TItem> items, Func<Table<T>, TItem, Table<T>> add) =>
         items.Aggregate(this, add);
 

@@ -8,11 +8,11 @@ internal readonly record struct Rect(double Left, double Top, double Right, doub
     public double Height => Bottom - Top;
 }
 
-/// <summary>Where the parts of one panel go.</summary>
-/// <param name="XLabels">False when a panel below on the same axis carries the labels.</param>
+/// <summary>The positions of a panel's header and plotting area.</summary>
+/// <param name="XLabels">False if a lower panel with the same X axis shows the labels instead.</param>
 internal sealed record PlacedPanel(Panel Panel, Rect Header, Rect Data, bool XLabels);
 
-/// <summary>Places title, panels and legends of a PNG; in the page the browser does.</summary>
+/// <summary>Lays out the title, panels and legends of a PNG chart. For HTML, the browser does the layout.</summary>
 internal sealed record ChartLayout(double Height, IReadOnlyList<PlacedPanel> Panels)
 {
     public const double TitleBaseline = 30;
@@ -28,7 +28,7 @@ internal sealed record ChartLayout(double Height, IReadOnlyList<PlacedPanel> Pan
     /// <summary>Baseline of the legend, above the plotting area.</summary>
     public const double LegendLift = 9;
 
-    /// <summary>Height of the strip with names between that and the plotting area.</summary>
+    /// <summary>The height of the label strip between the legend and the plotting area.</summary>
     private const double NamesHeight = 12;
 
     private const double SecondLine = 19;
@@ -68,7 +68,7 @@ internal sealed record ChartLayout(double Height, IReadOnlyList<PlacedPanel> Pan
     }
 
     /// <summary>
-    /// Title and legend do not fit on one line, by widths that are generous for any sans-serif font.
+    /// Returns true if the title and legend may not fit on one line, using conservative sans-serif character widths.
     /// </summary>
     private static bool Crowded(Panel panel, double columnWidth) =>
         (panel.Title.Length * 7.8)

@@ -5,7 +5,7 @@ namespace Testbed.Reports;
 /// <summary>Draws marks with the plotting library.</summary>
 internal static class PngMarks
 {
-    /// <summary>Pixels between the name of a stretch of time and where that begins.</summary>
+    /// <summary>The gap in pixels between the start of an interval and its label.</summary>
     public const int NameOffset = 4;
 
     public static void Add(Plot plot, Mark mark, Panel panel)
@@ -61,7 +61,7 @@ internal static class PngMarks
         ScottPlot.Plottables.Scatter scatter = plot.Add.Scatter(xs, ys, color);
         scatter.LineWidth = (float)line.Width;
         scatter.LinePattern = line.Dashed ? LinePattern.Dashed : LinePattern.Solid;
-        // A lone sample between two gaps has no line; it must not vanish.
+        // An isolated sample between two gaps has no line, so draw it as a dot.
         scatter.MarkerSize = line.DotRadius > 0 ? (float)line.DotRadius * 2
             : xs.Length == 1 ? (float)line.Width * 1.8f : 0;
     }

@@ -191,7 +191,7 @@ public sealed class PngRenderer : ChartPainter
         axis.Label.Text = "";
     }
 
-    /// <summary>The size wanted, or smaller when the text would leave the page.</summary>
+    /// <summary>Returns the requested font size, reduced if the text would not fit.</summary>
     private static double FitSize(string text, double size, double room, bool bold)
     {
         using SKFont font = ReportFont.Of(size, bold);

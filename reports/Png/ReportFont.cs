@@ -4,8 +4,8 @@ using SkiaSharp;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Inter, shipped with the project: charts must look the same on a machine without any font. The licence is
-/// in Fonts/OFL.txt.
+/// Provides the embedded Inter font, so that charts look the same even on a machine with no fonts installed. The
+/// licence is in Fonts/OFL.txt.
 /// </summary>
 internal sealed class ReportFont : IFontResolver
 {
@@ -27,13 +27,15 @@ internal sealed class ReportFont : IFontResolver
     public SKTypeface? CreateTypeface(string fontName, bool bold, bool italic) =>
         fontName == Family ? Face(bold) : null;
 
-    /// <summary>A font of the face and size, with subpixel positions for even spacing.</summary>
+    /// <summary>Creates a font with subpixel positioning for even spacing.</summary>
     public static SKFont Of(double size, bool bold) =>
         new(Shared.Value.Face(bold), (float)size) { Subpixel = true, Edging = SKFontEdging.Antialias };
 
     private SKTypeface Face(bool bold) => bold ? semiBold : regular;
 
-    /// <summary>Tells the plotting library once per process; its list of resolvers is global.</summary>
+    /// <summary>
+    /// Registers the font with ScottPlot. Runs once per process, because the resolver list is global.
+    /// </summary>
     private static ReportFont Register()
     {
         ReportFont font = new();

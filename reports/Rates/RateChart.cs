@@ -2,7 +2,7 @@ using Testbed.Results;
 
 namespace Testbed.Reports;
 
-/// <summary>Latency over the offered rate, with the thresholds and the rate that was found.</summary>
+/// <summary>Charts latency against offered rate, marking the thresholds and the highest passing rate.</summary>
 internal static class RateChart
 {
     private const double DotRadius = 2.6;
@@ -18,7 +18,7 @@ internal static class RateChart
         ("writes.p99", new LegendEntry("writes p99", Tone.Orange)),
     ];
 
-    /// <summary>A panel for each phase that the thresholds are about.</summary>
+    /// <summary>Builds the chart, with one panel for each phase that has a threshold.</summary>
     public static Chart Build(RateFindings search) => new(
         "find-rate", ChartNames.Sentence(RateDocument.Headline(search)), RunWords.Setting(search.Manifest),
         [.. search.Phases.Select(phase => Over(search, phase))]);
@@ -66,7 +66,7 @@ internal static class RateChart
     }
 
     /// <summary>
-    /// What each run had, by rate. A latency that is for ever has no place, nor has that of a part of the
+    /// Returns each run's latency, sorted by rate. Omits infinite latencies and runs that could not offer the full
     /// load.
     /// </summary>
     private static (double Rate, double Micros)[] PointsOf(RateFindings search, string phase, string chart)
@@ -77,7 +77,7 @@ internal static class RateChart
         return [.. points.Where(point => double.IsFinite(point.Micros)).OrderBy(point => point.Rate)];
     }
 
-    /// <summary>A dot for each run, and a line through the middle one of each rate.</summary>
+    /// <summary>Draws a dot for each run and a line through the median at each rate.</summary>
     private static IEnumerable<LineMark> Curve(LegendEntry entry, (double Rate, double Micros)[] points)
     {
         double opacity = entry.Shape == LegendShape.Pale ? 0.45 : 1;

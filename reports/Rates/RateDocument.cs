@@ -50,7 +50,7 @@ internal static class RateDocument
         };
     }
 
-    /// <summary>Latency over rate, for a file.</summary>
+    /// <summary>Returns the CSV rows of latency by offered rate.</summary>
     public static IEnumerable<RateRow> Rows(RateFindings search) =>
         from run in search.Runs.OrderBy(run => run.Rate)
         from operation in run.Summary.Operations
@@ -60,7 +60,9 @@ internal static class RateDocument
             Units.Finite(LatencyPoint.P50.Of(operation)), Units.Finite(LatencyPoint.P99.Of(operation)),
             run.Summary.RunId);
 
-    /// <summary>Latency of all reads or writes of a phase in us; null: there were none.</summary>
+    /// <summary>
+    /// Returns a phase's read or write latency in microseconds, or null if it had no such operations.
+    /// </summary>
     public static double? LatencyOf(Summary run, string phase, string metric) =>
         ThresholdMetrics.Find(metric)?.Of(run, phase).Value;
 
@@ -73,7 +75,9 @@ internal static class RateDocument
             run => Units.Micros(LatencyOf(run.Summary, phase, kind + ".p99")))))
         .Text("why", Why);
 
-    /// <summary>At the rate that was found; without one, at the lowest that was tried.</summary>
+    /// <summary>
+    /// Describes the CPU cost at the highest passing rate, or at the lowest rate tried if none passed.
+    /// </summary>
     private static IReadOnlyList<string> Costs(RateFindings search)
     {
         double? rate = search.Met ?? search.Missed;

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Testbed.Reports;
 
 /// <summary>
-/// What the page's script reads of a chart, as JSON: the values of lines and bars as they are drawn. It
-/// holds numbers alone; their names stand in the legend, by whose entries the series are numbered.
+/// Serializes the plotted values of a chart's lines and bars as JSON for the page script. The JSON contains no labels;
+/// each series refers to its legend entry by index.
 /// </summary>
 internal sealed class ChartData
 {
@@ -19,7 +19,7 @@ internal sealed class ChartData
         pointsPerLine = Decimation.PointsPerLine(chart);
     }
 
-    /// <summary>The data; null where there is nothing to look into.</summary>
+    /// <summary>Returns the chart's data as JSON, or null if no panel is interactive.</summary>
     public static string? Json(Chart chart)
     {
         ChartData data = new(chart);
@@ -44,7 +44,7 @@ internal sealed class ChartData
 
     private IEnumerable<string> Series(Panel panel)
     {
-        // Milliseconds will do, but a logarithm needs more: else 1 KiB would read as 1,023 B.
+        // Three decimals suffice for time, but logarithms need more, or 1 KiB would display as 1,023 B.
         int decimals = panel.X.Reading == Reading.Time ? 3 : 5;
         foreach (IGrouping<int?, Mark> one in panel.Marks.GroupBy(m => names.Of(m, panel))
             .Where(g => g.Key is not null).OrderBy(g => g.Key))
@@ -58,7 +58,7 @@ internal sealed class ChartData
             }
             else if (one.OfType<LineMark>().LastOrDefault(l => IsRead(l, panel.X)) is { } line)
             {
-                // Of several lines of one name the front one speaks for them.
+                // If several lines share a name, use the one drawn on top.
                 (IReadOnlyList<double> xs, IReadOnlyList<double> ys) =
                     Decimation.MinMax(line.Xs, line.Ys, pointsPerLine);
                 string values = panel.Y.Reading == Reading.Plain ? Values(ys, 4)
@@ -69,13 +69,13 @@ internal sealed class ChartData
     }
 
     /// <summary>
-    /// Of sizes only those that were measured are read: a prediction has many between them, for which no
-    /// measured value stands.
+    /// Returns true if the line's values are exported. On a size axis this excludes prediction curves, which have many
+    /// points between the measured sizes.
     /// </summary>
     private static bool IsRead(LineMark line, Axis x) =>
         line.Xs.Count > 0 && (x.Reading != Reading.Size || line.Xs.Count <= x.Ticks.Count);
 
-    /// <summary>Number of a list of places; most lines of a chart share one.</summary>
+    /// <summary>Interns a list of X coordinates and returns its index. Most lines in a chart share one list.</summary>
     private int Places(IReadOnlyList<double> xs, int decimals)
     {
         double step = xs.Count > 2 ? xs[1] - xs[0] : 0;
@@ -95,7 +95,7 @@ internal sealed class ChartData
     private static string Place(double x, int decimals = 5) =>
         double.IsFinite(x) ? Math.Round(x, decimals).ToString("R", CultureInfo.InvariantCulture) : "0";
 
-    /// <summary>Numbers with as many digits as a reader takes in; counts are whole.</summary>
+    /// <summary>Formats values to the given number of significant digits, keeping all integer digits.</summary>
     private static string Values(IEnumerable<double> values, int digits) =>
         string.Join(',', values.Select(value => Value(value, digits)));
 

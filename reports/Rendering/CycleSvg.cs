@@ -7,8 +7,8 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws a cycle of transactions for the page: boxes in two columns, clockwise from the top left. The steps that make
-/// an edge have its colour.
+/// Draws a cycle of transactions as SVG boxes in two columns, clockwise from the top left. The steps that form an edge
+/// are drawn in that edge's colour.
 /// </summary>
 internal sealed class CycleSvg
 {
@@ -58,7 +58,7 @@ internal sealed class CycleSvg
         _ => ("muted", "real time"),
     };
 
-    /// <summary>Of an odd number of boxes, the lowest stands in the middle.</summary>
+    /// <summary>Returns the centre of a box. If the number of boxes is odd, the bottom one is centred.</summary>
     private (double X, double Y) Centre(int place)
     {
         int rows = (count + 1) / 2;
@@ -90,7 +90,7 @@ internal sealed class CycleSvg
         ((double x1, double y1), (double x2, double y2)) = (Centre(place), Centre((place + 1) % count));
         (double dx, double dy) = (x2 - x1, y2 - y1);
 
-        // From border to border. The two arrows between two boxes stand apart.
+        // Draw from border to border. In a cycle of two, offset the arrows so that they do not overlap.
         double inside = Math.Min(((BoxWidth / 2.0) + 5) / Math.Abs(dx), ((boxHeight / 2.0) + 5) / Math.Abs(dy));
         double length = Math.Sqrt((dx * dx) + (dy * dy)) * (1 - (2 * inside));
         double y = y1 - (count == 2 ? 8 * Math.Sign(dx) : 0);
@@ -103,7 +103,7 @@ internal sealed class CycleSvg
             .Append(CultureInfo.InvariantCulture,
                 $"d=\"M0 0H{length - 9:0.#}\"/><path d=\"M{length:0.#} 0l-11 -5.5v11z\"/></g>");
 
-        // Labels stand on the outer side of a level arrow where there is room, and beside any other.
+        // Place the label on the outer side of a horizontal arrow, and beside any other arrow.
         (double middleX, double middleY) = (x1 + (dx / 2), y + (dy / 2));
         (double atX, double atY, string anchor) = dy == 0 ? (middleX, middleY + (dx > 0 ? -23 : 17), "middle")
             : dy > 0 ? (middleX + (dx == 0 ? 12 : 30), middleY - 2, "start")
@@ -112,7 +112,10 @@ internal sealed class CycleSvg
         Text(atX, atY + 15, $"muted {anchor}", edge.Key is null ? "" : "key " + edge.Key, MaxKeyLetters);
     }
 
-    /// <summary>A long text loses its middle, for a list tells most at its end. The pointer shows it whole.</summary>
+    /// <summary>
+    /// Draws text. Long text is elided in the middle, because the end of a list matters most, and shown in full in a
+    /// tooltip.
+    /// </summary>
     private void Text(double x, double y, string look, string text, int max = MaxLetters)
     {
         string shown = text.Length <= max ? WebUtility.HtmlEncode(text)

@@ -5,15 +5,15 @@ using System.Text;
 namespace Testbed.Reports;
 
 /// <summary>
-/// The marks of one panel. Lines and boxes lie in a coordinate system that the browser stretches to the width
-/// there is; texts and dots lie over it, at shares of that width, so that they keep their shape.
+/// Renders a panel's marks as SVG. Lines and boxes use a coordinate system that the browser stretches to the available
+/// width. Text and dots are overlaid at percentage positions so that they are not distorted.
 /// </summary>
 internal sealed class SvgMarks
 {
-    /// <summary>Width of the stretched coordinate system, whatever the axis.</summary>
+    /// <summary>The width of the stretched coordinate system, independent of the axis range.</summary>
     public const int Width = 10_000;
 
-    /// <summary>Units of its height in a CSS pixel.</summary>
+    /// <summary>The number of vertical units per CSS pixel.</summary>
     public const int PerPixel = 10;
 
     private readonly StringBuilder stretched = new();
@@ -40,7 +40,7 @@ internal sealed class SvgMarks
 
     public string Over => over.ToString();
 
-    /// <summary>A share of the width: 12.34%.</summary>
+    /// <summary>Formats an axis position as a percentage of the width, such as "12.34%".</summary>
     public static string Share(Axis axis, double value) => string.Create(CultureInfo.InvariantCulture,
         $"{(value - axis.Min) / (axis.Max - axis.Min) * 100:0.##}%");
 
@@ -167,7 +167,7 @@ internal sealed class SvgMarks
     {
         double lift = text.Anchor == Anchor.Above ? -3 : text.Size * 0.36;
         string y = text.IsAbove ? "-4" : Number((Y(text.Y) / PerPixel) + lift);
-        // What stands behind a wide gap is left out on narrow screens.
+        // Text after a double space is hidden on narrow screens.
         string[] words = text.Text.Split("  ", 2);
         string anchor = text.Anchor switch { Anchor.Left => "", Anchor.Right => "end", _ => "middle" };
         over.Append(CultureInfo.InvariantCulture, $"<text x=\"{Share(panel.X, text.X)}\" y=\"{y}\"")
@@ -180,8 +180,8 @@ internal sealed class SvgMarks
     }
 
     /// <summary>
-    /// What the script needs to keep the name of a stretch of time in sight, and where there is no room for
-    /// it until then.
+    /// Returns the attributes that let the script keep an interval's label in view, plus the class that hides the label
+    /// initially if it does not fit.
     /// </summary>
     private string Stretch(TextMark text)
     {
@@ -197,7 +197,7 @@ internal sealed class SvgMarks
             + (text.NeedsRoom ? " data-room=\"\"" : "") + missing;
     }
 
-    /// <summary>Opacity, and the number of the legend entry.</summary>
+    /// <summary>Returns the attributes for a mark's opacity and legend entry index.</summary>
     private string Looks(Mark mark) =>
         (mark.Opacity >= 1 ? "" : $" opacity=\"{Number(mark.Opacity)}\"")
         + (names.Of(mark, panel) is int number ? $" data-k=\"{number}\"" : "");

@@ -4,11 +4,11 @@ using System.Text;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Path data in whole units, each point relative to the one before: half as long as absolute.
+/// Builds SVG path data with relative integer coordinates, which take half the space of absolute ones.
 /// </summary>
 internal sealed class SvgPath
 {
-    // What nobody sees needs no digits; an edited directory may hold any number.
+    // Off-screen coordinates are clamped, because hand-edited result files may contain any number.
     private const double Farthest = 1e6;
 
     private readonly StringBuilder text = new();
@@ -53,7 +53,9 @@ internal sealed class SvgPath
         return text.ToString();
     }
 
-    /// <summary>A point without neighbours: a line of no length, drawn as a dot by the round caps.</summary>
+    /// <summary>
+    /// Ends a subpath. An isolated point becomes a zero-length line, which round caps render as a dot.
+    /// </summary>
     private void End()
     {
         text.Append(isAlone ? "h0" : "");

@@ -5,8 +5,8 @@ using System.Text;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Draws charts for the page: a block for each panel, with title and legend as text of the page and an SVG
-/// as wide as the screen allows. Colours are the page's variables, so that dark mode works.
+/// Renders charts for the HTML page. Each panel has an HTML title and legend, and an SVG that fills the available
+/// width. Colours are CSS variables, so that dark mode works.
 /// </summary>
 internal sealed class SvgRenderer
 {
@@ -20,7 +20,7 @@ internal sealed class SvgRenderer
         pointsPerLine = Decimation.PointsPerLine(chart);
     }
 
-    /// <summary>The chart as markup, without its title: the page carries that.</summary>
+    /// <summary>Returns the chart's markup without its title, which the page adds.</summary>
     public static string Render(Chart chart)
     {
         SvgRenderer renderer = new(chart);
@@ -35,7 +35,9 @@ internal sealed class SvgRenderer
         return renderer.html.Append("</div>").ToString();
     }
 
-    /// <summary>The lowest panel that is drawn carries the labels of the axis it shares.</summary>
+    /// <summary>
+    /// Returns true if the panel shows X labels. On a shared axis, only the lowest non-empty panel does.
+    /// </summary>
     private static bool HasXLabels(Chart chart, int index) => chart.Columns > 1
         || !chart.Panels.Skip(index + 1).Any(
             p => p.Empty is null && ReferenceEquals(p.X, chart.Panels[index].X));
@@ -77,11 +79,13 @@ internal sealed class SvgRenderer
         html.Append("</svg></div>\n");
     }
 
-    /// <summary>Bars carry their values with the unit, and some titles say what the axis would.</summary>
+    /// <summary>
+    /// Returns true if the Y axis label is redundant, because the bar labels or the title already give the unit.
+    /// </summary>
     private static bool IsUnitSaid(Panel panel) =>
         !panel.X.Grid || panel.Title.Contains(panel.Y.Label, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Room for the names of rows, left of the plotting area.</summary>
+    /// <summary>Returns the CSS class that reserves space for row labels left of the plotting area.</summary>
     private static string Room(Panel panel) => panel.LeftPadding switch
     {
         > 150 => " metrics",
@@ -149,7 +153,7 @@ internal sealed class SvgRenderer
         foreach (Tick tick in panel.X.Ticks)
         {
             double share = (tick.Position - panel.X.Min) / (panel.X.Max - panel.X.Min);
-            // An axis without a grid names things, and no name may be missing: each has two lines.
+            // An axis without a grid is categorical, so no label may be hidden. Labels wrap to two lines instead.
             string missing = panel.X.Grid ? row.ClassOfNext(tick.Label, share, isCentred: true) : "";
             string[] lines = panel.X.Grid ? [tick.Label] : tick.Label.Split(": ", 2);
             for (int i = 0; i < lines.Length; i++)

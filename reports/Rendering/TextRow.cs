@@ -1,8 +1,8 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Tells which small texts have no room, by widths that are generous for any sans-serif font. The classes of
-/// the page leave a text out on narrow screens or on all.
+/// Determines which labels do not fit, using conservative sans-serif character widths. CSS classes then hide them on
+/// narrow screens or on all screens.
 /// </summary>
 internal sealed class TextRow
 {
@@ -13,17 +13,23 @@ internal sealed class TextRow
 
     private double end = double.NegativeInfinity;
 
-    /// <summary>True when the stretch that a text names has room for it on a wide screen.</summary>
+    /// <summary>Returns true if a label fits inside its interval on a wide screen.</summary>
     public static bool HasRoom(TextMark text, Axis axis) =>
         Length(text.Text) + Gap <= Stretch(text, axis) * Wide;
 
-    /// <summary>The class of a text that needs room in its stretch; empty where it always has it.</summary>
+    /// <summary>
+    /// Returns the class attribute that hides a label where it does not fit its interval, or an empty string if it
+    /// always fits.
+    /// </summary>
     public static string ClassOf(TextMark text, Axis axis) => !HasRoom(text, axis) ? " class=\"h\""
         : Length(text.Text) + Gap > Stretch(text, axis) * Narrow ? " class=\"w\"" : "";
 
-    /// <summary>The class of the next text of this row; it stands behind the others.</summary>
-    /// <param name="share">Where it stands, as a share of the width.</param>
-    /// <param name="isCentred">It stands around that point, not behind it.</param>
+    /// <summary>
+    /// Adds a label to the row, from left to right. Returns the class attribute that hides it on narrow screens if it
+    /// would overlap the previous label.
+    /// </summary>
+    /// <param name="share">The label's position, as a fraction of the width.</param>
+    /// <param name="isCentred">True if the label is centred on the position, false if it starts there.</param>
     public string ClassOfNext(string text, double share, bool isCentred)
     {
         double start = (share * Narrow) - (isCentred ? Length(text) / 2 : 0);

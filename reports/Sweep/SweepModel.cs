@@ -65,7 +65,7 @@ internal sealed class SweepModel
 
     public IReadOnlyList<SweepMetric> Metrics { get; }
 
-    /// <summary>Cell by cell, sides within.</summary>
+    /// <summary>All points, ordered by cell and then by side.</summary>
     public IReadOnlyList<SweepPoint> Points { get; }
 
     public IReadOnlyList<ComparisonModel> Pairs { get; }
@@ -76,7 +76,7 @@ internal sealed class SweepModel
 
     public IEnumerable<int> Sides => Enumerable.Range(0, Plan.Sides.Count);
 
-    /// <summary>The pairs, each with the directory where it is compared by itself.</summary>
+    /// <summary>The pairwise comparisons, each with the subdirectory for its report.</summary>
     public IEnumerable<(SweepPoint Point, ComparisonModel Pair, string DirectoryPath)> Links =>
         Points.Where(point => point.Pair is not null).GroupBy(DirectoryOf, StringComparer.OrdinalIgnoreCase)
             .SelectMany(same => same.Select((point, i) => (point, point.Pair!, i == 0 ? same.Key : $"{same.Key}+{i}")));
@@ -85,11 +85,14 @@ internal sealed class SweepModel
 
     public SweepMetric? Find(string key) => Metrics.FirstOrDefault(metric => metric.Key == key);
 
-    /// <summary>The prediction of a point over that of its baseline.</summary>
+    /// <summary>Returns the ratio of a point's prediction to its baseline's prediction.</summary>
     public Bounds? PredictedRatio(SweepPoint point, SweepMetric metric) =>
         point.Pair is null ? null : point.Predicted(metric) / this[BaselineCell(point.Cell), 0].Predicted(metric);
 
-    /// <summary>Sides are held against the first; a side alone against itself at the first value.</summary>
+    /// <summary>
+    /// Returns the cell that holds the baseline. Multiple sides are compared within a cell. A single side is compared
+    /// with itself at the first value of the axis.
+    /// </summary>
     private int BaselineCell(int cell) => Plan.Sides.Count > 1 ? cell : cell - (cell % Plan.Width);
 
     private string DirectoryOf(SweepPoint point)

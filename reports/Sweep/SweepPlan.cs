@@ -1,45 +1,45 @@
 namespace Testbed.Reports;
 
-/// <summary>An option that varies, and what its values are called.</summary>
+/// <summary>An option that the sweep varies, and the labels of its values.</summary>
 public sealed record SweepAxis(string Option, IReadOnlyList<string> Values)
 {
-    /// <summary>Bytes of each value, ascending, where they are sizes of a record's value; else empty.</summary>
+    /// <summary>The sizes in bytes, ascending, if this axis varies the value size; otherwise empty.</summary>
     public IReadOnlyList<long> Sizes { get; init; } = [];
 }
 
 /// <summary>
-/// What is compared: each side in each cell. A cell is one value of each axis; those of the first axis follow
-/// each other.
+/// The grid of a sweep, in which every side runs in every cell. A cell combines one value from each axis, with the
+/// first axis varying fastest.
 /// </summary>
-/// <param name="Sides">What they are called, the baseline first.</param>
-/// <param name="Axes">None, one or two.</param>
+/// <param name="Sides">The names of the sides, baseline first.</param>
+/// <param name="Axes">Up to two options to vary.</param>
 public sealed record SweepPlan(IReadOnlyList<string> Sides, IReadOnlyList<SweepAxis> Axes)
 {
-    /// <summary>Values of the first axis.</summary>
+    /// <summary>The number of values on the first axis.</summary>
     internal int Width => Axes.Count > 0 ? Axes[0].Values.Count : 1;
 
-    /// <summary>Values of the second axis.</summary>
+    /// <summary>The number of values on the second axis.</summary>
     internal int Facets => Axes.Count > 1 ? Axes[1].Values.Count : 1;
 
     internal bool HasSizes => Axes.Any(axis => axis.Sizes.Count > 0);
 
-    /// <summary>Such as <c>Raft, kill 2</c>.</summary>
+    /// <summary>Returns the label of a side in a cell, such as <c>Raft, kill 2</c>.</summary>
     public string NameOf(int cell, int side) => string.Join(", ",
         Axes.Select((axis, i) => $"{axis.Option} {ValueOf(cell, i)}").Prepend(Sides[side])
             .Skip(Sides.Count > 1 ? 0 : 1));
 
-    /// <summary>Null: there is no such axis.</summary>
+    /// <summary>Returns a cell's value on the given axis, or null if the axis does not exist.</summary>
     internal string? ValueOf(int cell, int axis) =>
         Axes.ElementAtOrDefault(axis)?.Values[axis == 0 ? cell % Width : cell / Width];
 }
 
-/// <summary>A run, and its place in a plan.</summary>
-/// <param name="Round">Runs of one round are paired.</param>
-/// <param name="Counts">False: it proves nothing, so only its verdict is told.</param>
+/// <summary>A run and its position in a sweep plan.</summary>
+/// <param name="Round">The round number. Runs from the same round are paired.</param>
+/// <param name="Counts">False if the run's metrics are unusable, so that only its verdict is reported.</param>
 public sealed record SweepRun(int Cell, int Side, int Round, RunData Run, bool Counts)
 {
     internal Findings Findings { get; } = new(Run);
 
-    /// <summary>The runs of other rounds count only where two sides are compared by themselves.</summary>
+    /// <summary>True for a usable run of a main round. Other rounds appear only in pairwise comparisons.</summary>
     internal bool IsMain => Counts && Run.Manifest.Round == Results.RoundKind.Main;
 }

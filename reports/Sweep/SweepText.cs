@@ -2,10 +2,10 @@ namespace Testbed.Reports;
 
 internal static class SweepText
 {
-    // The size people ask for first.
+    // The headline quotes the measured size closest to this one.
     private const double TypicalValueBytes = 1024;
 
-    /// <summary>ECC (5,1) and ECC (5,3) against Raft, by workload.</summary>
+    /// <summary>Returns a title such as "ECC (5,1) and ECC (5,3) against Raft, by workload".</summary>
     public static string Title(SweepModel model)
     {
         SweepPlan plan = model.Plan;
@@ -14,7 +14,7 @@ internal static class SweepText
             + (plan.Axes.Count == 0 ? "" : $", by {List([.. plan.Axes.Select(axis => axis.Option)])}");
     }
 
-    /// <summary>Who against whom, how the runs ended, and the ratios people ask for first.</summary>
+    /// <summary>Builds the headline: the sides, the run verdicts and the key ratios.</summary>
     public static string Headline(SweepModel model)
     {
         string facts = Facts(model,
@@ -26,11 +26,11 @@ internal static class SweepText
             + (facts.Length == 0 ? "" : ". " + facts);
     }
 
-    /// <summary>3 VALID, 1 VOID.</summary>
+    /// <summary>Counts the runs by verdict, as in "3 VALID, 1 VOID".</summary>
     public static string Verdicts(IEnumerable<SweepRun> runs) =>
         string.Join(", ", runs.CountBy(run => run.Findings.Standing.Word).Select(word => $"{word.Value} {word.Key}"));
 
-    /// <summary>What all runs have in common.</summary>
+    /// <summary>Describes the settings shared by all runs.</summary>
     public static string Conditions(SweepModel model) => string.Join(" · ", model.Runs
         .Select(run => run.Run.Manifest)
         .Select(m => (IEnumerable<string>)
@@ -43,8 +43,8 @@ internal static class SweepText
         .Aggregate((common, next) => common.Intersect(next)).Where(part => part.Length > 0));
 
     /// <summary>
-    /// "At 1 KiB, ECC / Raft: 0.39x stored bytes (predicted 0.39x), ...", of the last side; empty unless sizes alone
-    /// vary.
+    /// Describes the last side's ratios, as in "At 1 KiB, ECC / Raft: 0.39x stored bytes (predicted 0.39x)". Returns an
+    /// empty string unless value size is the only axis.
     /// </summary>
     public static string Facts(SweepModel model, params (string Key, string Name)[] wanted)
     {
@@ -67,7 +67,9 @@ internal static class SweepText
             : $"At {axis.Values[point.Cell]}, {last} / {baseline}: {string.Join(", ", parts)}";
     }
 
-    /// <summary>Where a side is certainly better at one value of the first axis, and worse at a later one.</summary>
+    /// <summary>
+    /// Describes where a side switches between significantly better and significantly worse along the first axis.
+    /// </summary>
     public static IEnumerable<string> Crossovers(SweepModel model, IEnumerable<SweepMetric> metrics) =>
         from metric in model.Plan.Sides.Count > 1 ? metrics : []
         from line in model.Points.GroupBy(point => (point.Side, point.Cell / model.Plan.Width))
@@ -96,7 +98,7 @@ internal static class SweepText
                 + "batching." : null,
             .. plan.HasSizes ? model.Pairs.Select(PredictedCrossover) : [],
 
-            // The pairs of a side alone differ in what is varied, which is no news.
+            // With a single side, the pairs differ in the varied option by design, so do not warn about it.
             .. CompareText.Cautions(
                 [.. model.Pairs.Where(p => plan.Sides.Count > 1 || p.Comparability.Refusals.Count > 0)]),
             .. Comparability.NotGood(model.AllRuns.Select(run => run.Run)).Select(why => $"caution: {why}"),
@@ -104,7 +106,7 @@ internal static class SweepText
         return notes.OfType<string>().Distinct();
     }
 
-    /// <summary>Bounds as people read them: 1.67x, or 6.61-9.90x.</summary>
+    /// <summary>Formats bounds, such as "1.67x" or "6.61-9.90x".</summary>
     public static string Range(Bounds? bounds)
     {
         if (bounds is not Bounds b)

@@ -1,12 +1,12 @@
 namespace Testbed.Reports;
 
 /// <summary>
-/// Sizes of the messages that predictions count, in bytes. Reports do not see the room that encodes them; a
-/// test compares every size with what the codecs write.
+/// The message sizes used in predictions, in bytes. This project does not reference the codecs, so a test checks each
+/// size against their output.
 /// </summary>
 internal static class WireBytes
 {
-    /// <summary>The length before every message of a frame.</summary>
+    /// <summary>The size of the length prefix before each message in a frame.</summary>
     public const int LengthPrefix = 4;
 
     private const int Type = 1;
@@ -22,11 +22,11 @@ internal static class WireBytes
     private const int NodeMask = 4;
     private const int Incarnation = 4;
 
-    // Raft: both sides' incarnations follow type and term.
+    // Raft: the type, the term, and the incarnations of sender and receiver.
     private const int MemberHead = Type + Number + (2 * Incarnation);
     private const int Number = 8;
 
-    // Session, number of the write, how far behind the first unanswered one lies.
+    // The session, the write's sequence number, and its distance from the oldest unanswered write.
     private const int Stamp = 8 + 8 + 2;
 
     // gRPC's prefix, and the tag and length of the one field of its message.
@@ -35,16 +35,16 @@ internal static class WireBytes
     private const int HttpFrameHead = 9;
     private const int HttpFrameBytes = 16 * 1024;
 
-    /// <summary>What ECC keeps and sends before each element: a checksum of the whole value.</summary>
+    /// <summary>The checksum of the whole value, which ECC stores and sends before each element.</summary>
     public const int ElementPrefix = Checksum;
 
     /// <summary>
-    /// What every ECC reply begins with: operation, incarnation, readiness, the length of the crash vector,
-    /// fin. The vector is empty while no node has restarted empty; then it takes four bytes per node.
+    /// The header of every ECC reply: operation, incarnation, readiness, crash vector length and finalised version. The
+    /// crash vector is empty until a node restarts without its data, and then takes four bytes per node.
     /// </summary>
     public const int EccReply = Type + OperationId + Incarnation + Flag + 1 + Version;
 
-    /// <summary>Answer to a pre-write: the version again, and the status.</summary>
+    /// <summary>A pre-write acknowledgement: the reply header, the echoed version and a status.</summary>
     public const int PreWriteAck = EccReply + Version + Flag;
 
     /// <summary>An append without entries: four positions and the length of the entries.</summary>
@@ -57,17 +57,17 @@ internal static class WireBytes
 
     public const int HeartbeatReply = MemberHead + Number;
 
-    /// <summary>An element before it is finalised; the version it renames is there and zero.</summary>
+    /// <summary>Returns the size of a pre-write. The field for the version to rename is present but zero.</summary>
     public static int PreWrite(int keyBytes, int elementBytes) =>
         Type + OperationId + KeyLength + keyBytes + Version + ElementHead + ElementPrefix + elementBytes;
 
     /// <summary>
-    /// Finalises a version, on the word of a node; answered with <see cref="EccReply"/>. Four bytes more once
-    /// that node has restarted empty.
+    /// Returns the size of a finalise request, which is answered with <see cref="EccReply"/>. The request names a node
+    /// that vouches for the version, and grows by four bytes once that node has restarted without its data.
     /// </summary>
     public static int Finalize(int keyBytes) => Read(keyBytes) + Version + Flag;
 
-    /// <summary>Asks for fin and element.</summary>
+    /// <summary>Returns the size of a request for the finalised version and its element.</summary>
     public static int Read(int keyBytes) => Type + OperationId + KeyLength + keyBytes + NodeMask + Flag;
 
     public static int ReadReply(int elementBytes) => EccReply + ElementHead + ElementPrefix + elementBytes;
@@ -77,7 +77,7 @@ internal static class WireBytes
         Type + OperationId + Flag + 4 + 4 + (isWrite ? Stamp : 0) + KeyLength + keyBytes + ValueLength
             + valueBytes;
 
-    /// <summary>The leader's answer: status, leader, value, entries of a scan.</summary>
+    /// <summary>Returns the size of a Raft reply: status, leader, value and the length of the scan entries.</summary>
     public static int Reply(int valueBytes) =>
         Type + OperationId + Flag + 1 + ValueLength + valueBytes + ValueLength;
 
@@ -85,7 +85,7 @@ internal static class WireBytes
     public static int Entry(int keyBytes, int valueBytes) =>
         4 + Number + Number + Flag + Stamp + KeyLength + keyBytes + valueBytes;
 
-    /// <summary>Bytes on the socket of a frame that holds one message and nothing else.</summary>
+    /// <summary>Returns the wire size of a frame that contains a single message.</summary>
     public static int Alone(int messageBytes)
     {
         int payload = LengthPrefix + messageBytes;
