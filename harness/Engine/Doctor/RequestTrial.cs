@@ -83,7 +83,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         var scan = client.ScanAsync(_prefix, 1, Timeout);
         return await ExpectAsync(scan, Outcome.Ok).ConfigureAwait(false)
             ?? ((await scan.ConfigureAwait(false)).Entries is [var entry] && entry.Key.Span.SequenceEqual(Key(written))
-                ? null : "the answer is not the one key that comes next");
+                ? null : "the scan did not return exactly the next key");
     }
 
     public async Task<string?> DeleteAsync(char name) =>
@@ -108,7 +108,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
             var read = client.GetAsync(Key(name), Timeout);
             var why = await ExpectAsync(read, value is null ? Outcome.NotFound : Outcome.Ok).ConfigureAwait(false)
                 ?? ((await read.ConfigureAwait(false)).Value.Span.SequenceEqual(value) ? null
-                    : "a read returns other bytes than were written; values are binary, not text");
+                    : "a read returned different bytes than were written; values are binary, not text");
             if (why is null || TimeProvider.System.GetElapsedTime(begun) > Timeout)
             {
                 return why;
@@ -122,7 +122,7 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         LastNode = result.Node;
         WasRefused = result.Outcome is Outcome.Failed or Outcome.Unknown;
         return result.Outcome == expected ? null : client.Fault ?? result.Reason
-            ?? $"the answer is {OutcomeNames.Of(result.Outcome)}, and should be {OutcomeNames.Of(expected)}";
+            ?? $"the response was {OutcomeNames.Of(result.Outcome)}, expected {OutcomeNames.Of(expected)}";
     }
 
     private byte[] Key(char name) => [.. _prefix, (byte)name];

@@ -82,15 +82,15 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored").ConfigureAwait(false);
             if (!IsForHunt)
             {
-                await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "it comes back, and another key is absent")
+                await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "the value is read back, and an unwritten key is absent")
                     .ConfigureAwait(false);
             }
 
             await OfferAsync(TrialStep.CompareAndSet, requests, () => requests.CompareAndSetAsync('b'),
-                "sets the expected value, and refuses another").ConfigureAwait(false);
+                "succeeds on a match, and fails on a mismatch").ConfigureAwait(false);
             await (Store.CanScan
                 ? OfferAsync(TrialStep.Scan, requests, () => requests.ScanAsync('a'), "finds the next key")
-                : Skip(TrialStep.Scan, "this kind of client has none")).ConfigureAwait(false);
+                : Skip(TrialStep.Scan, "not supported by this kind of client")).ConfigureAwait(false);
             await OfferAsync(TrialStep.Delete, requests, () => requests.DeleteAsync('c'), "the key is absent afterwards")
                 .ConfigureAwait(false);
             await WriteConcurrentlyAsync(requests).ConfigureAwait(false);
@@ -115,8 +115,8 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             return;
         }
 
-        await (IsStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "no node and no data are left")
-            : Skip(TrialStep.CleanUp, "no nodes were started; keys that begin with doctor- stay")).ConfigureAwait(false);
+        await (IsStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "all nodes and data were removed")
+            : Skip(TrialStep.CleanUp, "no nodes were started; keys with the prefix doctor- remain")).ConfigureAwait(false);
     }
 
     private async Task CheckProgramsAsync()
@@ -193,7 +193,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Begin(TrialStep.Leader);
         if (!Store.Facts.HasLeader || cluster.Count == 0)
         {
-            Say(Severity.Info, "there is no leader probe, so faults cannot aim at leader or follower");
+            Say(Severity.Info, "there is no leader probe, so faults cannot target leader or follower");
             return;
         }
 
@@ -212,7 +212,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
         }
 
-        Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " leads");
+        Say(Severity.Ok, LinkPlan.NodeName(leader.Value) + " is the leader");
     }
 
     private async Task RestartAsync(Cluster cluster, int node, RequestTrial requests)
@@ -233,7 +233,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         }
 
         Require(await requests.WriteAsync('d').ConfigureAwait(false) is { } why ? "no write succeeds afterwards: " + why : null);
-        var text = $"{cluster[node].Name} is killed and comes back, and writes succeed{Took}";
+        var text = $"{cluster[node].Name} was killed and restarted, and writes succeed{Took}";
 
         // Whether the store may lose it is for a run to judge.
         var isKept = await requests.HoldsAsync('a').ConfigureAwait(false) is null;

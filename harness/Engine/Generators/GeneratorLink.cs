@@ -68,7 +68,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
             if (Stopwatch.GetElapsedTime(begun) > s_startTimeout)
             {
                 throw new ClusterStartException(
-                    $"nothing listens at {place.Address} within {s_startTimeout.TotalSeconds:0} s");
+                    $"nothing is listening at {place.Address} after {s_startTimeout.TotalSeconds:0} s");
             }
 
             await Task.Delay(s_poll, cancel).ConfigureAwait(false);
@@ -90,13 +90,13 @@ internal sealed class GeneratorLink : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw new ClusterStartException("it got its job, and was not heard of any more");
+            throw new ClusterStartException("it stopped responding after it received its job");
         }
 
         if (_end.Task.IsCompleted)
         {
             var end = await _end.Task.ConfigureAwait(false);
-            throw new ClusterStartException(end?.Problem ?? "it ended when it was given its job");
+            throw new ClusterStartException(end?.Problem ?? "it exited when it received its job");
         }
     }
 

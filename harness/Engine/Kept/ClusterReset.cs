@@ -41,14 +41,14 @@ internal static class ClusterReset
             if (failed.Count > 0)
             {
                 throw new NodeControlException(
-                    Invariant($"{failed.Count} of {probes.Length} nodes were not reset, ask again; ")
+                    Invariant($"{failed.Count} of {probes.Length} nodes were not reset, try again; ")
                     + string.Join("; ", failed));
             }
 
             await FoundedAsync(probes, begun, cancel).ConfigureAwait(false);
             var took = Stopwatch.GetElapsedTime(begun).TotalSeconds;
-            return Invariant($"{probes.Length} nodes gave up what they held; ")
-                + Invariant($"the cluster serves again, empty, after {took:F2} s");
+            return Invariant($"{probes.Length} nodes discarded their data; ")
+                + Invariant($"the cluster is empty and serving again after {took:F2} s");
         }
         finally
         {
@@ -68,7 +68,7 @@ internal static class ClusterReset
             if (statuses[i] is null)
             {
                 throw new NodeControlException(
-                    $"no node answers at {addresses[i]}: nothing is reset, for that needs every node");
+                    $"no node responds at {addresses[i]}; nothing was reset, because a reset needs every node");
             }
         }
 
@@ -81,13 +81,13 @@ internal static class ClusterReset
         if (names != addresses.Count || statuses.Any(s => s?.Number("nodes") != addresses.Count))
         {
             throw new UsageException(Invariant(
-                $"--nodes: {names} nodes answer at {addresses.Count} addresses, the cluster has ")
+                $"--nodes: {names} nodes respond at {addresses.Count} addresses, but the cluster has ")
                 + statuses[0]?.Text("nodes") ?? "");
         }
 
         if (statuses.All(s => s?.Rebuild is not { IsLost: true }))
         {
-            throw new NodeControlException("the cluster does not say that it is LOST, so nothing is reset: "
+            throw new NodeControlException("the cluster is not LOST, so nothing was reset: "
                 + Standings(statuses));
         }
 
@@ -100,7 +100,7 @@ internal static class ClusterReset
         if (!system.CanReset)
         {
             throw new UsageException(system.Name
-                + " has no reset: to give the data up and begin anew, cluster down, then cluster up");
+                + " does not support reset; to discard the data and start over, run cluster down, then cluster up");
         }
     }
 
@@ -134,7 +134,7 @@ internal static class ClusterReset
             if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
             {
                 throw new NodeControlException(
-                    "all nodes were reset, but did not found the cluster anew within "
+                    "all nodes were reset, but did not form a new cluster within "
                     + Invariant($"{WaitTimeout.TotalSeconds:F0} s: ") + Standings(statuses));
             }
 
@@ -149,7 +149,7 @@ internal static class ClusterReset
 
     private static string Standings(IReadOnlyList<NodeStatus?> statuses) =>
         string.Join(", ", statuses.Select(s =>
-            s is null ? "one does not answer" : $"{NameOf(s)} {s.Rebuild?.Standing}"));
+            s is null ? "one node does not respond" : $"{NameOf(s)} {s.Rebuild?.Standing}"));
 
     private static string NameOf(NodeStatus? status) => status?.Name ?? "";
 

@@ -18,7 +18,7 @@ internal static class ClusterUp
     public static readonly Flag<string?> Data = new(
         "--data", Forms.WholePath("DIR")!,
         "Directory of the cluster's data and logs; a cluster that is stored there is resumed.")
-    { DefaultText = "next to the state file; in /var/tmp for nodes of another user" };
+    { DefaultText = "next to the state file; in /var/tmp if the nodes run as another user" };
 
     /// <summary>
     /// Returns once all nodes serve. Until the caller clears <see cref="KeptHost.Start"/>, disposing undoes
@@ -29,7 +29,7 @@ internal static class ClusterUp
     {
         var known = ClusterState.Load(path);
         UsageException.ThrowIf(known is { IsUp: true },
-            $"a cluster is up already ({path}); end it with: harness cluster down");
+            $"a cluster is already up ({path}); stop it with: harness cluster down");
         var directory = Path.TrimEndingDirectorySeparator(spec.Get(Data) ?? known?.DirectoryPath
             ?? (NodeUser.Of(spec.Get(Flags.Strategy).User) is null
                 ? Path.Combine(Path.GetDirectoryName(path) ?? ".", "cluster-" + NewName())
@@ -50,15 +50,15 @@ internal static class ClusterUp
         {
             // The state file is about to name another cluster; this one needs its copy.
             left.Save(path);
-            say($"the data of {left.Shape} stay in {left.DirectoryPath}; to go on with them: "
+            say($"the data of {left.Shape} remains in {left.DirectoryPath}; to resume that cluster: "
                 + $"harness cluster up --data {ShellWord.Quote(left.DirectoryPath)}");
         }
 
         if (former is not null && kept is null)
         {
             say((former.IsVolatile
-                ? $"{former.Shape} of {former.StartedUtc} ended, and at level memory its data with it"
-                : $"the data of {former.Shape} are no longer in {directory}") + "; a new one begins");
+                ? $"{former.Shape}, started {former.StartedUtc}, has stopped and lost its in-memory data"
+                : $"the data of {former.Shape} is no longer in {directory}") + "; starting a new cluster");
             DataDirectories.RemoveNodes(former.DataDirectory);
         }
 
@@ -78,7 +78,7 @@ internal static class ClusterUp
 
     /// <summary>Refuses the directory of a cluster that was taken up with another state file and runs.</summary>
     public static void RefuseElsewhere(string directory) => UsageException.ThrowIf(IsUpIn(directory),
-        $"the cluster in {directory} is up already, with another state file; end that one first");
+        $"the cluster in {directory} is already up, with another state file; stop it first");
 
     private static void Check(RunOptions run, ClusterState? kept)
     {
@@ -86,7 +86,7 @@ internal static class ClusterUp
         UsageException.ThrowIf(system.IsEmbedded,
             $"{system.Name} is an embedded store, which cannot outlive the harness; use harness run");
         UsageException.ThrowIf(system.MaxNodes == 0,
-            $"the description of {system.Name} has no start, so there is no cluster to keep");
+            $"the description of {system.Name} has no \"start\", so there is no cluster to start");
         if (system is ExternalSystem { File.Start.Sidecars.Count: > 0 })
         {
             run.Context.Os.Require(OsFeature.KeptSidecars);
@@ -108,7 +108,7 @@ internal static class ClusterUp
         var state = ClusterState.Load(ClusterState.CopyIn(directory));
         UsageException.ThrowIf(
             state is null && (DataDirectories.HoldsAnything(data) || DataDirectories.HoldsAnything(logs)),
-            $"--data: {directory} holds 'data' or 'logs' and no cluster.json that says of which cluster; name "
+            $"--data: {directory} contains 'data' or 'logs' but no cluster.json; choose "
             + "another directory");
         return state is null ? null : state with { DataDirectory = data, LogDirectory = logs };
     }
@@ -146,8 +146,8 @@ internal static class ClusterUp
             : level == Durability.Memory ? "--durability memory"
             : null;
         UsageException.ThrowIf(wrong is not null,
-            $"{wrong} contradicts {state.Shape} at level {state.Durability}, whose data lie in {state.DirectoryPath}: "
-            + "leave it out to go on with them, name another --data, or remove them with: harness cluster down");
+            $"{wrong} contradicts {state.Shape} at level {state.Durability}, whose data is in {state.DirectoryPath}: "
+            + "leave the option out to resume, choose another --data, or delete the data with: harness cluster down");
         return state with
         {
             Cluster = state.Cluster ?? NewName(),

@@ -85,7 +85,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         if (System.ChangesMembers
             && await cluster.Members.Changes.VoterAsync(node, cancel).ConfigureAwait(false) == 0)
         {
-            throw new NodeControlException($"{name} has no vote that could be replaced");
+            throw new NodeControlException($"{name} is not a voting member, so it cannot be replaced");
         }
 
         _ = await cluster.Members.WipeAsync(node, cancel).ConfigureAwait(false);
@@ -148,7 +148,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
 
     public async Task<string> TransferAsync(int node, CancellationToken cancel)
     {
-        UsageException.ThrowIf(!System.Facts.HasLeader, $"no node of {System.Cluster} leads");
+        UsageException.ThrowIf(!System.Facts.HasLeader, $"{System.Cluster} has no leader");
         return (await (Described("transfer", steps => steps.Transfer)?.TransferAsync(node, cancel)
             ?? Changes().TransferAsync(node, cancel)).ConfigureAwait(false)).ToString();
     }
@@ -173,16 +173,16 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
 
     private ClusterNode Member(int node) => !State.Members[node].Removed ? cluster[node]
         : throw new NodeControlException(
-            $"{cluster[node].Name} was taken out of the cluster; harness cluster add brings it back");
+            $"{cluster[node].Name} was removed from the cluster; add it again with: harness cluster add");
 
     /// <summary>Null for a built-in store; refuses a description that lacks the step.</summary>
     private DescribedMembers? Described(string key, Func<MembersSection, Probe?> step) =>
         System is not ExternalSystem store || step(store.File.Members) is not null ? cluster.Members.Described
-            : throw new UsageException($"the description of {store.Name} does not say how that is done; add members.{key}");
+            : throw new UsageException($"the description of {store.Name} does not define this operation; add members.{key}");
 
     private MemberChanges Changes() => System.ChangesMembers ? cluster.Members.Changes
         : throw new UsageException(
-            $"the nodes of {System.Cluster} are fixed; 'cluster replace' gives one a new start");
+            $"{System.Cluster} has fixed membership; use 'cluster replace' to replace a node");
 
     private async Task DownAsync(int node, bool orderly, CancellationToken cancel)
     {
@@ -213,14 +213,14 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
 
             if (ruling == Ruling.Refused || Stopwatch.GetElapsedTime(begun) > WaitTimeout)
             {
-                var consequence = step is Step.End or Step.Restart ? "would lose data" : "would leave too few";
+                var consequence = step is Step.End or Step.Restart ? "would lose data" : "would leave too few nodes";
                 throw new NodeControlException(
-                    $"{cluster[node].Name} is not {done}, that {consequence}: {why}; "
+                    $"{cluster[node].Name} was not {done}, because that {consequence}: {why}; "
                     + (picture.Needed < picture.Members ? "bring others back first (harness node start), or " : "")
-                    + "add --force if it is meant");
+                    + "add --force to do it anyway");
             }
 
-            Progress($"waits for other nodes: {why}");
+            Progress($"waiting for other nodes: {why}");
         }
 
         return "";
@@ -243,7 +243,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
 
             if (!Runs(node))
             {
-                throw new NodeControlException($"{name} ended again; its log: {State.LogOf(node)}");
+                throw new NodeControlException($"{name} exited again; see its log: {State.LogOf(node)}");
             }
 
             if (!StepRule.CanBecomeWhole(picture, node))
@@ -260,7 +260,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
             else if (Stopwatch.GetElapsedTime(moved) > StandstillTimeout)
             {
                 throw new NodeControlException(Invariant(
-                    $"{now}, and nothing moved for {StandstillTimeout.TotalSeconds:F0} s; it runs on, see: harness cluster status"));
+                    $"{now}, with no progress for {StandstillTimeout.TotalSeconds:F0} s; it is still running, see: harness cluster status"));
             }
         }
     }

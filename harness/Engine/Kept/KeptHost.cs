@@ -194,7 +194,7 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
         return left == 0 ? state.WithPorts(free)
             : throw new ClusterStartException(
                 $"{(system.UsesBundledNode ? "a cluster whose members changed" : system.Cluster)} has to keep its addresses; "
-                + (basePort > 0 ? "leave --base-port out" : $"end what listens at {Ports.Loopback(left)}"));
+                + (basePort > 0 ? "leave --base-port out" : $"stop the process that listens at {Ports.Loopback(left)}"));
     }
 
     private void RemoveFiles()

@@ -33,7 +33,7 @@ internal static class ShareProgress
             : status.Rebuild is { CameBackEmpty: true, IsReady: false } rebuild
             ? Invariant($"{rebuild.Standing}, {rebuild.SlotsReady} of {rebuild.Slots} slots, ")
                 + Invariant($"{rebuild.RebuiltBytes / 1e6:F1} MB{Left(rebuild)}")
-            : Invariant($"compares keys with the others, lacks {Number("missing_elements"):N0} elements");
+            : Invariant($"comparing keys with its peers, {Number("missing_elements"):N0} elements missing");
         return Invariant($"n{node} is catching up: {how}");
     }
 

@@ -53,7 +53,7 @@ internal static class StepRule
         {
             if (!picture.IsVolatile)
             {
-                return (Ruling.Allowed, step == Step.End ? "an outage, no loss: " + why : "");
+                return (Ruling.Allowed, step == Step.End ? "this causes an outage, but no data loss: " + why : "");
             }
 
             // Whoever holds nothing loses nothing; nor does a cluster that has lost its data before.

@@ -82,7 +82,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         {
             return result with
             {
-                WhyNot = "the client has no local reads, so one leader may have given all answers",
+                WhyNot = "the client has no local reads, so the leader may have served every read",
                 AgreeWithoutLocalReads = true,
             };
         }
@@ -139,15 +139,15 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
     {
         if (_nodes.Count < 2)
         {
-            return "fewer than two nodes answered when asked alone";
+            return "fewer than two nodes responded to direct reads";
         }
 
         if (!_isAnyHeld)
         {
-            return "no node showed a key when asked alone";
+            return "direct reads found no key on any node";
         }
 
-        return comparedKeys == 0 ? "no key lies on more than one node" : null;
+        return comparedKeys == 0 ? "no key is stored on more than one node" : null;
     }
 
     private ReplicaGap? GapOf(int node)

@@ -32,10 +32,10 @@ internal sealed class SimulateOptions
     { Default = (1, 1000) };
 
     private static readonly Flag<int> JobCount =
-        new("--jobs", Forms.Number(1, MaxJobs), "Simulations at the same time.") { DefaultText = "cores" };
+        new("--jobs", Forms.Number(1, MaxJobs), "Simulations to run in parallel.") { DefaultText = "cores" };
 
     private static readonly Flag<string?> Run = new(
-        "--plan", Forms.Text("RUN")!, "The faults of a run: its directory, name or --label, or latest.");
+        "--plan", Forms.Text("RUN")!, "Uses the faults of a run: its directory, name or --label, or latest.");
 
     private static readonly Flag<bool> Trace = new("--trace", Forms.Switch, "Prints one line per event; needs --seed.");
 
@@ -44,13 +44,13 @@ internal sealed class SimulateOptions
 
     private static readonly Flag<IReadOnlyList<int>?> Keep = new(
         "--keep-faults", Forms.Of("N,N", ReadKept, kept => kept.Count == 0 ? "none" : string.Join(',', kept))!,
-        "Only these of the seed's faults, or none.");
+        "Injects only the listed faults of the seed, or none.");
 
     private static readonly Flag<int> Clients =
-        new("--clients", Forms.Number(0, 4), "Number of client processes.") { DefaultText = "random, by the seed" };
+        new("--clients", Forms.Number(0, 4), "Number of client processes.") { DefaultText = "chosen by the seed" };
 
     private static readonly Flag<int> Operations = new(
-        "--operations", Forms.Number(0, 1_000_000), "Maximum operations of each logical client while faults act.");
+        "--operations", Forms.Number(0, 1_000_000), "Maximum operations per logical client during the faults.");
 
     private readonly RunSpec _spec;
     private readonly FaultPlan? _plan;
@@ -63,7 +63,7 @@ internal sealed class SimulateOptions
         _spec = spec;
         Systems = [.. Simulated.Where(system => spec.Get(Strategy) is Both || spec.Get(Strategy) == system.Name)];
         Seeds = spec.Find(Flags.Seed) is { } seed ? (seed, seed) : spec.Get(Range);
-        ThrowIf(spec.Has(Flags.Seed) && spec.Has(Range), "--seed and --seeds exclude each other");
+        ThrowIf(spec.Has(Flags.Seed) && spec.Has(Range), "--seed and --seeds are mutually exclusive");
         ThrowIf(spec.Get(Trace) && Seeds.First != Seeds.Last, "--trace needs one seed: add --seed N");
         foreach (var names in Systems.Select(system => Simulation.PlantNames(system.Simulated!.Value)))
         {
@@ -72,10 +72,10 @@ internal sealed class SimulateOptions
         }
 
         ThrowIf(((bool[])[spec.Has(Flags.Fault), Chaos is not null, spec.Has(Run)]).Count(said => said) > 1,
-            "--fault, --chaos and --plan exclude each other");
+            "--fault, --chaos and --plan are mutually exclusive");
         _plan = spec.Get(Run) is { } run ? RecordedBy(findRun(run)) : spec.Has(Flags.Fault) ? Written() : null;
         ThrowIf(_plan is not null && !Simulation.Fits(_plan),
-            $"the faults last longer than the {DurationText.Format(LongestNanos)} that a simulation has for them");
+            $"the faults last longer than the simulation's limit of {DurationText.Format(LongestNanos)}");
     }
 
     public static IEnumerable<Flag> All =>
@@ -92,7 +92,7 @@ internal sealed class SimulateOptions
             Run,
         ]).Select(flag => flag with { Section = "What to run" }),
         .. ((Flag[])[Trace, NoShrink, Keep, Clients, Operations, Flags.Plant])
-            .Select(flag => flag with { Section = "To look into one" }),
+            .Select(flag => flag with { Section = "Debugging" }),
     ];
 
     public IReadOnlyList<SystemDescription> Systems { get; }
@@ -141,14 +141,14 @@ internal sealed class SimulateOptions
         var manifest = RunDirectory.Open(run).ReadManifest();
         var plan = FaultPlan.FromJson(manifest.FaultPlan ?? "");
         ThrowIf(plan.Faults.Any(fault => fault.Kind.IsDescribed),
-            $"--plan: {manifest.RunId} had faults by commands of its description, which cannot be simulated");
+            $"--plan: {manifest.RunId} used fault commands from its description, which cannot be simulated");
         ThrowIf(plan.Faults.Any(fault => fault.NeedsRealNodes),
-            $"--plan: {manifest.RunId} had faults at events or against |others, which cannot be simulated");
+            $"--plan: {manifest.RunId} had faults triggered by events or targeting |others, which cannot be simulated");
         var isLed = plan.Faults.Any(fault =>
             fault.Kind.IsMembership || fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         var other = Systems.FirstOrDefault(system => isLed && !system.Facts.HasLeader);
         ThrowIf(other is not null,
-            $"--plan: {manifest.RunId} had faults of a leader, and {other?.Name} has none; use --strategy {manifest.Strategy}");
+            $"--plan: {manifest.RunId} had faults that need a leader, but {other?.Name} has none; use --strategy {manifest.Strategy}");
         ThrowIf(plan.Faults.Count == 0, $"--plan: {manifest.RunId} had no faults");
         return plan;
     }

@@ -56,7 +56,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
         output.WriteLine(Invariant($"{_seeds:N0} seeds: {_events:N0} events, {simulated:N0} simulated s, ")
             + Invariant($"{_operations:N0} operations answered, {_faults:N0} faults, trace hash {_traceHash:x16}"));
         output.WriteLine(Invariant($"{seconds:F1} s: {Per(seconds)}, {_seeds / seconds * 3600:N0} seeds per hour; ")
-            + Invariant($"{cpu:F1} s of CPU time: {Per(cpu)} and core"));
+            + Invariant($"{cpu:F1} s of CPU time: {Per(cpu)} per core"));
 
         string Per(double time) => Invariant($"{_events / time:N0} events/s, {simulated / time:N0} simulated s per s");
     }
@@ -109,6 +109,6 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
         }
 
         output.WriteLine("replay: " + options.Replay(system, smallest.Options));
-        output.WriteLine("with --trace for one line per event");
+        output.WriteLine("add --trace to print one line per event");
     }
 }
