@@ -10,7 +10,7 @@ internal enum Severity
     Fail,
 }
 
-/// <summary>The steps in which a store is tried, in their order.</summary>
+/// <summary>The steps of a store's smoke test, in order.</summary>
 internal enum TrialStep
 {
     Programs,
@@ -32,14 +32,14 @@ internal enum TrialStep
     PowerOff,
 }
 
-/// <summary>What <c>doctor</c> found, in one line.</summary>
+/// <summary>A one-line finding of <c>doctor</c>.</summary>
 internal sealed record Diagnosis(Severity Severity, string Text)
 {
-    /// <summary>Null: it is about the machine.</summary>
+    /// <summary>The step that produced the finding, or null if the finding concerns the machine.</summary>
     public TrialStep? Step { get; init; }
 
     public string StepName => JsonNamingPolicy.KebabCaseLower.ConvertName($"{Step}");
 
-    /// <summary>After a failure: the last lines of the logs that it is about, by their names.</summary>
+    /// <summary>The name and last lines of each log that is relevant to a failure.</summary>
     public IReadOnlyList<(string Log, IReadOnlyList<string> Lines)> Logs { get; init; } = [];
 }

@@ -7,8 +7,8 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Doctor;
 
 /// <summary>
-/// Tries the faults whose effect depends on how a store uses its network and its disk. It learns whether they can be
-/// injected, and leaves the store's reaction to runs. Both families change how nodes start, so each gets a new cluster.
+/// Tests whether link and disk faults can be injected, which depends on how the store uses the network and disk. The
+/// store's reaction is not checked. Both families of faults change how nodes start, so each gets a new cluster.
 /// </summary>
 internal sealed class FaultTrial(
     RunOptions run, ClusterOptions options, StoreLimits limits, Action<Diagnosis> report, CancellationToken cancel)
@@ -109,10 +109,13 @@ internal sealed class FaultTrial(
         }
     }
 
-    /// <param name="StandsFor">The kinds that have no effect if this one has none.</param>
+    /// <param name="StandsFor">The kinds of fault that are ruled out if this one has no effect.</param>
     private sealed record Sample(TrialStep Step, FaultKind Kind, IReadOnlyList<FaultKind> StandsFor)
     {
-        /// <summary>Nodes that send each other nothing still have clients. A bypass spoils every link fault.</summary>
+        /// <summary>
+        /// This sample extended to all link faults, for failures that affect every link, such as a bypassed proxy. A
+        /// mere lack of traffic between nodes does not rule out faults on client links.
+        /// </summary>
         public Sample WithAllLinks => Kind.NeedsLinkProxy ? this with { StandsFor = OnLinks } : this;
     }
 }

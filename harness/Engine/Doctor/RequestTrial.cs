@@ -4,7 +4,9 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Doctor;
 
-/// <summary>Sends each kind of request to a store, and looks at what it did. Null: it worked; else why not.</summary>
+/// <summary>
+/// Sends each kind of request to a store and verifies the result. Methods return an error message, or null on success.
+/// </summary>
 internal sealed class RequestTrial(IKvClient client, TimeSpan patience, CancellationToken cancel)
 {
     public const int Writers = 16;
@@ -12,24 +14,26 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    // Values are bytes, not text: a client that takes them for UTF-8 or cuts them at a zero must fail here.
+    // Values are binary. A client that decodes them as UTF-8 or truncates them at a zero byte must fail here.
     private static readonly byte[] First = [.. "first"u8, 0, 0xff, .. "\r\n"u8];
     private static readonly byte[] Second = [.. First, .. "second"u8];
 
-    // The store may hold others' keys.
+    // Use a unique prefix, since the store may already hold data.
     private readonly byte[] _prefix = [.. "doctor-"u8, .. Guid.NewGuid().ToString("N")[..8].Select(c => (byte)c)];
 
-    /// <summary>The last request ended with an error, and not with a right or wrong answer.</summary>
+    /// <summary>True if the last request failed with an error rather than returning a result.</summary>
     public bool WasRefused { get; private set; }
 
-    /// <summary>The node that answered the last request; null: the client does not tell.</summary>
+    /// <summary>The node that served the last request, or null if the client does not report it.</summary>
     public int? LastNode { get; private set; }
 
-    /// <summary>The first round may meet an election, or connections that are still being made.</summary>
+    /// <summary>
+    /// Tests concurrent writes. Retries once, in case of an election or connections that are still opening.
+    /// </summary>
     public async Task<string?> WriteConcurrentlyAsync() =>
         await WriteAtOnceAsync().ConfigureAwait(false) is null ? null : await WriteAtOnceAsync().ConfigureAwait(false);
 
-    /// <summary>Gives a fault traffic and syncs to act on, until the task has ended.</summary>
+    /// <summary>Keeps writing until the task completes, so that a fault has traffic and syncs to act on.</summary>
     public async Task WriteDuringAsync(Task task)
     {
         while (!task.IsCompleted)
@@ -48,7 +52,9 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
         return RetryAsync(() => client.TransactAsync([new(0, list, 1), new(0, list)], Timeout), Timeout);
     }
 
-    /// <summary>Again and again: a cluster that has just started or lost a node may have no leader yet.</summary>
+    /// <summary>
+    /// Retries a request, since a cluster that has just started or lost a node may have no leader yet.
+    /// </summary>
     private async Task<string?> RetryAsync(Func<Task<KvResult>> request, TimeSpan limit)
     {
         var begun = TimeProvider.System.GetTimestamp();
@@ -100,7 +106,10 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, Cancella
             : FormattableString.Invariant($"{errors.Count} of {Writers} concurrent writes failed: {errors[0]}");
     }
 
-    /// <summary>A replica may lag for a moment; runs find out whether it may.</summary>
+    /// <summary>
+    /// Reads until the key has the expected value. Brief replica lag is tolerated here; runs check whether it is
+    /// allowed.
+    /// </summary>
     private async Task<string?> HoldsAsync(char name, byte[]? value)
     {
         for (var begun = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, cancel).ConfigureAwait(false))

@@ -3,17 +3,20 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Doctor;
 
-/// <summary>What did not work in the trial of a store, each with the reason.</summary>
+/// <summary>The features that failed in a store's smoke test, with the reasons.</summary>
 internal sealed class StoreLimits
 {
-    /// <summary>Those that the store or its client refused. A wrong answer is no limit: runs must find it.</summary>
+    /// <summary>
+    /// The operations that the store or its client rejected. For a hunt, operations with wrong results are not listed,
+    /// so that runs can expose them.
+    /// </summary>
     public Dictionary<OperationType, string> Operations { get; } = [];
 
     public Dictionary<FaultKind, string> Faults { get; } = [];
 
-    /// <summary>Null: concurrent writes succeed.</summary>
+    /// <summary>The reason why concurrent writes failed, or null if they succeeded.</summary>
     public string? WhyOneWriter { get; set; }
 
-    /// <summary>Null: the leader probe works, or there is none.</summary>
+    /// <summary>The reason why the leader probe failed, or null if it works or is not defined.</summary>
     public string? WhyNoLeader { get; set; }
 }

@@ -9,7 +9,7 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Doctor;
 
-/// <summary>Tries a store step by step, on the cluster that a run would have, until a step fails.</summary>
+/// <summary>Smoke-tests a store on the same cluster that a run would use, stopping at the first failed step.</summary>
 internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, CancellationToken cancel)
 {
     private const int LinesOfOne = 12;
@@ -24,11 +24,12 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     public StoreLimits Limits { get; } = new();
 
-    /// <summary>The kinds of faults that the caller may want to give.</summary>
+    /// <summary>The kinds of fault that the caller may want to inject.</summary>
     public IReadOnlyList<FaultKind> Faults { get; init; } = FaultKinds.All;
 
     /// <summary>
-    /// Only the limits are wanted. Reads, restarts and the clean-up are left to runs, which keep evidence of a failure.
+    /// True to determine only the store's limitations. Reads, restarts and clean-up are then left to real runs, which
+    /// preserve the evidence of a failure.
     /// </summary>
     public bool IsForHunt { get; init; }
 
@@ -36,7 +37,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
 
     private SystemDescription Store => run.System;
 
-    /// <summary>False when a step failed.</summary>
+    /// <summary>Runs all steps. Returns false if one failed.</summary>
     public async Task<bool> RunAsync()
     {
         var directory = Directory.CreateTempSubdirectory("testbed-doctor-").FullName;
@@ -58,7 +59,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         catch (Exception e)
             when (e is ClusterStartException or NodeControlException or AttachException or UsageException)
         {
-            // Not before: containers give up their logs when they are removed.
+            // Read the logs only now: container logs are collected when the containers are removed.
             report(new(Severity.Fail, Store.Redact(_crash ?? e.Message)) { Step = _step, Logs = LastLines(options) });
             return false;
         }
@@ -96,13 +97,13 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             await WriteConcurrentlyAsync(requests).ConfigureAwait(false);
             await FindLeaderAsync(cluster).ConfigureAwait(false);
 
-            // The first and the last are most likely to differ in their roles.
+            // Restart the first and last nodes, which are the most likely to have different roles.
             foreach (var node in IsStarted && !IsForHunt ? new[] { cluster.Count - 1, 0 }.Distinct() : [])
             {
                 await RestartAsync((Cluster)cluster, node, requests).ConfigureAwait(false);
             }
 
-            // Last, for a client program that has no transactions counts as broken from then on.
+            // Test transactions last, because a client program that lacks them is treated as broken afterwards.
             if (Store.CanTransact && run.Promises.Isolation is not null)
             {
                 await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
@@ -224,7 +225,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Require(_crash);
         _ = await cluster.StartAsync(node, cancel).ConfigureAwait(false);
 
-        // A built-in node serves before it has caught up, and the next kill must not take the last copy.
+        // A built-in node serves before it has caught up. Wait, or the next kill could destroy the last copy.
         while (Store.HasStatusApi
             && !(await cluster.StatusAsync(node, cancel).ConfigureAwait(false) is { } status && Store.Serves(status)))
         {
@@ -235,7 +236,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Require(await requests.WriteAsync('d').ConfigureAwait(false) is { } why ? "no write succeeds afterwards: " + why : null);
         var text = $"{cluster[node].Name} was killed and restarted, and writes succeed{Took}";
 
-        // Whether the store may lose it is for a run to judge.
+        // Only warn about a lost value. A run decides whether the loss breaks a promise.
         var isKept = await requests.HoldsAsync('a').ConfigureAwait(false) is null;
         Say(isKept ? Severity.Ok : Severity.Warn, isKept ? text : text + "; but an earlier value can no longer be read");
         Require(await requests.WriteAsync('a').ConfigureAwait(false));
@@ -255,14 +256,14 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
         Say(Severity.Ok, success);
     }
 
-    /// <summary>A request that only some workloads need.</summary>
+    /// <summary>Tests an operation that only some workloads need. A failure is only a warning.</summary>
     private async Task OfferAsync(TrialStep step, RequestTrial requests, Func<Task<string?>> attempt, string success)
     {
         Begin(step);
         var why = await attempt().ConfigureAwait(false);
         if (why is not null && requests.WasRefused && step != TrialStep.Transaction)
         {
-            // One error may come from an election.
+            // Retry once, since an election can cause a single error.
             why = await attempt().ConfigureAwait(false);
         }
 
@@ -282,7 +283,7 @@ internal sealed class StoreTrial(RunOptions run, Action<Diagnosis> report, Cance
             _ => OperationType.Append,
         };
 
-        // To a hunt, a wrong answer is a finding that a run should show.
+        // In a hunt, keep an operation with a wrong result enabled, so that a run exposes the bug.
         if (requests.WasRefused || !IsForHunt)
         {
             Limits.Operations[type] = Store.Redact(why);

@@ -77,9 +77,9 @@ internal sealed record RunOrder(
 
 /// <summary>The final result of a generator.</summary>
 /// <param name="Report">The load report, or null if the generator failed.</param>
-/// <param name="Counters">Those of its client.</param>
-/// <param name="Problem">Why it, or its client, was of no use; null: it was.</param>
-/// <param name="CpuSeconds">Its own in the measured time.</param>
+/// <param name="Counters">The counters of the generator's client.</param>
+/// <param name="Problem">The error if the generator or its client failed, otherwise null.</param>
+/// <param name="CpuSeconds">The generator's CPU time during the measurement.</param>
 internal sealed record GeneratorEnd(
     LoadReport? Report, IReadOnlyDictionary<string, long> Counters, string? Problem, double CpuSeconds);
 

@@ -33,21 +33,23 @@ internal sealed class GeneratorLink : IAsyncDisposable
         _reading = Task.Run(() => ReadAsync(take));
     }
 
-    /// <summary>How its work ended, with all events taken by then; null: it was lost.</summary>
+    /// <summary>
+    /// Completes with the generator's result after all its events were received, or with null if it was lost.
+    /// </summary>
     public Task<GeneratorEnd?> End => _end.Task;
 
-    /// <summary>Operations in flight when it was asked last.</summary>
+    /// <summary>The number of operations in flight at the last poll.</summary>
     public int InFlight => _end.Task.IsCompleted ? 0 : Volatile.Read(ref _inFlight);
 
-    /// <summary>Bytes its client had sent by then.</summary>
+    /// <summary>The bytes that the generator's client had sent at the last poll.</summary>
     public long SentBytes => Interlocked.Read(ref _sentBytes);
 
     /// <summary>
-    /// Connects as soon as the generator listens. Throws <see cref="ClusterStartException"/> where it ended,
-    /// or did not within a minute.
+    /// Connects as soon as the generator is listening. Throws <see cref="ClusterStartException"/> if it exits or is not
+    /// listening within a minute.
     /// </summary>
-    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
-    /// <param name="take">Takes its events, a batch at a time.</param>
+    /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
+    /// <param name="take">Receives each batch of events.</param>
     public static async Task<GeneratorLink> ConnectAsync(
         GeneratorPlace place, string? certificates, Func<long> now, Action<byte[]> take,
         CancellationToken cancel)
@@ -76,9 +78,9 @@ internal sealed class GeneratorLink : IAsyncDisposable
     }
 
     /// <summary>
-    /// Gives it its job; throws <see cref="ClusterStartException"/> where it refuses, or says nothing.
+    /// Sends the job. Throws <see cref="ClusterStartException"/> if the generator rejects it or does not respond.
     /// </summary>
-    /// <param name="timeout">How long it may say nothing; null: a minute.</param>
+    /// <param name="timeout">The response timeout, or null for one minute.</param>
     public async Task PrepareAsync(GeneratorJob job, CancellationToken cancel, TimeSpan? timeout = null)
     {
         await TellAsync(() => _stream.SendAsync(
@@ -100,7 +102,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
         }
     }
 
-    /// <summary>Asks its clock a few times; fewer answers, or none, where it is lost or too busy.</summary>
+    /// <summary>Samples the generator's clock several times. Returns fewer samples if it is lost or too busy.</summary>
     public async Task<IReadOnlyList<ClockAnswer>> AskClockAsync(int times, CancellationToken cancel)
     {
         var answers = new List<ClockAnswer>(times);
@@ -121,7 +123,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
             }
             catch (TimeoutException)
             {
-                // Far too busy to say anything of use.
+                // A response this late would be useless for estimating the offset.
             }
 
             if (!answer.Task.IsCompletedSuccessfully)
@@ -136,11 +138,11 @@ internal sealed class GeneratorLink : IAsyncDisposable
         return answers;
     }
 
-    /// <summary>Has it run its part; <see cref="End"/> says how that went.</summary>
+    /// <summary>Tells the generator to run its share of the load. <see cref="End"/> provides the result.</summary>
     public Task RunAsync(RunOrder order) => TellAsync(() => _stream.SendAsync(
         MessageKind.Run, order, GeneratorJson.Default.RunOrder, CancellationToken.None));
 
-    /// <summary>Has it begin nothing more.</summary>
+    /// <summary>Tells the generator to stop issuing operations.</summary>
     public Task StopAsync() =>
         TellAsync(() => _stream.SendAsync(MessageKind.Stop, default, CancellationToken.None));
 
@@ -150,7 +152,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
         await _reading.ConfigureAwait(false);
     }
 
-    /// <summary>Null: nobody listens there, or not yet.</summary>
+    /// <summary>Tries to connect once. Returns null if the generator is not listening yet.</summary>
     private static async Task<GeneratorStream?> TryConnectAsync(
         string address, string? certificates, CancellationToken cancel)
     {
@@ -163,7 +165,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
                 await ClusterCertificate.ConnectAsync(address, certificates, timeout.Token)
                     .ConfigureAwait(false));
 
-            // What is between may take connections before anybody listens behind it: only an answer counts.
+            // A port forwarder may accept connections before the generator listens, so require a response.
             await connection.SendAsync(MessageKind.Clock, new byte[sizeof(long)], timeout.Token)
                 .ConfigureAwait(false);
             if (await connection.ReadAsync(timeout.Token).ConfigureAwait(false) is not null)
@@ -174,7 +176,7 @@ internal sealed class GeneratorLink : IAsyncDisposable
         catch (Exception e) when (
             e is SocketException or IOException or AuthenticationException or OperationCanceledException)
         {
-            // Tried again.
+            // The caller retries.
         }
 
         await (connection?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
@@ -182,7 +184,9 @@ internal sealed class GeneratorLink : IAsyncDisposable
         return null;
     }
 
-    /// <summary>A generator that is gone shows in <see cref="End"/>, and need not be said twice.</summary>
+    /// <summary>
+    /// Sends a message and ignores I/O errors, since <see cref="End"/> already reports a lost generator.
+    /// </summary>
     private static async Task TellAsync(Func<Task> tell)
     {
         try

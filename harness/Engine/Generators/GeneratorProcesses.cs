@@ -4,8 +4,8 @@ using Testbed.Harness.Clusters.Processes;
 
 namespace Testbed.Harness.Generators;
 
-/// <summary>Generators as processes on this machine.</summary>
-/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+/// <summary>Runs generators as local processes.</summary>
+/// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
 internal sealed class GeneratorProcesses(int count, string logDirectory, string? certificates) : IGeneratorPlaces
 {
     private readonly IReadOnlyList<int> _ports = Ports.Choose(count);

@@ -8,16 +8,16 @@ using Testbed.Harness.Workloads;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// A generator at work for one harness: takes its job, says what its clock shows, runs its part of the load,
-/// and ends with the connection.
+/// The generator's side of a connection to the harness. Accepts a job, responds to clock probes and runs its share of
+/// the load, until the connection closes.
 /// </summary>
-/// <param name="connect">Makes the client that a job wants; throws <see cref="UsageException"/>.</param>
+/// <param name="connect">Creates the client for a job. May throw <see cref="UsageException"/>.</param>
 internal sealed class GeneratorSession(
     GeneratorStream stream, GeneratorClock clock, Func<GeneratorJob, IKvClient> connect)
 {
     /// <summary>
-    /// An answer to <see cref="MessageKind.Clock"/>: the clock, operations in flight, bytes sent, and the number
-    /// that the probe had.
+    /// The size of a response to <see cref="MessageKind.Clock"/>, which holds the clock reading, the operations in
+    /// flight, the bytes sent and the probe's sequence number.
     /// </summary>
     public const int ClockBytes = 28;
 
@@ -34,7 +34,7 @@ internal sealed class GeneratorSession(
     private SendingSink? _sink;
     private long _sentBytes;
 
-    /// <summary>Works until the harness is gone; false when no job came in time.</summary>
+    /// <summary>Serves the harness until it disconnects. Returns false if no job arrived in time.</summary>
     public async Task<bool> RunAsync(TimeSpan timeout, CancellationToken cancel)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -69,7 +69,7 @@ internal sealed class GeneratorSession(
         }
         catch (IOException)
         {
-            // The harness went while it was told something.
+            // The harness disconnected during a send.
         }
         finally
         {
@@ -101,7 +101,7 @@ internal sealed class GeneratorSession(
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // Whatever it is, who gave the job says it. Jobs of other builds may not even be read.
+            // Send any error to the harness, which reports it. A job from a different build may not even parse.
             var why = e is JsonException ? OtherBuild : e.Message.ReplaceLineEndings(" ");
             await EndAsync(null, why).ConfigureAwait(false);
             return;
@@ -111,8 +111,8 @@ internal sealed class GeneratorSession(
     }
 
     /// <summary>
-    /// Reads a key that nobody writes, so that its code is compiled when the load begins, as the harness's is
-    /// once it has loaded the records. Else the first seconds show the compiler.
+    /// Warms up the JIT by reading a key that is never written. Otherwise the first seconds of the load would measure
+    /// compilation. The harness gets the same effect from loading the records.
     /// </summary>
     private static async Task PractiseAsync(IKvClient client)
     {
@@ -135,7 +135,7 @@ internal sealed class GeneratorSession(
         BinaryPrimitives.WriteInt64LittleEndian(answer, clock.Nanos);
         await stream.SendAsync(MessageKind.Clock, answer, CancellationToken.None).ConfigureAwait(false);
 
-        // For the next answer: counting takes longer than a look at the clock.
+        // Update the count for the next response only now, so that counting does not delay the clock reading.
         _sentBytes = _client?.Counters().GetValueOrDefault(SentBytes) ?? 0;
     }
 

@@ -8,28 +8,26 @@ internal enum MessageKind : byte
 {
     Job = 1,
 
-    /// <summary>From it: it has connected to the cluster.</summary>
+    /// <summary>Sent by the generator once it has connected to the cluster.</summary>
     Ready = 2,
 
-    /// <summary>To it: what does your clock show? From it: the answer, see <see cref="ClockAnswer"/>.</summary>
+    /// <summary>A clock probe from the harness, or the generator's response. See <see cref="ClockAnswer"/>.</summary>
     Clock = 3,
 
-    /// <summary>To it: a <see cref="RunOrder"/>.</summary>
+    /// <summary>Sent by the harness, with a <see cref="RunOrder"/>.</summary>
     Run = 4,
 
-    /// <summary>To it: begin nothing more.</summary>
+    /// <summary>Sent by the harness to stop the generator from issuing operations.</summary>
     Stop = 5,
 
-    /// <summary>From it: an <see cref="EventBatch"/>.</summary>
+    /// <summary>Sent by the generator, with an <see cref="EventBatch"/>.</summary>
     Events = 6,
 
-    /// <summary>From it: a <see cref="GeneratorEnd"/>; nothing follows.</summary>
+    /// <summary>Sent by the generator after its last events, with a <see cref="GeneratorEnd"/>.</summary>
     End = 7,
 }
 
-/// <summary>
-/// A connection between the harness and a generator: messages one after the other, both ways.
-/// </summary>
+/// <summary>A bidirectional stream of length-prefixed messages between the harness and a generator.</summary>
 internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
 {
     private const int HeaderBytes = 5;
@@ -37,7 +35,7 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
 
     private readonly SemaphoreSlim _turn = new(1);
 
-    /// <summary>Sends a message; throws <see cref="IOException"/> where the connection is broken.</summary>
+    /// <summary>Sends a message. Throws <see cref="IOException"/> if the connection is broken.</summary>
     public async Task SendAsync(MessageKind kind, ReadOnlyMemory<byte> content, CancellationToken cancel)
     {
         var message = new byte[HeaderBytes + content.Length];
@@ -47,7 +45,7 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
         await _turn.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            // Half a message would spoil all that follow: no token.
+            // Not cancellable, because a partial write would corrupt the framing.
             await stream.WriteAsync(message, CancellationToken.None).ConfigureAwait(false);
         }
         catch (ObjectDisposedException e)
@@ -63,7 +61,7 @@ internal sealed class GeneratorStream(Stream stream) : IAsyncDisposable
     public Task SendAsync<T>(MessageKind kind, T content, JsonTypeInfo<T> type, CancellationToken cancel) =>
         SendAsync(kind, JsonSerializer.SerializeToUtf8Bytes(content, type), cancel);
 
-    /// <summary>The next message; null once the connection has ended, however it did.</summary>
+    /// <summary>Reads the next message. Returns null once the connection has closed for any reason.</summary>
     public async Task<(MessageKind Kind, byte[] Content)?> ReadAsync(CancellationToken cancel)
     {
         try

@@ -6,10 +6,10 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// What the harness has heard of one generator: enough to say, should it be lost, what it left unfinished,
-/// and to know a write again that it did not live to tell of.
+/// Tracks the events received from one generator. If the generator is lost, this identifies its unfinished operations
+/// and recognizes writes that it made but never reported.
 /// </summary>
-/// <param name="generator">Its number, from 0.</param>
+/// <param name="generator">The zero-based index of the generator.</param>
 internal sealed class GeneratorTrail(int generator, int generators)
 {
     private const int SequenceBits = 40;
@@ -20,24 +20,22 @@ internal sealed class GeneratorTrail(int generator, int generators)
     private bool _deletes;
     private int _nextProcess;
 
-    /// <summary>Time of the last thing that was heard.</summary>
+    /// <summary>The timestamp of the latest event received.</summary>
     public long HeardNanos { get; private set; }
 
-    /// <summary>It ended without having said so.</summary>
+    /// <summary>True if the generator disappeared without sending its result.</summary>
     public bool IsLost { get; private set; }
 
-    /// <summary>The number by which values name a generator; 1 is the harness.</summary>
+    /// <summary>Returns the writer id embedded in a generator's values. Id 1 is the harness.</summary>
     public static uint WriterOf(int generator) => (uint)generator + 2;
 
-    /// <summary>The number in the history of a process of the harness itself.</summary>
+    /// <summary>Maps one of the harness's own process numbers to its number in the history.</summary>
     public static int OfHarness(int process, int generators) => process * (generators + 1);
 
-    /// <summary>True for such a number.</summary>
+    /// <summary>Returns true if a process number in the history belongs to the harness.</summary>
     public static bool IsOfHarness(int process, int generators) => process % (generators + 1) == 0;
 
-    /// <summary>
-    /// An event as it goes into the run's history, where no two generators share a process.
-    /// </summary>
+    /// <summary>Tracks an event and returns it with a process number that is unique across generators.</summary>
     public HistoryEvent Follow(in HistoryEvent e)
     {
         _nextProcess = Math.Max(_nextProcess, e.Process + 1);
@@ -57,7 +55,8 @@ internal sealed class GeneratorTrail(int generator, int generators)
     }
 
     /// <summary>
-    /// It is lost: what it had begun counts as unknown, and a read, which has no effect, as failed.
+    /// Marks the generator as lost and returns its in-flight operations. Writes get an unknown outcome; reads have no
+    /// effect and count as failed.
     /// </summary>
     public IReadOnlyList<CompletedOperation> Lose()
     {
@@ -83,9 +82,9 @@ internal sealed class GeneratorTrail(int generator, int generators)
     }
 
     /// <summary>
-    /// What a lost generator did, or may have done, after it was last heard of, by what was read of a key:
-    /// the write of that value, or a delete where there is none (0). Null where nothing speaks for it. Each
-    /// write comes once.
+    /// Infers an unreported operation of a lost generator from the value read for a key: a write of that value, or a
+    /// possible delete if the key is absent (value 0). Returns null if the read implies no such operation. Each write
+    /// is returned only once.
     /// </summary>
     public HistoryEvent? Untold(long key, ulong value)
     {

@@ -1,25 +1,27 @@
 namespace Testbed.Harness.Generators;
 
-/// <summary>A probe of another clock and its answer.</summary>
-/// <param name="AskedNanos">When it was asked, by our clock.</param>
-/// <param name="Theirs">What the other clock showed at some moment between.</param>
+/// <summary>One round-trip sample of a remote clock.</summary>
+/// <param name="AskedNanos">The local time at which the probe was sent.</param>
+/// <param name="Theirs">The remote clock's reading at some point during the round trip.</param>
 internal readonly record struct ClockAnswer(long AskedNanos, long AnsweredNanos, long Theirs)
 {
-    /// <summary>The other clock is at least so far ahead.</summary>
+    /// <summary>The lower bound on how far the remote clock is ahead.</summary>
     public long Min => Theirs - AnsweredNanos;
 
-    /// <summary>It is at most so far ahead.</summary>
+    /// <summary>The upper bound on how far the remote clock is ahead.</summary>
     public long Max => Theirs - AskedNanos;
 }
 
 /// <summary>
-/// What is known of how far another clock is ahead of ours. The moment of an answer is certain only to the
-/// time the probe took, so each answer bounds the offset. Bounds hold on, a little wider with time: an
-/// answer that was long under way, as on a busy machine, takes nothing from what was known.
+/// Estimates the offset of a remote clock. Each sample bounds the offset to an interval as wide as its round-trip time.
+/// That interval is intersected with the previous bounds, widened by the maximum drift since. A slow sample, as on a
+/// busy machine, therefore does not worsen the estimate.
 /// </summary>
 internal sealed class OtherClock
 {
-    /// <summary>Systems correct a clock by at most 500 ppm, so two can part by twice that.</summary>
+    /// <summary>
+    /// Operating systems slew a clock by at most 500 ppm, so two clocks can diverge at twice that rate.
+    /// </summary>
     private const long MaxDriftPpm = 1_000;
     private const long Million = 1_000_000;
 
@@ -27,13 +29,13 @@ internal sealed class OtherClock
     private long _max = long.MaxValue / 4;
     private long _knownNanos;
 
-    /// <summary>So far ahead it was taken to be when both agreed.</summary>
+    /// <summary>The offset chosen by the last call to <c>Agree</c>.</summary>
     public long AheadNanos { get; private set; }
 
-    /// <summary>How wrong that can be by now.</summary>
+    /// <summary>The current upper bound on the error of the chosen offset.</summary>
     public long ErrorNanos => Math.Max(_max - AheadNanos, AheadNanos - _min);
 
-    /// <summary>Takes in what it answered, in the order of asking.</summary>
+    /// <summary>Updates the bounds with samples, which must be in chronological order.</summary>
     public void Learn(IEnumerable<ClockAnswer> answers)
     {
         foreach (var answer in answers)
@@ -42,12 +44,12 @@ internal sealed class OtherClock
             var min = Math.Max(_min - drift, answer.Min);
             var max = Math.Min(_max + drift, answer.Max);
 
-            // A clock that was set meanwhile contradicts what was known: then the answer alone counts.
+            // If the intervals are disjoint, a clock was stepped. Discard the old bounds.
             (_min, _max) = min <= max ? (min, max) : (answer.Min, answer.Max);
             _knownNanos = answer.AskedNanos;
         }
     }
 
-    /// <summary>From now on it is taken to be ahead by the middle of what is possible.</summary>
+    /// <summary>Sets the offset to the midpoint of the current bounds.</summary>
     public void Agree() => AheadNanos = _min + ((_max - _min) / 2);
 }

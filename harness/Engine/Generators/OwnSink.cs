@@ -5,8 +5,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// What the harness itself loads and reads back beside generators: its processes have numbers of their own in
-/// the history, and where it reads what a lost generator did last, that comes into the history, too.
+/// Records the harness's own operations in a run with generators, using separate process numbers. If a read reveals an
+/// unreported write by a lost generator, that write is added to the history.
 /// </summary>
 internal sealed class OwnSink(IOperationSink sink, IReadOnlyList<GeneratorTrail> trails) : IOperationSink
 {

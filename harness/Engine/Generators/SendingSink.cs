@@ -4,14 +4,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Generators;
 
 /// <summary>
-/// Keeps what a generator's load reports until it is on its way to the harness. The load waits only where far
-/// too much lies here; that shows as schedule lag.
+/// Buffers a generator's events and sends them to the harness in batches. The load blocks only if the buffer is full,
+/// which shows up as schedule lag.
 /// </summary>
 internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
 {
     private const int MaxBytes = 64 << 20;
 
-    // Each sending wakes threads here and in the harness, which take a CPU from the load for a while.
+    // Send rarely: each send wakes threads here and in the harness, which compete with the load for CPU.
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
         }
     }
 
-    /// <summary>Sends what there is ten times a second, and the rest once told to end.</summary>
+    /// <summary>Flushes the buffer ten times per second, and a final time on cancellation.</summary>
     public async Task RunAsync(CancellationToken end)
     {
         for (var isLast = false; !isLast;)
@@ -57,7 +57,7 @@ internal sealed class SendingSink(GeneratorStream stream) : IOperationSink
                 }
                 catch (IOException)
                 {
-                    // Nobody is left to hear it; the generator is about to end for the same reason.
+                    // The harness has disconnected, so the generator is about to exit.
                     _isBroken = true;
                 }
             }

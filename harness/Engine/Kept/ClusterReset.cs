@@ -8,8 +8,7 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Kept;
 
 /// <summary>
-/// Has the nodes of a cluster that says it is LOST give up what they hold, and waits until they have
-/// founded it anew.
+/// Tells the nodes of a LOST cluster to discard their data, and waits until they have formed a new cluster.
 /// </summary>
 internal static class ClusterReset
 {
@@ -18,13 +17,13 @@ internal static class ClusterReset
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
-    /// Returns what was done as one line. Throws <see cref="NodeControlException"/> with one line where the
-    /// cluster is not LOST or not all of it can be reset, <see cref="UsageException"/> where it is none that
-    /// could be.
+    /// Resets the cluster and returns a one-line report. Throws <see cref="NodeControlException"/> if the cluster is
+    /// not LOST or a node cannot be reset, and <see cref="UsageException"/> if the store does not support reset or the
+    /// addresses do not match the cluster.
     /// </summary>
     /// <param name="addresses">host:port of every node.</param>
-    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
-    /// <param name="cancel">Gives up; nodes that were asked by then stay reset.</param>
+    /// <param name="certificates">The directory of the cluster's certificate, or null without TLS.</param>
+    /// <param name="cancel">Cancels the operation. Nodes that were already reset stay reset.</param>
     public static async Task<string> RunAsync(
         IReadOnlyList<string> addresses, string? certificates, CancellationToken cancel)
     {
@@ -59,7 +58,9 @@ internal static class ClusterReset
         }
     }
 
-    /// <summary>The incarnation of each node to be reset; throws as <see cref="RunAsync"/>.</summary>
+    /// <summary>
+    /// Validates the reset and returns each node's incarnation. Throws the same exceptions as <see cref="RunAsync"/>.
+    /// </summary>
     internal static IReadOnlyList<uint> Check(
         IReadOnlyList<string> addresses, IReadOnlyList<NodeStatus?> statuses)
     {
@@ -104,7 +105,7 @@ internal static class ClusterReset
         }
     }
 
-    /// <summary>What all nodes say; null of those that did not answer within a while.</summary>
+    /// <summary>Returns the status of every node, with null for nodes that do not respond in time.</summary>
     private static async Task<NodeStatus?[]> AnswersAsync(
         NodeProbe[] probes, CancellationToken cancel)
     {

@@ -12,7 +12,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Kept;
 
-/// <summary>Starts a cluster that stays, or goes on with one whose processes all ended.</summary>
+/// <summary>Starts a cluster that outlives the harness, or resumes one whose processes have all exited.</summary>
 internal static class ClusterUp
 {
     public static readonly Flag<string?> Data = new(
@@ -21,8 +21,8 @@ internal static class ClusterUp
     { DefaultText = "next to the state file; in /var/tmp if the nodes run as another user" };
 
     /// <summary>
-    /// Returns once all nodes serve. Until the caller clears <see cref="KeptHost.Start"/>, disposing undoes
-    /// the start. The caller holds the <see cref="StateLock"/>.
+    /// Starts the cluster and returns once all nodes are serving. Until the caller clears <see cref="KeptHost.Start"/>,
+    /// disposing the result rolls the start back. The caller must hold the <see cref="StateLock"/>.
     /// </summary>
     public static async Task<KeptCluster> StartAsync(
         string path, RunSpec spec, RunContext context, Action<string> say, CancellationToken cancel)
@@ -37,7 +37,7 @@ internal static class ClusterUp
         RefuseElsewhere(directory);
         var former = directory == known?.DirectoryPath ? known : StateIn(directory);
 
-        // What was typed is for the cluster whose data are there, as far as there are any.
+        // If the directory holds a cluster's data, the options apply to that cluster.
         var kept = former is { HasKeptData: true } ? former : null;
         spec = kept is null || spec.Has(Flags.Strategy) ? spec : spec.Derive(Flags.Strategy, kept.System);
         var run = RunResolver.ResolveCluster(spec, context);
@@ -48,7 +48,7 @@ internal static class ClusterUp
         (known is null || IsUpIn(known.DirectoryPath) ? null : known)?.EndRest();
         if (left is not null)
         {
-            // The state file is about to name another cluster; this one needs its copy.
+            // The state file is about to be overwritten, so make sure that the old cluster has its own copy.
             left.Save(path);
             say($"the data of {left.Shape} remains in {left.DirectoryPath}; to resume that cluster: "
                 + $"harness cluster up --data {ShellWord.Quote(left.DirectoryPath)}");
@@ -76,7 +76,7 @@ internal static class ClusterUp
         }
     }
 
-    /// <summary>Refuses the directory of a cluster that was taken up with another state file and runs.</summary>
+    /// <summary>Throws if the directory belongs to a running cluster that uses a different state file.</summary>
     public static void RefuseElsewhere(string directory) => UsageException.ThrowIf(IsUpIn(directory),
         $"the cluster in {directory} is already up, with another state file; stop it first");
 
@@ -101,7 +101,9 @@ internal static class ClusterUp
 
     private static bool IsUpIn(string directory) => ClusterState.Load(ClusterState.CopyIn(directory)) is { IsUp: true };
 
-    /// <summary>The cluster whose data lie in a directory, wherever that lay before; null: none.</summary>
+    /// <summary>
+    /// Loads the state of the cluster stored in a directory, which may have been moved. Returns null if there is none.
+    /// </summary>
     private static ClusterState? StateIn(string directory)
     {
         var (data, logs) = (Path.Combine(directory, "data"), Path.Combine(directory, "logs"));
@@ -132,7 +134,9 @@ internal static class ClusterUp
         Members = [.. Enumerable.Repeat(MemberState.New(run.System, () => 0), run.Nodes)],
     };
 
-    /// <summary>With what may change from one start to the next; refuses what contradicts the data.</summary>
+    /// <summary>
+    /// Applies the options that may change between starts. Rejects options that conflict with the stored data.
+    /// </summary>
     private static ClusterState Resumed(ClusterState state, RunOptions run)
     {
         var (code, level) = (run.Spec.Find(Flags.Code), run.Spec.Find(Flags.Level));

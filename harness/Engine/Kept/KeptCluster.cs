@@ -10,16 +10,16 @@ using static System.FormattableString;
 namespace Testbed.Harness.Kept;
 
 /// <summary>
-/// What an operator does to a cluster that is up: refused by <see cref="StepRule"/> where it would be one node
-/// too many, and at its end only once the node has caught up again. Throws <see cref="NodeControlException"/>
-/// with one line.
+/// Performs operator actions on a running cluster. <see cref="StepRule"/> rejects an action that would take out too
+/// many nodes, and an action that starts a node waits for it to catch up. Failures throw
+/// <see cref="NodeControlException"/>.
 /// </summary>
 internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
 {
-    // Nodes that were just started, or are asked on a busy machine, get so much time to prove what they hold.
+    // The time allowed for newly started or busy nodes to report that they have caught up.
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
-    // However long it takes to get gigabytes back, something moves all the time.
+    // Recovering gigabytes can take arbitrarily long, so time out only when there is no progress.
     private static readonly TimeSpan StandstillTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ReapTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
@@ -30,20 +30,22 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
 
     private SystemDescription System => cluster.Options.System;
 
-    /// <summary>The operator means it: the rule is not asked.</summary>
+    /// <summary>True to skip the safety check of <c>StepRule</c>.</summary>
     public bool Force { get; set; }
 
-    /// <summary>Takes what goes on meanwhile, for a person who waits.</summary>
+    /// <summary>Receives progress messages for the user.</summary>
     public Action<string> Progress { get; set; } = _ => { };
 
     public static async Task<KeptCluster> OpenAsync(KeptHost host, CancellationToken cancel) =>
         new(await Cluster.OpenAsync(host.State.ForCluster(), host, cancel).ConfigureAwait(false));
 
-    /// <summary>up, paused, down (ended on purpose) or gone (ended otherwise).</summary>
+    /// <summary>
+    /// Returns the node's state: up, paused, down (stopped on purpose) or gone (exited unexpectedly).
+    /// </summary>
     public string StateOf(int node) => cluster[node].State == NodeState.Down && State.Members[node].Pid != 0
         ? "gone" : cluster[node].State.ToString().ToLowerInvariant();
 
-    /// <summary>What every node has of its share, and what each says.</summary>
+    /// <summary>Queries each node's status and derives how much of its data the node holds.</summary>
     public async Task<(ClusterPicture Picture, IReadOnlyList<NodeStatus?> Statuses)> LookAsync(
         CancellationToken cancel)
     {
@@ -93,8 +95,8 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts one more node and lets it join; returns once it votes. A number that was removed comes back
-    /// first, at its old address, where nodes and clients look for it.
+    /// Starts an additional node and returns once it is a voting member. The index of a removed node is reused first,
+    /// with its old address, where peers and clients expect it.
     /// </summary>
     public async Task<string> AddAsync(Action<string> note, CancellationToken cancel)
     {
@@ -125,7 +127,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         return $"n{node} is {joined}";
     }
 
-    /// <summary>Takes a node out and ends it; its number is the first to come back.</summary>
+    /// <summary>Removes a node from the cluster and stops it. A later add reuses its index.</summary>
     public async Task<string> RemoveAsync(int node, CancellationToken cancel)
     {
         var described = Described("remove", steps => steps.Remove);
@@ -140,7 +142,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         }
         catch (NodeControlException) when (!Runs(node))
         {
-            // It was down, or has ended at the news.
+            // The node was already down, or exited when it learned of its removal.
             Host.Remember(node, member => member.Down);
             return $"{removed}";
         }
@@ -153,7 +155,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
             ?? Changes().TransferAsync(node, cancel)).ConfigureAwait(false)).ToString();
     }
 
-    /// <summary>Waits a while until all members have caught up; false: not yet.</summary>
+    /// <summary>Waits until all members have caught up. Returns false on timeout.</summary>
     public async Task<bool> AllCaughtUpAsync(CancellationToken cancel)
     {
         for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Poll, cancel).ConfigureAwait(false))
@@ -175,7 +177,10 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         : throw new NodeControlException(
             $"{cluster[node].Name} was removed from the cluster; add it again with: harness cluster add");
 
-    /// <summary>Null for a built-in store; refuses a description that lacks the step.</summary>
+    /// <summary>
+    /// Returns the description's membership commands, or null for a built-in store. Throws if the description lacks the
+    /// given step.
+    /// </summary>
     private DescribedMembers? Described(string key, Func<MembersSection, Probe?> step) =>
         System is not ExternalSystem store || step(store.File.Members) is not null ? cluster.Members.Described
             : throw new UsageException($"the description of {store.Name} does not define this operation; add members.{key}");
@@ -190,7 +195,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         _ = await (orderly ? cluster[node].StopAsync(cancel) : cluster[node].KillAsync(cancel)).ConfigureAwait(false);
         Host.Remember(node, member => member.Down);
 
-        // It is init's child, and a zombie until init takes notice. A store with a pid file takes that for alive.
+        // Wait for init to reap the zombie. A store that checks a pid file would mistake it for a live process.
         var begun = Stopwatch.GetTimestamp();
         while (!System.UsesBundledNode && ProcessStat.Read(pid) is { IsAlive: false }
             && Stopwatch.GetElapsedTime(begun) < ReapTimeout)
@@ -199,7 +204,9 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         }
     }
 
-    /// <summary>What the rule has to say of an allowed step; throws when it is one too many.</summary>
+    /// <summary>
+    /// Throws if the step is unsafe. Otherwise returns a warning about an outage, or an empty string.
+    /// </summary>
     private async Task<string> AskRuleAsync(Step step, int node, string done, CancellationToken cancel)
     {
         for (var begun = Stopwatch.GetTimestamp(); !Force; await Task.Delay(Poll, cancel).ConfigureAwait(false))
@@ -226,7 +233,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
         return "";
     }
 
-    /// <summary>Waits until a node that starts has its whole share; says how long that took.</summary>
+    /// <summary>Waits until a starting node has caught up, and returns a message with the time that took.</summary>
     private async Task<string> CaughtUpAsync(int node, Task<FaultEvidence> starting, CancellationToken cancel)
     {
         var name = cluster[node].Name;

@@ -3,7 +3,7 @@ using Testbed.Harness.Clusters.Processes;
 
 namespace Testbed.Harness.Kept;
 
-/// <summary>A start of all nodes: of a new cluster, or of one that goes on with its data.</summary>
+/// <summary>Whether a start creates a new cluster or resumes one from its data.</summary>
 internal enum KeptStart
 {
     New,
@@ -11,7 +11,7 @@ internal enum KeptStart
 }
 
 /// <summary>
-/// Hosts nodes as processes that outlive the harness, and keeps the state file by which a later one finds
+/// Hosts nodes as processes that outlive the harness, and maintains the state file that later commands use to find
 /// them.
 /// </summary>
 internal sealed class KeptHost(string path, ClusterState state) : INodeHost
@@ -24,16 +24,18 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
 
     public ClusterState State { get; private set; } = state;
 
-    /// <summary>A start that is under way: disposing undoes it. Null: the nodes run on.</summary>
+    /// <summary>
+    /// The start in progress, which disposing rolls back. If null, the nodes keep running after disposal.
+    /// </summary>
     public KeptStart? Start { get; set; }
 
     public bool PortWasTaken => _processes is { PortWasTaken: true };
 
-    /// <summary>Throws <see cref="UsageException"/> where no cluster is up.</summary>
+    /// <summary>Reads the state file. Throws <see cref="UsageException"/> if there is no cluster.</summary>
     public static ClusterState Read(string path) =>
         ClusterState.Load(path) ?? throw new UsageException("no cluster is up; start one with: harness cluster up");
 
-    /// <summary>For a command that changes the cluster, once no other does.</summary>
+    /// <summary>Opens the cluster for modification, waiting for any other command that holds the lock.</summary>
     public static async Task<KeptHost> LockAsync(string path, CancellationToken cancel)
     {
         var held = File.Exists(path) ? await StateLock.AcquireAsync(path, cancel).ConfigureAwait(false) : null;
@@ -69,7 +71,7 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
                 IsPaused = ProcessStat.Read(State.PidOf(index))?.State == 'T',
                 IsRemoved = node.Second.Removed,
 
-                // Whoever emptied a node's directory took its votes with it.
+                // A node whose directory was emptied has forgotten its votes, so it must join as a new member.
                 Joins = node.Second.Joins
                     || (isFormed && !State.IsVolatile && !DataDirectories.HoldsAnything(node.First.DataDirectory)),
             })],
@@ -86,12 +88,12 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
         }
         catch
         {
-            // A process of which no state file knows would run for ever.
+            // A process that is missing from the state file would never be stopped.
             await process.DisposeAsync().ConfigureAwait(false);
             throw;
         }
 
-        // From here on a command only waits, and others need not.
+        // The rest of the command only waits, so release the lock for other commands.
         _lock?.Dispose();
         return process;
     }
@@ -115,19 +117,19 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
     }
 
     /// <summary>
-    /// Ends all nodes, and returns how many ran. Unless it <paramref name="keeps"/> them, data, logs and state
-    /// file go, which works for a system that only another version knows, too.
+    /// Stops all nodes and returns how many were running. Unless <paramref name="keeps"/> is true, also deletes the
+    /// data, logs and state file. Deleting works even for a store that this version does not know.
     /// </summary>
     public async Task<int> DownAsync(bool keeps, CancellationToken cancel)
     {
-        // Refused before anything ends where the state could not be written whole.
+        // Fail before stopping anything if the store is unknown, since its state could not be saved completely.
         _ = keeps ? State.System : null;
         var running = State.Members.Select((_, node) => State.Find(node)).OfType<NodeProcess>().ToList();
         await Task.WhenAll(running.Select(async process =>
         {
             await using var killed = process.ConfigureAwait(false);
 
-            // A paused process takes a SIGTERM only once it runs again.
+            // A paused process handles SIGTERM only after it is resumed.
             if (!OperatingSystem.IsWindows() && process.TrySend(UnixSignal.Terminate)
                 && process.TrySend(UnixSignal.Continue))
             {
@@ -179,8 +181,8 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
     }
 
     /// <summary>
-    /// The members at their former ports where those are free; else at others, as long as no log has written
-    /// down where a node is reached.
+    /// Assigns the members their previous ports if those are free, and new ports otherwise. Throws if a port would
+    /// change although the store may have persisted it.
     /// </summary>
     private static ClusterState WithFreePorts(ClusterState state, int basePort)
     {

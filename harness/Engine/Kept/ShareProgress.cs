@@ -4,11 +4,11 @@ using Testbed.Harness.Systems;
 
 namespace Testbed.Harness.Kept;
 
-/// <summary>How far a node is with getting its share again, in one line for a person who waits.</summary>
+/// <summary>Describes the catch-up progress of a node in one line.</summary>
 internal static class ShareProgress
 {
     /// <summary>
-    /// Changes whenever the node gets something; what clients write to the others meanwhile does not count.
+    /// Returns a token that changes whenever the node makes progress. Client writes to other nodes do not affect it.
     /// </summary>
     public static string Mark(int node, IReadOnlyList<NodeStatus?> statuses)
     {

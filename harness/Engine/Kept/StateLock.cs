@@ -1,16 +1,16 @@
 namespace Testbed.Harness.Kept;
 
 /// <summary>
-/// Lets one command at a time change a cluster that outlives the harness. Two that each wrote the state they
-/// had read would leave a process of which the state file does not know.
+/// Serializes the commands that modify a long-lived cluster. Concurrent updates to the state file could lose track of a
+/// process.
 /// </summary>
 internal static class StateLock
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
-    /// Waits for the lock, which ends with its process at the latest. Null where none can be made: then the
-    /// state cannot be written either, and that is reported.
+    /// Acquires the lock, which is released at the latest when the process exits. Returns null if the lock file cannot
+    /// be created; writing the state then fails too, and reports the error.
     /// </summary>
     public static async Task<IDisposable?> AcquireAsync(string statePath, CancellationToken cancel)
     {

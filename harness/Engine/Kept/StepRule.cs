@@ -5,39 +5,39 @@ namespace Testbed.Harness.Kept;
 
 internal enum Step
 {
-    /// <summary>Ends its process and leaves it down.</summary>
+    /// <summary>Stops the node and leaves it down.</summary>
     End,
 
-    /// <summary>Ends its process and starts it again.</summary>
+    /// <summary>Stops the node and starts it again.</summary>
     Restart,
 
-    /// <summary>Ends it, removes its data, and starts it as a new member.</summary>
+    /// <summary>Stops the node, deletes its data, and starts it as a new member.</summary>
     Replace,
 
-    /// <summary>Takes it out of the cluster.</summary>
+    /// <summary>Removes the node from the cluster.</summary>
     Remove,
 }
 
 internal enum Ruling
 {
-    /// <summary>Nothing is lost.</summary>
+    /// <summary>The step loses no data.</summary>
     Allowed,
 
-    /// <summary>One too many now; not once nodes that are about to have caught up do.</summary>
+    /// <summary>The step is unsafe now, but will be safe once the recovering nodes have caught up.</summary>
     TooEarly,
 
-    /// <summary>One too many.</summary>
+    /// <summary>The step would leave too few nodes with the data.</summary>
     Refused,
 }
 
 /// <summary>
-/// The one rule of which steps an operator may take: none that loses data, and none after which too few nodes
-/// have caught up to give it to a new member. An outage alone is allowed, for that is what a chaos tool is
-/// for; the text says so then. Pure.
+/// Decides whether an operator's step is safe. A step must not lose data, or leave too few caught-up nodes to rebuild a
+/// new member. A mere outage is allowed with a warning, since causing outages is the purpose of a chaos tool. Has no
+/// side effects.
 /// </summary>
 internal static class StepRule
 {
-    /// <summary>The ruling, and one clause that says why; empty when there is nothing to say.</summary>
+    /// <summary>Returns the decision and a clause that explains it. The clause may be empty.</summary>
     public static (Ruling Ruling, string Why) Judge(ClusterPicture picture, Step step, int node)
     {
         var share = picture.Nodes[node];
@@ -56,7 +56,7 @@ internal static class StepRule
                 return (Ruling.Allowed, step == Step.End ? "this causes an outage, but no data loss: " + why : "");
             }
 
-            // Whoever holds nothing loses nothing; nor does a cluster that has lost its data before.
+            // Nothing is lost if the node holds no data, or if the cluster has already lost its data.
             if (share is NodeShare.Recovering or NodeShare.Empty
                 || holding + 1 + picture.Others(node, ClusterPicture.MayHoldSoon) < needed)
             {
@@ -69,12 +69,12 @@ internal static class StepRule
     }
 
     /// <summary>
-    /// True when a node that runs can get its whole share: enough others hold theirs, or it has its own log
-    /// and enough others run.
+    /// Returns true if a running node can catch up: either enough other nodes hold their data, or the node has its own
+    /// log and enough others are running.
     /// </summary>
     public static bool CanBecomeWhole(ClusterPicture picture, int node)
     {
-        // One that does not answer at this moment may well hold its share.
+        // A node that is not responding right now may still hold its data.
         static bool MayHold(NodeShare share) => ClusterPicture.Holds(share) || share == NodeShare.Silent;
         return picture.Others(node, MayHold) + (MayHold(picture.Nodes[node]) ? 1 : 0) >= picture.Needed;
     }
@@ -83,8 +83,8 @@ internal static class StepRule
         Why(picture, picture.Needed, picture.Others(node, ClusterPicture.Holds), node);
 
     /// <summary>
-    /// A cluster that a voter leaves needs a majority of those that are left; where none is left, the node
-    /// itself refuses to go and says why.
+    /// Returns the number of nodes needed after the step. Removing a voter requires a majority of the remaining voters.
+    /// The last voter rejects its own removal and reports why.
     /// </summary>
     private static int NeededAfter(ClusterPicture picture, Step step, NodeShare share)
     {
@@ -98,7 +98,7 @@ internal static class StepRule
         + Exceptions(picture, node);
 
     /// <summary>
-    /// The nodes that are the reason, such as <c> (n1 is down, n2 gets its share again)</c>.
+    /// Lists the other nodes that are unavailable, for example <c> (n1 is down, n2 has not caught up)</c>.
     /// </summary>
     private static string Exceptions(ClusterPicture picture, int node)
     {

@@ -4,32 +4,32 @@ namespace Testbed.Harness.Replicas;
 
 internal enum HoldingKind : byte
 {
-    /// <summary>The node has no part in this key, and sent the question on.</summary>
+    /// <summary>The node is not responsible for this key, and forwarded the request.</summary>
     Elsewhere,
 
-    /// <summary>The node gave an error or no answer, or was not asked.</summary>
+    /// <summary>The node returned an error, did not respond, or was not queried.</summary>
     Unanswered,
     Absent,
     Value,
     Corrupt,
 
-    /// <summary>An element of a coded value, which only its version names.</summary>
+    /// <summary>An element of an erasure-coded value, identified only by its version.</summary>
     Version,
 }
 
-/// <summary>What one node holds of one key.</summary>
-/// <param name="Identity">Of the write, as histories have it.</param>
-/// <param name="Mark">Tells values apart that claim the same identity.</param>
+/// <summary>The state of one key on one node.</summary>
+/// <param name="Identity">The id of the write, as recorded in the history.</param>
+/// <param name="Mark">A hash or version that distinguishes values with the same id.</param>
 internal readonly record struct Holding(HoldingKind Kind, ulong Identity = 0, ulong Mark = 0)
 {
     public static Holding Unanswered { get; } = new(HoldingKind.Unanswered);
 
-    /// <summary>The node said what it holds itself, even if that is nothing.</summary>
+    /// <summary>True if the node reported its local state, even if the key is absent.</summary>
     public bool IsKnown => Kind is not (HoldingKind.Elsewhere or HoldingKind.Unanswered);
 
     public bool IsPresent => IsKnown && Kind != HoldingKind.Absent;
 
-    /// <summary>For people, in a sentence that also names the other.</summary>
+    /// <summary>Formats this state with enough detail to distinguish it from the other one.</summary>
     public string Beside(Holding other) => Kind switch
     {
         HoldingKind.Corrupt => "corrupt",

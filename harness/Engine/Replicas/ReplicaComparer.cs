@@ -5,8 +5,8 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Replicas;
 
 /// <summary>
-/// Asks each node for every key, and again for those that differ, until they agree or stop coming closer. So equal
-/// replicas cost one pass and no waiting.
+/// Compares replicas by reading every key from each node, then rereading the keys that differ until the replicas agree
+/// or stop converging. Identical replicas need only one pass and no waiting.
 /// </summary>
 internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload, RunClock clock)
 {
@@ -15,16 +15,16 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
     private const int Attempts = 3;
     private const long PauseNanos = 100_000_000;
 
-    /// <summary>Replicas that keep coming closer get this many times the time to settle.</summary>
+    /// <summary>Replicas that are still converging get up to this multiple of the settle time.</summary>
     private const int MaxExtension = 3;
 
-    /// <summary>A node whose missing answers have cost this much time in a pass is not asked further in it.</summary>
+    /// <summary>A node is skipped for the rest of a pass once its failed reads have taken this long.</summary>
     private const long MaxWastedNanos = 10_000_000_000;
 
     private readonly KeyFormat _keys = workload.CreateKeyFormat();
 
-    /// <param name="gaps">For each node of the cluster, why it cannot be asked; null: it can.</param>
-    /// <param name="settleNanos">After this time without progress, what differs differs for good.</param>
+    /// <param name="gaps">For each node, the reason why it cannot be queried, or null if it can.</param>
+    /// <param name="settleNanos">The time without progress after which differences count as permanent.</param>
     public async Task<ReplicaComparison> CompareAsync(
         IReadOnlyList<ReplicaGapKind?> gaps, IEnumerable<long> keys, long settleNanos, CancellationToken cancel)
     {
@@ -37,7 +37,7 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
         var changesWhenCloser = 0L;
         while (differing.Count > 0 && askedAt - closerAt < settleNanos && askedAt - begun < MaxExtension * settleNanos)
         {
-            // Asking takes at most half the time: the nodes need some to catch up.
+            // Spend at most half of the time reading, so that the nodes have time to catch up.
             var now = clock.NowNanos;
             await clock.DelayUntilAsync(now + Math.Max(PauseNanos, now - askedAt), cancel).ConfigureAwait(false);
             askedAt = clock.NowNanos;
@@ -66,7 +66,7 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
             tally.Add(batch, await Task.WhenAll(asking).ConfigureAwait(false));
         }
 
-        // Only the keys without an answer are tried again.
+        // Retries only the keys that got no response.
         async Task<ReplicaAnswers> ReadAsync(int node, byte[][] names)
         {
             var holdings = Array.ConvertAll(names, _ => Holding.Unanswered);

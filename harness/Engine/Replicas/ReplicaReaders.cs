@@ -4,11 +4,11 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Replicas;
 
-/// <summary>What a node holds of each key.</summary>
-/// <param name="MayBeForwarded">The node may have asked another one instead of reading its own state.</param>
+/// <summary>One node's state for each key in a batch.</summary>
+/// <param name="MayBeForwarded">True if the node may have forwarded the reads instead of serving them locally.</param>
 internal sealed record ReplicaAnswers(Holding[] Holdings, bool MayBeForwarded = false);
 
-/// <param name="isAgain">These keys differed when they were asked for before.</param>
+/// <param name="isAgain">True if these keys differed in an earlier pass.</param>
 internal delegate Task<ReplicaAnswers> ReplicaReader(int node, byte[][] keys, bool isAgain, CancellationToken cancel);
 
 internal static class ReplicaReaders
@@ -16,7 +16,7 @@ internal static class ReplicaReaders
     // A client program may have to start first.
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Reads through a client for each node.</summary>
+    /// <summary>Creates a reader that uses a client pinned to each node.</summary>
     public static ReplicaReader Through(Func<int, IKvClient> pinned) => async (node, keys, _, cancel) =>
     {
         var client = pinned(node);
@@ -27,8 +27,9 @@ internal static class ReplicaReaders
     };
 
     /// <summary>
-    /// Asks built-in nodes for their own state. A coded node rightly lacks writes that a quorum took without it,
-    /// until anti-entropy comes by minutes later; so where keys differ, it is told to do that now.
+    /// Creates a reader for the local state of built-in nodes. An erasure-coded node may legitimately miss writes that
+    /// a quorum accepted without it, until anti-entropy runs minutes later. Rereading keys that differ therefore
+    /// triggers the repair immediately.
     /// </summary>
     public static ReplicaReader Peeking(IReadOnlyList<NodeProbe> probes) => async (node, keys, isAgain, cancel) =>
     {

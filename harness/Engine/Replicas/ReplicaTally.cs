@@ -3,18 +3,20 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Replicas;
 
-/// <summary>What nodes said of keys, and where they disagree. Pure; keeps only the keys that differ.</summary>
-/// <param name="gaps">For each node of the cluster, why it cannot be asked; null: it can.</param>
+/// <summary>
+/// Tallies the nodes' responses and finds disagreements. Stores only the keys that differ, and does no I/O.
+/// </summary>
+/// <param name="gaps">For each node, the reason why it cannot be queried, or null if it can.</param>
 internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
 {
-    /// <summary>The nodes that have answered for any key.</summary>
+    /// <summary>The nodes that responded for at least one key.</summary>
     private readonly SortedSet<int> _nodes = [];
     private readonly SortedDictionary<long, Holding[]> _unequal = [];
     private readonly HashSet<int> _lackers = [];
     private readonly HashSet<int> _mayForward = [];
     private readonly SortedSet<int> _corrupt = [];
 
-    /// <summary>For each node: its keys without an answer, other than those in <see cref="_unequal"/>.</summary>
+    /// <summary>The number of keys without a response per node, excluding those in <see cref="_unequal"/>.</summary>
     private readonly long[] _unanswered = new long[gaps.Count];
     private readonly ulong[] _lastWrites = new ulong[gaps.Count];
     private long _equalKeys;
@@ -23,20 +25,23 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
 
     public int Count => gaps.Count;
 
-    /// <summary>How often a key that was asked for again got other answers.</summary>
+    /// <summary>The number of times that rereading a key gave different responses.</summary>
     public long Changes { get; private set; }
 
-    /// <summary>The keys on which nodes disagree, by what they said last.</summary>
+    /// <summary>The keys on which the nodes' latest responses disagree.</summary>
     public List<long> Differing => [.. _unequal.Keys.Where(key => Votes(key).Count > 1)];
 
     /// <summary>
-    /// No key is on all nodes and no node has all keys: the nodes are shards, and each rightly lacks some.
+    /// True if no key is on all nodes and no node has all keys. The nodes are then shards, so missing keys are
+    /// expected.
     /// </summary>
     private bool IsSharded => !_isAnyOnAll && _lackers.IsSupersetOf(_nodes);
 
     public bool CanAsk(int node) => gaps[node] is null;
 
-    /// <summary>What each node says of some keys. A key may come again only while it differs.</summary>
+    /// <summary>
+    /// Adds each node's responses for a batch of keys. A key may be added again only while it differs.
+    /// </summary>
     public void Add(long[] keys, ReplicaAnswers[] answers)
     {
         var answering = Enumerable.Range(0, Count)
@@ -48,7 +53,8 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
             var said = Array.ConvertAll(answers, ofNode => ofNode.Holdings[index]);
             if (_unequal.TryGetValue(key, out var before))
             {
-                // An error does not take back a wrong answer. A node that has gone silent may merely have lagged.
+                // If a responsive node fails on this key, keep its earlier result. Drop the result of a node that
+                // stopped responding altogether, since it may only have been lagging.
                 foreach (var node in answering.Where(node => said[node] == Holding.Unanswered))
                 {
                     said[node] = before[node];
@@ -61,7 +67,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         }
     }
 
-    /// <param name="isSettled">False: keys that differ were still becoming fewer.</param>
+    /// <param name="isSettled">False if the number of differing keys was still decreasing.</param>
     public ReplicaComparison Result(Func<long, string> nameOf, long waitedNanos, bool isSettled)
     {
         var keys = _equalKeys + _unequal.Keys.Count(key => Votes(key).Sum(same => same.Count()) > 1);
@@ -77,7 +83,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
             return result;
         }
 
-        // A single node that may forward is the leader.
+        // If only one node may forward reads, it is the leader, so its responses are local too.
         if (differences.Count == 0 && _mayForward.Count > 1)
         {
             return result with
@@ -134,7 +140,7 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
         }
     }
 
-    /// <summary>Why there were too few answers to compare; null: there were enough.</summary>
+    /// <summary>Returns why there were too few responses to compare, or null if there were enough.</summary>
     private string? WhyTooFew(long comparedKeys)
     {
         if (_nodes.Count < 2)
@@ -182,7 +188,10 @@ internal sealed class ReplicaTally(IReadOnlyList<ReplicaGapKind?> gaps)
 
     private static string Name(int node) => FormattableString.Invariant($"n{node}");
 
-    /// <summary>The nodes by what they hold: first what most do and, in a tie, the later write.</summary>
+    /// <summary>
+    /// Groups the nodes by their value for the key. The largest group comes first, ties go to the later write, and
+    /// corrupt values come last.
+    /// </summary>
     private List<IGrouping<Holding, int>> Votes(long key)
     {
         var said = _unequal[key];

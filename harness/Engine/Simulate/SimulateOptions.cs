@@ -11,14 +11,14 @@ using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Simulate;
 
-/// <summary>What <c>harness simulate</c> was asked for.</summary>
+/// <summary>The options of <c>harness simulate</c>.</summary>
 internal sealed class SimulateOptions
 {
     private const string Both = "both";
     private const int MaxJobs = 256;
     private const long LongestNanos = SimulationLimits.LongestPlanMicros * 1_000;
 
-    // What never ends gets a while.
+    // Leaves 10 s within the limit for faults that have no end time.
     private const long WrittenNanos = LongestNanos - 10_000_000_000;
 
     private static readonly SystemDescription[] Simulated = [.. KnownSystems.All.Where(s => s.Simulated is not null)];
@@ -55,9 +55,11 @@ internal sealed class SimulateOptions
     private readonly RunSpec _spec;
     private readonly FaultPlan? _plan;
 
-    /// <summary>Throws <see cref="UsageException"/>, or what the directory of <c>--plan</c> does.</summary>
-    /// <param name="spec">Has <see cref="All"/>.</param>
-    /// <param name="findRun">The directory of a run that was named.</param>
+    /// <summary>
+    /// Validates the options. Throws <see cref="UsageException"/>, or any error from reading the <c>--plan</c> run.
+    /// </summary>
+    /// <param name="spec">The values of the options in <see cref="All"/>.</param>
+    /// <param name="findRun">Resolves the name of a run to its directory.</param>
     public SimulateOptions(RunSpec spec, Func<string, string> findRun)
     {
         _spec = spec;
@@ -106,7 +108,10 @@ internal sealed class SimulateOptions
 
     private ChaosLevel? Chaos => RandomFaults.LevelOf(_spec.Get(Flags.Chaos));
 
-    /// <summary>One simulation. Random faults are those of a run with the default options and this seed.</summary>
+    /// <summary>
+    /// Returns the options for one simulation. With <c>--chaos</c>, the faults match those of a real run with default
+    /// options and the same seed.
+    /// </summary>
     public SimulationOptions Of(SystemDescription system, ulong seed, TextWriter trace) => new()
     {
         Strategy = system.Simulated!.Value,
@@ -119,13 +124,13 @@ internal sealed class SimulateOptions
         Trace = _spec.Get(Trace) ? trace.WriteLine : null,
     };
 
-    /// <summary>The command that runs exactly this simulation again.</summary>
+    /// <summary>Returns the command that reproduces this simulation exactly.</summary>
     public string Replay(SystemDescription system, SimulationOptions one) => "harness simulate " + string.Join(' ',
         _spec.Without(Range, JobCount, Trace, NoShrink).With(Strategy, system.Name).With(Flags.Seed, one.Seed)
             .With(Keep, one.KeepFaults).With(Clients, one.Clients).With(Operations, one.Operations)
             .Arguments.Select(ShellWord.Quote));
 
-    /// <summary>The same on any machine, whatever programs it lacks.</summary>
+    /// <summary>Draws a random fault plan that does not depend on which programs this machine has.</summary>
     private static FaultPlan Random(ChaosLevel level, SystemDescription system, ulong seed)
     {
         var run = new RunOptions(RunSpec.Empty.With(Flags.Strategy, system), RunContext.None with { Seed = seed });
@@ -153,10 +158,10 @@ internal sealed class SimulateOptions
         return plan;
     }
 
-    // The seed draws the cluster's size, so the plan is made for the smallest one there is: n0 to n2.
+    // The cluster size depends on the seed, so compile the plan for the smallest cluster: n0 to n2.
     private FaultPlan Written()
     {
-        // What is to run on both must be possible on the one that can do less: it has no leader.
+        // A plan for both stores must be valid for the more restricted one, which has no leader.
         var system = Systems.MinBy(description => description.Facts.HasLeader)!;
         return FaultPlanCompiler.Compile(
             new FaultRequest { Faults = _spec.Get(Flags.Fault) },

@@ -6,8 +6,8 @@ using static System.FormattableString;
 namespace Testbed.Harness.Simulate;
 
 /// <summary>
-/// Runs the simulations of one strategy over a range of seeds, several at the same time; each one is a single
-/// thread's. Stops at the first violation.
+/// Runs the simulations of one strategy over a range of seeds in parallel, each on a single thread. Stops at the first
+/// violation.
 /// </summary>
 internal sealed class SimulationSweep(SimulateOptions options, SystemDescription system, TextWriter output)
 {
@@ -17,13 +17,13 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
     private ulong? _next = options.Seeds.First;
     private long _seeds, _events, _micros, _operations, _faults;
 
-    // A sum, so that it does not depend on the order of the simulations.
+    // The sum of the trace hashes, which does not depend on the order of the simulations.
     private ulong _traceHash;
 
-    // Of the lowest seed among those found.
+    // The failing simulation with the lowest seed so far.
     private SimulationResult? _failing;
 
-    /// <summary>Runs all strategies; the exit code says whether one violated.</summary>
+    /// <summary>Simulates each strategy. The exit code indicates whether a violation was found.</summary>
     public static async Task<int> RunAsync(SimulateOptions options, TextWriter output, CancellationToken cancel)
     {
         foreach (var sweep in options.Systems.Select(system => new SimulationSweep(options, system, output)))
@@ -41,7 +41,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
 
     private async Task SweepAsync(CancellationToken cancel)
     {
-        // First of all: whatever happens, the seed is on the screen.
+        // Print the seeds first, so that they are visible even after a crash or hang.
         var (first, last) = options.Seeds;
         output.WriteLine(first == last ? $"{system.Name}: seed {first}"
             : $"{system.Name}: seeds {first} to {last}, {options.Jobs} at a time");
@@ -49,7 +49,7 @@ internal sealed class SimulationSweep(SimulateOptions options, SystemDescription
         await Task.WhenAll(Enumerable.Range(0, options.Jobs).Select(_ => Task.Factory.StartNew(
             () => Work(cancel), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default))).ConfigureAwait(false);
 
-        // Per second of CPU time too: on a busy machine only that says what the simulator costs.
+        // Also report rates per CPU second, since wall-clock rates are misleading on a busy machine.
         var seconds = Math.Max(1e-6, Stopwatch.GetElapsedTime(started).TotalSeconds);
         var cpu = Math.Max(1e-6, (Environment.CpuUsage.TotalTime - used).TotalSeconds);
         var simulated = _micros / 1e6;

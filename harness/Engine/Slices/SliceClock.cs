@@ -1,9 +1,9 @@
 namespace Testbed.Harness.Slices;
 
 /// <summary>
-/// The clock of a run that takes turns with other runs. It stands still while another run has the turn, so rates,
-/// windows, phases and the fault plan are those of an ordinary run. It stops only while no operation is in flight:
-/// no latency is cut short, and the history keeps its order.
+/// The clock of a run that alternates with other runs in time slices. It pauses during their turns, so rates, windows,
+/// phases and the fault plan behave as in an ordinary run. It pauses only when no operation is in flight, so latencies
+/// and the order of the history are unaffected.
 /// </summary>
 internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock(time)
 {
@@ -34,7 +34,7 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
     /// <summary>Completes when the run waits for its first turn.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Says for a time whether the run must keep its turn, as it must around a fault.</summary>
+    /// <summary>Returns whether the run must keep its turn at the given time, for example around a fault.</summary>
     public Func<long, bool> KeepsTurn { get; set; } = _ => false;
 
     /// <summary>How many turns the run has had.</summary>
@@ -53,7 +53,7 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
         while (NowNanos < nanos);
     }
 
-    /// <summary>True when the load should pass the turn on as soon as nothing is in flight.</summary>
+    /// <summary>Returns true if the load should yield its turn as soon as no operation is in flight.</summary>
     public bool IsTurnOver(long nowNanos)
     {
         if (nowNanos >= _turnEndNanos && KeepsTurn(nowNanos))
@@ -67,8 +67,8 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
     public void ExtendTurn(long untilNanos) => _turnEndNanos = Math.Max(_turnEndNanos, untilNanos);
 
     /// <summary>
-    /// Waits for the turn, and starts the clock. The thread that sends the load calls it, so that the time which
-    /// that thread takes to wake is no operation's latency.
+    /// Waits for the next turn and resumes the clock. Must be called by the thread that sends the load, so that the
+    /// thread's wake-up time does not count as latency.
     /// </summary>
     public void WaitForTurn()
     {
@@ -89,14 +89,14 @@ internal sealed class SliceClock(SliceTurns turns, TimeProvider time) : RunClock
         }
     }
 
-    /// <summary>Only <see cref="SliceTurns"/> stops a clock.</summary>
+    /// <summary>Pauses the clock. Called only by <see cref="SliceTurns"/>.</summary>
     public void Stop()
     {
         _state = _state with { Pause = new Pause(NowNanos, NewSignal(), NewSignal()) };
         _ready.TrySetResult();
     }
 
-    /// <summary>Only <see cref="SliceTurns"/> grants a turn.</summary>
+    /// <summary>Grants a turn until the given time. Called only by <see cref="SliceTurns"/>.</summary>
     public void Grant(long untilNanos)
     {
         _turnEndNanos = untilNanos;

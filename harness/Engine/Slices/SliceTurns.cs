@@ -3,8 +3,8 @@ using Testbed.Harness.Clusters.Processes;
 namespace Testbed.Harness.Slices;
 
 /// <summary>
-/// Lets the loads of several runs take turns in short slices, so that all of them meet the same drift of the machine.
-/// The run that is furthest behind gets the turn, and keeps it until it leads by about half a slice.
+/// Interleaves the loads of several runs in short time slices, so that drift in machine performance affects them
+/// equally. The run that is furthest behind gets the next turn, and keeps it until it leads by about half a slice.
 /// </summary>
 internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
 {
@@ -32,8 +32,8 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
         }
     }
 
-    /// <summary>Waits until all runs are ready for their load, and then for the first turn of this one.</summary>
-    /// <param name="otherProcesses">Lists what the harness has started besides the cluster of this run.</param>
+    /// <summary>Waits until all runs are ready to start their load, and then for this run's first turn.</summary>
+    /// <param name="otherProcesses">Lists the harness's child processes that are not in this run's cluster.</param>
     public Task JoinAsync(SliceClock clock, Func<IReadOnlyList<int>> otherProcesses)
     {
         lock (_lock)
@@ -58,7 +58,9 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
         }
     }
 
-    /// <summary>The run needs no more turns. Every run must leave, however it ends; it may do so twice.</summary>
+    /// <summary>
+    /// Removes a run from the rotation. Every run must call this, even on failure. It is safe to call twice.
+    /// </summary>
     public void Leave(SliceClock clock)
     {
         lock (_lock)
@@ -107,7 +109,7 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
             return;
         }
 
-        // With slices of one length, a periodic task of a store or of the harness could always hit the same run.
+        // Randomize the slice length, or a periodic task in a store or the harness could always hit the same run.
         var lead = (long)(MeanSliceNanos * (0.3 + (0.4 * _random.NextDouble())));
         _current.Clock.Grant(_current.JoinedNanos + waiting.Max(side => side.ProgressNanos) + lead);
     }
@@ -124,7 +126,7 @@ internal sealed class SliceTurns(int runs, ulong seed, TimeProvider time)
             used += ProcessCpu.Seconds(pid) ?? 0;
         }
 
-        // The sum falls when a client program ends.
+        // The total decreases when a client program exits.
         _current?.CpuSeconds += Math.Max(0, used - _chargedCpuSeconds);
         _chargedCpuSeconds = used;
     }
