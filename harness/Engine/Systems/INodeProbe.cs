@@ -32,5 +32,5 @@ internal interface INodeProbe
 /// <param name="IsFinal">The probe itself is wrong: asking again is of no use.</param>
 internal sealed record ProbeFailure(string Why, bool IsFinal = false)
 {
-    public static ProbeFailure Late { get; } = new("no whole answer comes in time");
+    public static ProbeFailure Late { get; } = new("no complete response arrived in time");
 }

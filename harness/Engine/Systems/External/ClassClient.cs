@@ -24,7 +24,7 @@ internal sealed class ClassClient : ExternalClient
         _redact = options.Redact;
         try
         {
-            _store = connect(options) ?? throw new InvalidOperationException("it is null");
+            _store = connect(options) ?? throw new InvalidOperationException("the factory returned null");
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -116,7 +116,7 @@ internal sealed class ClassClient : ExternalClient
                     .ConfigureAwait(false);
                 return new ClientAnswer(isSet ? Outcome.Ok : Outcome.PreconditionFailed);
             default:
-                return new ClientAnswer(Outcome.Failed, "a client class answers no scans");
+                return new ClientAnswer(Outcome.Failed, "a client class does not support scans");
         }
     }
 
@@ -125,6 +125,6 @@ internal sealed class ClassClient : ExternalClient
         var text = _redact(e is OperationFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}");
         text = string.Concat(text.Take(MaxReasonLength).Select(c => char.IsControl(c) ? ' ' : c));
         return _reasons.TryGetValue(text, out var known) ? known
-            : _reasons.Count < MaxReasons ? _reasons.GetOrAdd(text, text) : "one of many errors";
+            : _reasons.Count < MaxReasons ? _reasons.GetOrAdd(text, text) : "other errors";
     }
 }

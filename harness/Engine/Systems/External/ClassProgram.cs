@@ -90,9 +90,9 @@ internal sealed class ClassProgram(IStoreClient store, Stream output)
                 return new Reply("delete_ok");
             case "cas":
                 return await store.CompareAndSetAsync(key, Bytes("from"), Bytes("to")!, never).ConfigureAwait(false)
-                    ? new Reply("cas_ok") : Reply.Error(ExecErrors.PreconditionFailed, "the key holds another value");
+                    ? new Reply("cas_ok") : Reply.Error(ExecErrors.PreconditionFailed, "the key holds a different value");
             default:
-                return Reply.Error(ExecErrors.NotSupported, "a class has no method for this request");
+                return Reply.Error(ExecErrors.NotSupported, "a store class does not support this request");
         }
 
         byte[]? Bytes(string name) => request.TryGetProperty(name, out var text) && text.ValueKind != JsonValueKind.Null

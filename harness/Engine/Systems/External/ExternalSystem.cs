@@ -298,7 +298,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
         var (path, isPath) = (Path.GetFullPath(needed, file.Here), needed.Contains('/', StringComparison.Ordinal));
         return (isPath || file.Path is not null) && !OperatingSystem.IsWindows() && System.IO.File.Exists(path)
-            ? $"{path} may not be executed; allow it with: chmod +x {ShellWord.Quote(path)}"
+            ? $"{path} is not executable; fix it with: chmod +x {ShellWord.Quote(path)}"
             : $"there is no program '{needed}' {(isPath ? "that can be started" : "on the PATH")}{advice}";
     }
 

@@ -65,11 +65,11 @@ internal sealed class JsonPart
         {
             var why = e.Message.Split(" LineNumber:")[0].TrimEnd('.');
             throw new UsageException(
-                FormattableString.Invariant($"{file}:{(e.LineNumber ?? 0) + 1}: this is no JSON: {why}"));
+                FormattableString.Invariant($"{file}:{(e.LineNumber ?? 0) + 1}: invalid JSON: {why}"));
         }
         catch (InvalidOperationException)
         {
-            throw new UsageException($"{file}: a text holds half a character (a lone surrogate)");
+            throw new UsageException($"{file}: a string contains invalid Unicode (a lone surrogate)");
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class JsonPart
             {
                 var hint = Suggestions.Hint(name, names);
                 throw value.Wrong("is an unknown key" + (hint.Length > 0 ? hint
-                    : names.Length == 0 ? "; there are none here" : "; use one of " + string.Join(", ", names)));
+                    : names.Length == 0 ? "; no keys are allowed here" : "; use one of " + string.Join(", ", names)));
             }
         }
 
@@ -117,7 +117,7 @@ internal sealed class JsonPart
 
     /// <summary>A text, or a number as text.</summary>
     public string AsText() => Kind is JsonValueKind.String or JsonValueKind.Number
-        or JsonValueKind.True or JsonValueKind.False ? Text : throw Wrong("must be a text");
+        or JsonValueKind.True or JsonValueKind.False ? Text : throw Wrong("must be a string");
 
     /// <summary>A text that may stand in several lines, as a list.</summary>
     public string AsLines() => Kind == JsonValueKind.Array
@@ -213,7 +213,7 @@ internal sealed class JsonPart
             return;
         }
 
-        value.Refuse(_members.Exists(member => Plain(member.Name) == Plain(name)), "is there twice");
+        value.Refuse(_members.Exists(member => Plain(member.Name) == Plain(name)), "appears twice");
         _members.Add((name, value));
     }
 }

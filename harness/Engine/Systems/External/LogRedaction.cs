@@ -23,7 +23,7 @@ internal static class LogRedaction
             {
                 _ = TryDelete(copy);
                 var consequence = TryDelete(log) ? "so it was removed" : "so do not publish it";
-                warnings.Add($"WARNING: secrets could not be taken out of {Path.GetFileName(log)}, {consequence}: {e.Message}");
+                warnings.Add($"WARNING: secrets could not be redacted from {Path.GetFileName(log)}, {consequence}: {e.Message}");
             }
         }
 

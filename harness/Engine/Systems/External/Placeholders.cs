@@ -48,8 +48,8 @@ internal static partial class Placeholders
         Pattern().Replace(text, found => found.Groups["text"] is { Success: true } plain ? $"{{{plain.Value}}}"
             : values.GetValueOrDefault(found.Groups["name"].Value) ?? throw new UsageException(
                 $"the placeholder {found.Value} has no value where the description uses it; " + (Spread(found.Value) is null
-                    ? "further ports, for example, are known only of nodes that the harness starts. Write the value itself"
-                    : "it repeats an argument, and one list at most. Leave the dots out")));
+                    ? "extra ports, for example, are known only for nodes that the harness starts. Use a literal value"
+                    : "the dots work only in an argument, and only for one list. Remove the dots")));
 
     /// <summary>Splits a text whose placeholders get their values later, for each request.</summary>
     public static IEnumerable<TemplatePart> Parts(string text)
@@ -86,21 +86,21 @@ internal static partial class Placeholders
             {
                 variables[name] = Environment.GetEnvironmentVariable(variable) ?? throw part.Wrong(
                     name.StartsWith(Secret, StringComparison.Ordinal)
-                        ? $"is a secret, which the run did not keep; give it in the environment variable {variable}"
+                        ? $"is a secret, which the run did not save; set it in the environment variable {variable}"
                         : $"needs the environment variable {variable}; set it");
             }
             else if (PortReachedBy(name) is { } port)
             {
                 part.Refuse(
                     port != NodePlace.ClientPort && !Ports(description.All.Select(each => each.Text)).Contains(port),
-                    $"has {{{name}}}, but no node listens on {{{port}{PortEnding}}}; tell the node of that port");
+                    $"has {{{name}}}, but no node listens on {{{port}{PortEnding}}}; pass that port to the node");
             }
             else if (!Known.Contains(OfMember(name).TrimEnd('.')) && PortReachedBy(OfMember(name)) is null
                 && !name.EndsWith(PortEnding, StringComparison.Ordinal)
                 && !name.StartsWith(All, StringComparison.Ordinal) && !checkedElsewhere.Contains(part))
             {
                 throw part.Wrong($"has an unknown placeholder {{{name}}}"
-                    + (Suggestions.Hint(name, Known) is [_, ..] hint ? hint : $"; for the text itself write {{{{{name}}}}}"));
+                    + (Suggestions.Hint(name, Known) is [_, ..] hint ? hint : $"; for literal text write {{{{{name}}}}}"));
             }
         }
 

@@ -39,13 +39,13 @@ internal record Probe : JsonSection
     [Key("Makes the HTTP request a POST with this JSON.")]
     public string? Post { get; init; }
 
-    [Key("A text to send over TCP to the client port.")]
+    [Key("Text to send over TCP to the client port.")]
     public string? Send { get; init; }
 
     [Key("A program and its arguments. Fails unless the exit code is 0.")]
     public IReadOnlyList<string> Command { get; init; } = [];
 
-    [Key("A regular expression that the answer must match.")]
+    [Key("A regular expression that the response must match.")]
     public Regex Matches { get; init; } = new("");
 
     /// <summary>
@@ -57,7 +57,7 @@ internal record Probe : JsonSection
 
     public override void Check(JsonPart part) => part.Refuse(
         new[] { Http is not null, Send is not null, Command.Count > 0 }.Count(way => way) > 1,
-        "is several probes; keep only one of http, send and command");
+        "combines several probes; keep only one of http, send and command");
 
     /// <summary>Asks a node. Throws only <see cref="OperationCanceledException"/>, when nothing comes in time.</summary>
     public async Task<ProbeResult> AskAsync(ProbeTransport transport, NodeValues node, CancellationToken cancel)
@@ -83,7 +83,7 @@ internal record Probe : JsonSection
         }
         catch (RegexMatchTimeoutException)
         {
-            return Failed($"the pattern '{Matches}' backtracks without end; simplify it", isFinal: true);
+            return Failed($"the pattern '{Matches}' backtracks too much; simplify it", isFinal: true);
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
         {
@@ -153,7 +153,7 @@ internal record Probe : JsonSection
         }
 
         var redirect = response.Headers.Location is { } target ? $" (its redirect to {target} is not followed)" : "";
-        return (text, $"{address} has status {(int)response.StatusCode}{redirect}");
+        return (text, $"{address} returned status {(int)response.StatusCode}{redirect}");
     }
 
     private static async Task<string> TextOfAsync(HttpContent content, CancellationToken cancel)

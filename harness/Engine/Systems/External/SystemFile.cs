@@ -14,13 +14,13 @@ internal sealed record SystemFile : JsonSection
 {
     private const int MaxKibibytes = 64;
 
-    [Key("Its name in commands and directories. Default: the file's name.")]
+    [Key("The store's name in commands and directories. Default: the file name.")]
     public string Name { get; init; } = "";
 
-    [Key("Its name in reports. Default: the file's name.")]
+    [Key("The store's name in reports. Default: the file name.")]
     public string Title { get; init; } = "";
 
-    [Key("What it is, in a few words.")]
+    [Key("A short description of the store.")]
     public string About { get; init; } = "";
 
     [Key("The command that installs the store.")]
@@ -36,25 +36,25 @@ internal sealed record SystemFile : JsonSection
     [Key("A note that is printed below comparisons.")]
     public string? Notes { get; init; }
 
-    [Key("The sizes that a cluster can have; a number is the largest.")]
+    [Key("The allowed cluster sizes. A single number is the maximum.")]
     public NodesSection Nodes { get; init; } = new();
 
-    [Key("How many nodes may fail at once. Of several rules the last that fits the cluster counts.")]
+    [Key("How many nodes may fail at once. If several rules match the cluster, the last one applies.")]
     public IReadOnlyList<ToleranceSection> Tolerates { get; init; } = [new() { Failures = "minority" }];
 
     [Key("How one node starts. Without it no nodes are started.")]
     public StartSection Start { get; init; } = new() { Program = "" };
 
-    [Key("Further arguments for each durability level. Runs default to memory, else to the first.")]
+    [Key("Extra arguments for each durability level. The default level is memory if listed, otherwise the first.")]
     public IReadOnlyDictionary<Durability, IReadOnlyList<string>> Levels { get; init; } =
         new Dictionary<Durability, IReadOnlyList<string>> { [Durability.Memory] = [] };
 
-    [Key("Settings that --setting can give and that a hunt varies, by their names.")]
+    [Key("Named settings that --setting can set and that a hunt varies.")]
     public IReadOnlyDictionary<string, SettingSection> Settings { get; init; } =
         new Dictionary<string, SettingSection>();
 
-    [Key("Requests that --fault and a hunt can send to a node, by their names: a probe, or a list of probes. "
-        + "A group (?<found>...) of matches becomes {found} in the next one.")]
+    [Key("Named requests that --fault and a hunt can send to a node: a probe, or a list of probes. "
+        + "The group (?<found>...) in matches becomes {found} in the next probe.")]
     public IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions { get; init; } =
         new Dictionary<string, IReadOnlyList<ActionStep>>();
 
@@ -64,7 +64,7 @@ internal sealed record SystemFile : JsonSection
     [Key(@"A probe that succeeds only on the leader. With a group (?<term>\d+) the highest term wins.")]
     public LeaderProbe? Leader { get; init; }
 
-    [Key(@"A probe whose answer names what runs, for reports: groups (?<version>...) and (?<store>...).")]
+    [Key(@"A probe that identifies the running store for reports, with groups (?<version>...) and (?<store>...).")]
     public VersionProbe? Version { get; init; }
 
     [Key("Each node holds only some keys, so availability is reported by share of keys, too.")]
@@ -76,16 +76,16 @@ internal sealed record SystemFile : JsonSection
     [Key("How harness gate builds the store from a commit.")]
     public BuildSection? Build { get; init; }
 
-    [Key("Commands that do faults to a cluster that runs already, by the names of these.")]
+    [Key("Commands that inject faults into an already running cluster, by fault name.")]
     public IReadOnlyDictionary<string, FaultSection> Faults { get; init; } = new Dictionary<string, FaultSection>();
 
-    [Key("What {name} is in the commands of faults, in the order of --nodes. Default: n0, n1, ...")]
+    [Key("The values of {name} in fault commands, in the order of --nodes. Default: n0, n1, ...")]
     public IReadOnlyList<string> Names { get; init; } = [];
 
-    [Key("A container image that has the program.")]
+    [Key("A container image that contains the program.")]
     public string? Image { get; init; }
 
-    [Key("A description that comes with the harness; this file overrides only what it names.")]
+    [Key("A built-in description to inherit from. This file overrides only the keys that it sets.")]
     public string? Like { get; init; }
 
     /// <summary>The whole text, without its secrets.</summary>
@@ -166,7 +166,7 @@ internal sealed record SystemFile : JsonSection
     {
         part["client"]?.Refuse(Client.WritesToLeader && Leader is null, "has writes_to_leader, which needs a leader probe");
         part["levels"]?.Refuse(
-            Levels.Count == 0, "names none of " + string.Join(", ", ChoicesOf(typeof(Durability))!.Keys));
+            Levels.Count == 0, "needs at least one of " + string.Join(", ", ChoicesOf(typeof(Durability))!.Keys));
         try
         {
             _ = Promised;
@@ -216,7 +216,7 @@ internal sealed record SystemFile : JsonSection
 
     private static JsonPart Inheriting(JsonPart whole) => whole["like"] is not { } like ? whole
         : whole.Over(Inheriting(JsonPart.Parse(like.AsText(), ExternalSystems.TextOf(like.Text)
-            ?? throw like.Wrong($"'{like.Text}' does not come with this program; see: harness systems"))));
+            ?? throw like.Wrong($"'{like.Text}' is not a built-in description; see: harness systems"))));
 
     /// <summary>A name that can stand in directories and commands.</summary>
     private static string NameOf(string text)

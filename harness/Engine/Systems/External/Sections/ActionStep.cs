@@ -5,7 +5,7 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>One request of an action.</summary>
 internal sealed record ActionStep : ClusterStep
 {
-    [Key("A regular expression for a refusal which says that the work is done or under way. The action ends as a success.")]
+    [Key("A regular expression for an error that means the work is already done or in progress. It counts as success.")]
     public Regex? AlreadyDone { get; init; }
 
     public bool IsAlreadyDone(ProbeResult answer, NodeValues node)

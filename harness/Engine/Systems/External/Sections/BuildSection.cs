@@ -2,10 +2,10 @@ namespace Testbed.Harness.Systems.External;
 
 internal sealed record BuildSection : JsonSection
 {
-    [Key("A program and its arguments, or a list of such commands. They run at the top of a fresh checkout.")]
+    [Key("A program and its arguments, or a list of such commands. They run in the root of a fresh checkout.")]
     public IReadOnlyList<IReadOnlyList<string>> Command { get; init; } = [];
 
-    [Key("The program of the nodes after the build, relative to the top of the checkout.")]
+    [Key("The node executable that the build produces, relative to the root of the checkout.")]
     public required string Program { get; init; }
 
     public override void Check(JsonPart part)
@@ -15,6 +15,6 @@ internal sealed record BuildSection : JsonSection
         // One from elsewhere would be the same on both sides of a gate, which then passes whatever happened.
         part["program"]!.Refuse(
             Path.IsPathRooted(Program) || Program.Split('/', '\\').Contains("..") || Placeholders.Names(Program).Any(),
-            "must lie in the checkout: a path such as bin/mystore, without placeholders");
+            "must be inside the checkout: use a path such as bin/mystore, without placeholders");
     }
 }

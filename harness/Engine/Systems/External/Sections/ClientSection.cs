@@ -4,19 +4,19 @@ namespace Testbed.Harness.Systems.External;
 
 internal sealed record ClientSection : HttpSection
 {
-    [Key("The protocol; exec for a program of yours; embedded where that program is the node.", IsShorthand = true)]
+    [Key("The protocol. Use exec for your own client program, or embedded if that program is the node.", IsShorthand = true)]
     public required ClientKind Kind { get; init; }
 
     [Key("For exec: the program that talks to the store.")]
     public string? Program { get; init; }
 
-    [Key("Arguments of that program.")]
+    [Key("Arguments for the client program.")]
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
     [Key("Settings of this kind of client, such as user and password.")]
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
-    [Key("For exec and embedded: the program answers scans.")]
+    [Key("For exec and embedded: whether the program supports scans.")]
     public bool Scans { get; init; }
 
     public bool IsEmbedded => Kind == ClientKind.Embedded;
@@ -43,7 +43,7 @@ internal sealed record ClientSection : HttpSection
         CheckRequests(part, IsHttp);
         part.Refuse(IsHttp && ReadsReplicas && LocalRead is null, "needs local_read for replica_reads");
         part["scans"]?.Refuse(!Kind.NeedsProgram && !IsEmbedded, "is only for the kinds exec and embedded");
-        (part["program"] ?? part["arguments"])?.Refuse(IsEmbedded, "belongs into start, since the program is the node");
+        (part["program"] ?? part["arguments"])?.Refuse(IsEmbedded, "belongs in \"start\", since the program is the node");
         part.Refuse(Kind.NeedsProgram && Program is null,
             "needs a program that talks to the store; see docs/guides/write-a-client.md");
     }

@@ -20,22 +20,22 @@ internal abstract record HttpSection : JsonSection
     [Key("For http: the request that sets {key} to {value} if it is absent.")]
     public RequestSection? Create { get; init; }
 
-    [Key("For http: a read that a node answers from its own state. Only it can show that replicas are equal.")]
+    [Key("For http: a read that a node serves from its own state. Required to show that replicas are equal.")]
     public RequestSection? LocalRead { get; init; }
 
-    [Key("For http: headers of all requests.")]
+    [Key("For http: headers to send with every request.")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    [Key("For http: answers which prove that a request had no effect and will have none. It is sent again.")]
+    [Key("For http: responses that prove a request had no effect and never will. The request is retried.")]
     public IReadOnlyList<AnswerSection> NoEffect { get; init; } = [];
 
     [Key("For http: writes go to a node that passes the leader probe.")]
     public bool WritesToLeader { get; init; }
 
-    [Key("For http: how the store gets keys. Default: raw.")]
+    [Key("For http: the encoding of keys. Default: raw.")]
     public ByteEncoding KeyEncoding { get; init; } = ByteEncoding.Raw;
 
-    [Key("For http: how the store gets and returns values, which are binary. Default: base64url.")]
+    [Key("For http: the encoding of binary values in requests and responses. Default: base64url.")]
     public ByteEncoding ValueEncoding { get; init; } = ByteEncoding.Base64url;
 
     /// <summary>Null for other kinds of clients.</summary>

@@ -142,7 +142,7 @@ internal abstract record JsonSection
         }
         catch (ArgumentException e)
         {
-            throw part.Wrong("is no regular expression: " + e.Message);
+            throw part.Wrong("is not a valid regular expression: " + e.Message);
         }
     }
 

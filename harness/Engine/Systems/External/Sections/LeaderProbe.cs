@@ -3,6 +3,6 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>Asks a node whether it leads.</summary>
 internal sealed record LeaderProbe : Probe
 {
-    [Key("A probe that is asked when this one fails, as for want of a login. An answer that does not match is no failure.")]
+    [Key("A probe to use if this one fails, for example without a login. A response that does not match is not a failure.")]
     public Probe? Fallback { get; init; }
 }

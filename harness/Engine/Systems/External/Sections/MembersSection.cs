@@ -3,7 +3,7 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>Each probe goes to a node that runs; {member_name} and the like are of the one that it is about.</summary>
 internal sealed record MembersSection : JsonSection
 {
-    [Key("Asks another node for the member. A group (?<found>...) of matches becomes {found}; no match: it is none.")]
+    [Key("Looks up the member on another node. The group (?<found>...) in matches becomes {found}. No match means it is not a member.")]
     public ClusterStep? Find { get; init; }
 
     [Key("Tells another node to remove the member.")]
@@ -12,13 +12,13 @@ internal sealed record MembersSection : JsonSection
     [Key("Tells another node to add the member, before it starts empty.")]
     public ClusterStep? Add { get; init; }
 
-    [Key("Further arguments of a node that joins.")]
+    [Key("Extra arguments for a joining node.")]
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
-    [Key("Goes to the new member itself once it is ready.")]
+    [Key("A request that is sent to the new member once it is ready.")]
     public ClusterStep? Join { get; init; }
 
-    [Key("Tells the leader to hand over to the member.")]
+    [Key("Tells the leader to transfer leadership to the member.")]
     public ClusterStep? Transfer { get; init; }
 
     public override void Check(JsonPart part)
@@ -28,6 +28,6 @@ internal sealed record MembersSection : JsonSection
         part.Refuse(
             Find is null && new[] { Remove, Add, Join, Transfer }.SelectMany(step => step?.Texts ?? [])
                 .SelectMany(Placeholders.Names).Contains(Placeholders.Found),
-            "uses {found} and has no find");
+            "uses {found} but has no find step");
     }
 }

@@ -6,13 +6,13 @@ internal sealed record NodesSection : JsonSection
 {
     public const int Limit = 32;
 
-    [Key("The smallest cluster.", Min = 1, Max = Limit)]
+    [Key("The minimum cluster size.", Min = 1, Max = Limit)]
     public int Min { get; init; } = 1;
 
-    [Key("The size without --nodes. Default: 5, or the nearest that is allowed.", Min = 1, Max = Limit)]
+    [Key("The cluster size if --nodes is not given. Default: 5, or the nearest allowed size.", Min = 1, Max = Limit)]
     public int? Default { get; init; }
 
-    [Key("The largest cluster.", Min = 1, Max = Limit, IsShorthand = true)]
+    [Key("The maximum cluster size.", Min = 1, Max = Limit, IsShorthand = true)]
     public int Max { get; init; } = Limit;
 
     public override void Check(JsonPart part) =>
@@ -24,7 +24,7 @@ internal sealed record ToleranceSection : JsonSection
     [Key("A number, minority or all-but-one.", IsShorthand = true)]
     public required string Failures { get; init; }
 
-    [Key("It holds for clusters of this size and larger ones.", Min = 1, Max = NodesSection.Limit)]
+    [Key("The minimum cluster size to which this rule applies.", Min = 1, Max = NodesSection.Limit)]
     public int MinNodes { get; init; }
 
     /// <summary>Null: <see cref="Failures"/> means nothing.</summary>

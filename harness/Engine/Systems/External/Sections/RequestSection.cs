@@ -15,19 +15,19 @@ internal sealed partial record RequestSection : JsonSection
     [Key("Headers of this request.")]
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
-    [Key("JSON or a text. Default: the value, unless path or headers have it.", TakesJson = true)]
+    [Key("The request body, as JSON or text. Default: the value, unless the path or a header contains it.", TakesJson = true)]
     public string? Body { get; init; }
 
-    [Key("For reads: where the value stands in an answer of JSON, such as kvs.0.value. Default: the whole body.")]
+    [Key("For reads: the path of the value in a JSON response, such as kvs.0.value. Default: the whole body.")]
     public string? Value { get; init; }
 
-    [Key("Answers that mean success. Default: 200, and for writes also 201 and 204.")]
+    [Key("Responses that mean success. Default: 200, and for writes also 201 and 204.")]
     public IReadOnlyList<AnswerSection>? Ok { get; init; }
 
-    [Key("For reads and delete: answers that mean that the key is absent. Default: 404.")]
+    [Key("For reads and delete: responses that mean the key is absent. Default: 404.")]
     public IReadOnlyList<AnswerSection>? Absent { get; init; }
 
-    [Key("For cas and create: answers that mean that the condition did not hold.")]
+    [Key("For cas and create: responses that mean the condition did not hold.")]
     public IReadOnlyList<AnswerSection> Conflict { get; init; } = [];
 
     private IEnumerable<string> Names =>
@@ -46,11 +46,11 @@ internal sealed partial record RequestSection : JsonSection
         foreach (var (name, value) in headers?.Members ?? [])
         {
             value.Refuse(!HeaderName().IsMatch(name) || value.Text.AsSpan().ContainsAnyExceptInRange(' ', '~'),
-                "is no header: write a name without spaces or colon, and one line of ASCII");
+                "is not a valid header: use a name without spaces or colons, and a single-line ASCII value");
 
             // With Expect, .NET sends the headers ahead, and may send them again.
             value.Refuse(name.ToLowerInvariant() is "expect" or "content-length" or "transfer-encoding",
-                "is up to the client; leave it out");
+                "is controlled by the client; remove it");
         }
     }
 
@@ -72,13 +72,13 @@ internal sealed partial record RequestSection : JsonSection
         var used = (this with { Body = BodyFor(purpose) }).Names.ToList();
         var stray = used.Except(needed)
             .FirstOrDefault(name => !name.StartsWith(Placeholders.Variable, StringComparison.Ordinal));
-        part.Refuse(stray is not null, $"has no {{{stray}}}, only {{{string.Join("}, {", needed)}}} and {{env:NAME}}");
+        part.Refuse(stray is not null, $"cannot use {{{stray}}}, only {{{string.Join("}, {", needed)}}} and {{env:NAME}}");
         var missing = needed.Except(used).FirstOrDefault();
         part.Refuse(missing is not null, $"needs {{{missing}}} in its path, headers or body");
 
         var isConditional = purpose is RequestPurpose.Cas or RequestPurpose.Create;
         part.Refuse(isConditional && Conflict.Count == 0,
-            "needs conflict: the answers which mean that the condition did not hold, such as 412");
+            "needs conflict: the responses that mean the condition did not hold, such as 412");
         part["conflict"]?.Refuse(!isConditional, "is only for cas and create");
         part["absent"]?.Refuse(SendsValue(purpose), "is only for reads and delete");
         part["value"]?.Refuse(purpose != RequestPurpose.Read, "is only for reads; send {value} in body");
@@ -162,13 +162,13 @@ internal enum RequestPurpose
 
 internal sealed record AnswerSection : JsonSection
 {
-    [Key("The status of the answer.", IsShorthand = true, Min = 200, Max = 599)]
+    [Key("The HTTP status code of the response.", IsShorthand = true, Min = 200, Max = 599)]
     public required int Status { get; init; }
 
-    [Key("A regular expression that its body must match.")]
+    [Key("A regular expression that the response body must match.")]
     public Regex? Matches { get; init; }
 
-    [Key("A path at which its JSON must have nothing, null or false.")]
+    [Key("A JSON path that must be missing, null or false in the response.")]
     public new string? Lacks { get; init; }
 
     public AnswerPattern Pattern => new(Status, Matches, Lacks);

@@ -3,10 +3,10 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>What is said of all nodes, and what a role adds to that.</summary>
 internal abstract record NodeSection : JsonSection
 {
-    [Key("Arguments of the program; those of a role follow those of all nodes.")]
+    [Key("Arguments for the program. A role's arguments come after the common ones.")]
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
-    [Key("Arguments of a node's first start only, such as --join. They stand before the arguments of its role.")]
+    [Key("Arguments for a node's first start only, such as --join. They come before its role's arguments.")]
     public IReadOnlyList<string> InitialArguments { get; init; } = [];
 
     [Key("Environment variables. null removes one, and NAME_* all with that prefix.", KeepsNull = true)]
@@ -30,22 +30,22 @@ internal abstract record NodeSection : JsonSection
         foreach (var name in Files.Keys)
         {
             part["files"]![name]!.Refuse(Path.IsPathRooted(name) || name.Contains("..", StringComparison.Ordinal),
-                "must lie in the node's data directory: a name without .. and / before it");
+                "must be inside the node's data directory: use a relative path without ..");
         }
     }
 }
 
 internal sealed record RoleSection : NodeSection
 {
-    [Key("How many nodes have the role. Default: all that are left.", Min = 1, Max = NodesSection.Limit)]
+    [Key("How many nodes have the role. Default: all remaining nodes.", Min = 1, Max = NodesSection.Limit)]
     public int Count { get; init; } = NodesSection.Limit;
 
     [Key("An earlier role whose nodes must be ready before these are prepared and started.")]
     public string? After { get; init; }
 
-    [Key("Smaller clusters do not have the role.", Min = 1, Max = NodesSection.Limit)]
+    [Key("The minimum cluster size that uses this role.", Min = 1, Max = NodesSection.Limit)]
     public int MinNodes { get; init; }
 
-    [Key("Larger clusters do not have the role.", Min = 1, Max = NodesSection.Limit)]
+    [Key("The maximum cluster size that uses this role.", Min = 1, Max = NodesSection.Limit)]
     public int MaxNodes { get; init; } = NodesSection.Limit;
 }

@@ -3,7 +3,7 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>A setting of a store that <c>--setting</c> can give, and that a hunt varies.</summary>
 internal sealed record SettingSection : JsonSection
 {
-    [Key("Further arguments of each node, with {value} for the value.")]
+    [Key("Extra arguments for each node, with {value} for the value.")]
     public required IReadOnlyList<string> Arguments { get; init; }
 
     [Key("The values that a hunt tries besides the default. Choose ones that make rare work frequent.")]
@@ -19,6 +19,6 @@ internal sealed record SettingSection : JsonSection
     {
         var names = Arguments.SelectMany(Placeholders.Names).Distinct();
         part.Refuse(!names.SequenceEqual([Placeholders.Value]), "needs arguments with {value}, and no other placeholder");
-        part.Refuse(Values.Count == 0, "needs at least one of values");
+        part.Refuse(Values.Count == 0, "needs at least one entry in values");
     }
 }

@@ -5,22 +5,22 @@ internal sealed record StartSection : NodeSection
     [Key("An executable on the PATH or next to the description.")]
     public required string Program { get; init; }
 
-    [Key("More directories with programs. Of several that match a *, the highest version comes first.")]
+    [Key("Extra directories to search for programs. If several match a *, the highest version comes first.")]
     public IReadOnlyList<string> Path { get; init; } = [];
 
     [Key("The user that nodes run as if the harness is root.")]
     public string? User { get; init; }
 
-    [Key("A line for sh that gets program and arguments as $@.")]
+    [Key("A shell command line that receives the program and its arguments as $@.")]
     public string? Shell { get; init; }
 
     [Key("Arguments that make the program print its version.")]
     public IReadOnlyList<string> Version { get; init; } = [];
 
-    [Key("How {peers} and {others} are written.")]
+    [Key("The format of {peers} and {others}.")]
     public PeersSection Peers { get; init; } = new();
 
-    [Key("Kinds of nodes, by name. They are given out in this order, beginning with n0.")]
+    [Key("Node roles, by name. They are assigned in this order, starting with n0.")]
     public IReadOnlyDictionary<string, RoleSection> Roles { get; init; } = new Dictionary<string, RoleSection>();
 
     [Key("Helper processes of each node, exempt from faults: a name and a command.", Former = "beside")]
@@ -33,7 +33,7 @@ internal sealed record StartSection : NodeSection
     [Key("Probes that are repeated until they succeed, once all nodes have started.", Former = "once")]
     public IReadOnlyList<SetupStep> Setup { get; init; } = [];
 
-    [Key("Seconds that a node may take to be ready, and each step of prepare and setup.", Min = 1, Max = 3600)]
+    [Key("The timeout in seconds for a node to become ready, and for each prepare and setup step.", Min = 1, Max = 3600)]
     public int Timeout { get; init; } = 30;
 
     /// <summary>This and its roles.</summary>
@@ -58,7 +58,7 @@ internal sealed record StartSection : NodeSection
         foreach (var (at, (name, role)) in Roles.Index())
         {
             part["roles"]![name]!["after"]?.Refuse(
-                !Roles.Keys.Take(at).Contains(role.After), $"is '{role.After}', which is no role before this one");
+                !Roles.Keys.Take(at).Contains(role.After), $"is '{role.After}', which is not an earlier role");
         }
 
         foreach (var step in part["setup"]?.AsList() ?? [])
@@ -76,22 +76,22 @@ internal sealed record PeersSection : JsonSection
     [Key("How one node appears, such as {name}=http://{reach}. Default: {reach}.", IsShorthand = true)]
     public string Each { get; init; } = "{reach}";
 
-    [Key("How a node appears in its own {peers}. Default: as the others.")]
+    [Key("How a node appears in its own {peers}. Default: the same as the others.")]
     public string Self { get => field ?? Each; init; }
 
-    [Key("What stands between two nodes. Default: a comma.")]
+    [Key("The separator between nodes. Default: a comma.")]
     public string Separator { get; init; } = ",";
 }
 
 internal sealed record SetupStep : ClusterStep
 {
-    [Key("The nodes that get it: first (default), others, all, or a role.")]
+    [Key("The nodes to run the step on: first (default), others, all, or a role.")]
     public string Nodes { get; init; } = "first";
 
-    [Key("Smaller clusters do without the step.", Min = 1, Max = NodesSection.Limit)]
+    [Key("The minimum cluster size for which this step runs.", Min = 1, Max = NodesSection.Limit)]
     public int MinNodes { get; init; }
 
-    [Key("Larger clusters do without the step.", Min = 1, Max = NodesSection.Limit)]
+    [Key("The maximum cluster size for which this step runs.", Min = 1, Max = NodesSection.Limit)]
     public int MaxNodes { get; init; } = NodesSection.Limit;
 
     public IEnumerable<int> NodesOf(StartSection start, int nodes) =>

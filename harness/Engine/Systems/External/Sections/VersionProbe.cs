@@ -5,7 +5,7 @@ namespace Testbed.Harness.Systems.External;
 /// <summary>Asks a running node what it is: a description may be used for a fork, or for attached nodes.</summary>
 internal sealed record VersionProbe : Probe
 {
-    [Key("The store that the title names. If the group (?<store>...) names another, that takes its place.")]
+    [Key("The store name used in the title. It is replaced if the group (?<store>...) captures a different name.")]
     public string? Expects { get; init; }
 
     /// <summary>The description with the name of the store that answered, and that name with its version.</summary>
