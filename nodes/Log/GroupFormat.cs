@@ -5,19 +5,17 @@ using System.Runtime.InteropServices;
 namespace Testbed.Log;
 
 /// <summary>
-/// The bytes of a group, little endian, everything aligned to 8:
+/// The on-disk format of a group of records. It is little-endian and aligned to 8 bytes:
 /// <code>
 /// magic u32 | bytes u32 | first sequence u64 | durable before u64 | records u32 | chain u32 | crc u32 | 0
 /// (u32), then each record: payload bytes u32 | type u8 | 0 u24 | payload | padding to 8
 /// </code>
-/// crc is CRC32C over the whole group with this field zero, beginning from chain xor salt: chain is the crc
-/// of the group before, salt the crc of the segment's header. A group is the unit of atomicity: it is
-/// recovered whole or not at all. A stale group of a former use of the file can never be taken for one of
-/// this segment: its sequence is lower than expected, its chain differs, and its crc began from another salt,
-/// so that it does not even hold. Nor can a client's value that looks like a group: the client does not know
-/// the salt.
-/// The byte after the first record's type is 1 if the writer kept the <see cref="LogExtent"/>. Releases that
-/// keep none write 0 there and do not read it.
+/// crc is the CRC32C of the whole group with the crc field zeroed, seeded with chain XOR salt. chain is the previous
+/// group's crc, and salt is the crc of the segment header. A group is recovered completely or not at all. A stale group
+/// in a reused file cannot be mistaken for a current one: its sequence number is too low, its chain differs, and its
+/// crc fails because of the different salt. A client's value cannot imitate a group either, because the client does not
+/// know the salt. The byte after the first record's type is 1 if the writer maintained the <see cref="LogExtent"/>.
+/// Releases without an extent file write 0 there and ignore the byte.
 /// </summary>
 internal static class GroupFormat
 {
@@ -31,15 +29,15 @@ internal static class GroupFormat
     /// <summary>First four bytes of a group.</summary>
     public const uint Magic = 0x50524754;
 
-    /// <summary>Where a group says whether its writer kept the extent.</summary>
+    /// <summary>The offset of the flag that says whether the group's writer maintained the extent file.</summary>
     public const int KeepsExtentOffset = HeaderBytes + 5;
 
     private const int CrcOffset = 32;
 
-    /// <summary>The next multiple of <see cref="Alignment"/>.</summary>
+    /// <summary>Rounds up to a multiple of <see cref="Alignment"/>.</summary>
     public static int Aligned(int bytes) => (bytes + Alignment - 1) & -Alignment;
 
-    /// <summary>Fills in the header of a group whose records stand behind it; returns the crc.</summary>
+    /// <summary>Writes the header of a group whose records are already in place, and returns the CRC.</summary>
     public static uint Seal(Span<byte> group, int records, ulong firstSequence, ulong durableBefore,
         uint chain, uint salt)
     {
@@ -55,7 +53,7 @@ internal static class GroupFormat
         return crc;
     }
 
-    /// <summary>Reads a header; false when no group can begin with it.</summary>
+    /// <summary>Parses a group header. Returns false if it is invalid.</summary>
     public static bool TryRead(ReadOnlySpan<byte> header, out GroupHeader group)
     {
         group = default;
@@ -76,7 +74,7 @@ internal static class GroupFormat
             && BinaryPrimitives.ReadUInt32LittleEndian(header[(CrcOffset + 4)..]) == 0;
     }
 
-    /// <summary>Whether the whole group's bytes agree with its crc, in a segment of this salt.</summary>
+    /// <summary>Verifies a group's CRC, using the segment's salt.</summary>
     public static bool CrcHolds(in GroupHeader header, ReadOnlySpan<byte> group, uint salt)
     {
         var crc = Crc(header.Chain ^ salt, group[..CrcOffset]);
@@ -84,7 +82,7 @@ internal static class GroupFormat
         return Crc(crc, group[HeaderBytes..]) == header.Crc;
     }
 
-    /// <summary>CRC32C of bytes whose number is a multiple of 8.</summary>
+    /// <summary>Computes the CRC32C of a buffer whose length is a multiple of 8.</summary>
     public static uint Crc(uint crc, ReadOnlySpan<byte> bytes)
     {
         foreach (var word in MemoryMarshal.Cast<byte, ulong>(bytes))
@@ -97,11 +95,11 @@ internal static class GroupFormat
     }
 }
 
-/// <summary>What a group's header says.</summary>
-/// <param name="FirstSequence">Sequence of its first record.</param>
+/// <summary>A parsed group header.</summary>
+/// <param name="FirstSequence">The sequence number of the group's first record.</param>
 /// <param name="DurableBefore">The last sequence that was known to be durable when the group was
 /// written.</param>
-/// <param name="Chain">The crc of the group before it.</param>
-/// <param name="Crc">The group's own.</param>
+/// <param name="Chain">The CRC of the previous group.</param>
+/// <param name="Crc">The CRC of this group.</param>
 internal readonly record struct GroupHeader(
     int Bytes, ulong FirstSequence, ulong DurableBefore, int Records, uint Chain, uint Crc);

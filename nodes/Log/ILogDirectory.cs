@@ -1,8 +1,8 @@
 namespace Testbed.Log;
 
 /// <summary>
-/// The only door of the log to a disk: the node host opens it on a real directory, the simulator on a
-/// simulated one.
+/// The interface for all of the log's disk access. The node host uses a real directory, and the simulator an in-memory
+/// one.
 /// </summary>
 public interface ILogDirectory
 {
@@ -14,15 +14,15 @@ public interface ILogDirectory
 
     void Delete(string name);
 
-    /// <summary>Gives a file that is not open another name, which no file has, in one step.</summary>
+    /// <summary>Atomically renames a file. The file must be closed, and the new name must not exist.</summary>
     void Rename(string name, string newName);
 
-    /// <summary>Makes creations, removals and new names durable.</summary>
+    /// <summary>Makes file creations, deletions and renames durable.</summary>
     void Sync();
 }
 
 /// <summary>
-/// One file. Errors of the disk come as <see cref="IOException"/>; after a failed sync the process must stop.
+/// An open log file. Disk errors are thrown as <see cref="IOException"/>. After a failed sync the process must stop.
 /// </summary>
 public interface ILogFile : IDisposable
 {

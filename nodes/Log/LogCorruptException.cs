@@ -1,15 +1,14 @@
 namespace Testbed.Log;
 
 /// <summary>
-/// Bytes that were durable have changed or gone. The log is not opened, because cutting it there would
-/// silently forget acknowledged operations and votes: the node must not take part until it is restored or
-/// reset.
+/// Thrown when durable log data is corrupt or missing. The log is not opened, because truncating it would silently lose
+/// acknowledged operations and votes. The node must not rejoin until it is restored or reset.
 /// </summary>
 public sealed class LogCorruptException(string message) : Exception(message)
 {
     public LogCorruptException(string file, long offset, string reason)
         : this($"log file {file} is corrupt at byte {offset}: {reason}") => File = file;
 
-    /// <summary>Name of the file; null if the damage is in no single one.</summary>
+    /// <summary>The name of the corrupt file, or null if the damage is not specific to one file.</summary>
     public string? File { get; }
 }

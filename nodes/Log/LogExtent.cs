@@ -3,16 +3,18 @@ using System.Buffers.Binary;
 namespace Testbed.Log;
 
 /// <summary>
-/// Which records a log must hold. Segments cannot say it: a log that lost its beginning or its end looks like
-/// a shorter one. So it stands in a file of its own, overwritten in place, within one sector:
+/// The range of records that the log must contain. The segments alone cannot show this, because a log that lost its
+/// start or end just looks shorter. The range is stored in a separate file, which fits in one sector and is overwritten
+/// in place:
 /// <code>
 /// magic u64 | format u32 | crc u32 | first u64 | last u64 | adopted u64
 /// </code>
-/// A later format keeps the first three fields, and the crc over these 40 bytes.
+/// Future formats must keep the first three fields and the CRC over these 40 bytes.
 /// </summary>
-/// <param name="First">No record from this one on was released. Durable before a segment is removed.</param>
-/// <param name="Last">This record was durable. It may lag behind the log, but is never ahead of it.</param>
-/// <param name="Adopted">The last record that was written while no extent was kept.</param>
+/// <param name="First">The first record that has not been released. It is made durable before a segment is
+/// removed.</param>
+/// <param name="Last">The last record known to be durable. It may lag behind the log, but is never ahead of it.</param>
+/// <param name="Adopted">The last record that was written without maintaining the extent file.</param>
 internal readonly record struct LogExtent(ulong First, ulong Last, ulong Adopted)
 {
     public const string FileName = "extent";
@@ -21,7 +23,9 @@ internal readonly record struct LogExtent(ulong First, ulong Last, ulong Adopted
     private const uint Format = 1;
     private const ulong Magic = 0x5458454445425354;
 
-    /// <summary>Null if none was written, or a crash came before the first one was durable.</summary>
+    /// <summary>
+    /// Reads the extent file. Returns null if it was never written, or if a crash lost its first write.
+    /// </summary>
     public static LogExtent? Read(ILogDirectory directory)
     {
         if (!directory.List().Contains(FileName))

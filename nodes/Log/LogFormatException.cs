@@ -1,8 +1,8 @@
 namespace Testbed.Log;
 
 /// <summary>
-/// Another version of this program wrote the log. It is whole, for all that is known, and stays as it is:
-/// nothing was changed.
+/// Thrown when the log was written in another release's format. This does not indicate corruption, and the log is left
+/// unchanged.
 /// </summary>
 public sealed class LogFormatException(string file, uint format, uint known)
     : Exception($"log file {file} has format {format}, this program reads format {known}")

@@ -11,16 +11,16 @@ public sealed class LogGroup
 {
     public const int MaxBytes = 256 * 1024 * 1024;
 
-    // A buffer that one burst made larger than this is not kept.
+    // Clear releases the buffer if a burst has grown it beyond this size.
     private const int KeptBytes = 8 * 1024 * 1024;
     private const int FirstBytes = 16 * 1024;
 
     private byte[] _buffer = new byte[FirstBytes];
 
-    /// <summary>Bytes of the group so far, headers included.</summary>
+    /// <summary>The current size of the group, including headers.</summary>
     public int Bytes { get; private set; } = GroupFormat.HeaderBytes;
 
-    /// <summary>Records of the group so far.</summary>
+    /// <summary>The number of records in the group.</summary>
     public int Count { get; private set; }
 
     /// <summary>Appends a record: head followed by body, both copied.</summary>
@@ -61,7 +61,9 @@ public sealed class LogGroup
         Count = 0;
     }
 
-    /// <summary>The group as it goes to disk, and its crc, which the next group's chain continues.</summary>
+    /// <summary>
+    /// Fills in the header and returns the bytes to write. <c>crc</c> becomes the next group's chain value.
+    /// </summary>
     internal ReadOnlySpan<byte> Seal(
         ulong firstSequence, ulong durableBefore, uint chain, uint salt, bool keepsExtent, out uint crc)
     {

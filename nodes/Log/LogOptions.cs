@@ -2,38 +2,37 @@ namespace Testbed.Log;
 
 public sealed record LogOptions
 {
-    /// <summary>
-    /// A new segment is begun when the next group would make the current one longer than this.
-    /// </summary>
+    /// <summary>The segment size. The log starts a new segment when the next group would exceed it.</summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// True where a group counts as durable once it is written (level <c>os</c>: it survives the process, not
-    /// the machine). False where only <see cref="WriteAheadLog.Sync"/> makes it so (level <c>fsync</c>).
-    /// Recovery tells a torn tail from corruption by it: what a later group knew to be durable must still be
-    /// there.
+    /// True if a group counts as durable once written (level <c>os</c>, which survives a process crash but not a power
+    /// failure). False if it needs <see cref="WriteAheadLog.Sync"/> (level <c>fsync</c>). Recovery relies on this to
+    /// distinguish a torn tail from corruption: records that a later group marks as durable must still exist.
     /// </summary>
     public bool WriteIsDurable { get; init; }
 
     /// <summary>
-    /// Zeros are written ahead of the groups in steps of this many bytes, so that most syncs find the file's
-    /// length and blocks unchanged; not while groups are large. 0: none.
+    /// The number of bytes to zero-fill ahead of the write position at a time, so that most syncs need not update the
+    /// file's length or block allocation. Prefilling is skipped while groups are large. 0 disables it.
     /// </summary>
     public int PrefillBytes { get; init; }
 
     /// <summary>
-    /// Maximum files of released segments that are kept for coming ones: their blocks are written already, so
-    /// that a sync need not make new ones durable. The others are deleted.
+    /// The maximum number of released segment files to keep for reuse; the rest are deleted. Their blocks are already
+    /// allocated, which makes syncs cheaper.
     /// </summary>
     public int SpareSegments { get; init; }
 
-    /// <summary>True if a log is known to have been here: to find none is damage, not a new log.</summary>
+    /// <summary>
+    /// True if the directory is known to have held a log. A missing log is then reported as corruption.
+    /// </summary>
     public bool MustExist { get; init; }
 
-    /// <summary>Test only, a planted bug: recovery does not look at the extent.</summary>
+    /// <summary>Test only: plants a bug in which recovery ignores the extent file.</summary>
     public bool TestAcceptShortLog { get; init; }
 
-    /// <summary>Test only, a planted bug: recovery does not look at the checksum of a group.</summary>
+    /// <summary>Test only: plants a bug in which recovery ignores group checksums.</summary>
     public bool TestAcceptTornTail { get; init; }
 
     /// <summary>Throws when a value is out of range.</summary>

@@ -3,24 +3,25 @@ using System.Buffers.Binary;
 namespace Testbed.Log;
 
 /// <summary>
-/// Finds where a log ends and hands over its records. Invalid bytes are the torn tail of the last writes, and
-/// are cut, unless a later group or the <see cref="LogExtent"/> knew them to be durable. Then they were lost
-/// afterwards: <see cref="LogCorruptException"/>.
+/// Replays a log and finds its end. Recovery reads groups in order for as long as their sequence numbers and chained
+/// CRCs are valid. Invalid data after that is treated as a torn write and truncated. If a later group or the
+/// <see cref="LogExtent"/> shows that the data had been durable, recovery throws <see cref="LogCorruptException"/>
+/// instead.
 /// </summary>
 internal sealed class LogRecovery(
     ILogDirectory directory, LogOptions options, SegmentFiles files,
     Action<byte, ReadOnlyMemory<byte>> recovered)
 {
-    // Of the segment that is read.
+    // The salt of the segment being read.
     private uint _salt;
 
-    // What follows the last group is the beginning of one that was never completed.
+    // True if an incomplete group follows the last valid one.
     private bool _tailIsTorn;
 
-    // The last group is from a writer that did not keep the extent.
+    // True if the writer of the last group did not maintain the extent file.
     private bool _ignoredExtent;
 
-    /// <summary>Sequence of the first record that is there; of the next when there is none.</summary>
+    /// <summary>The sequence number of the first record found, or of the next record if the log is empty.</summary>
     public ulong FirstSequence { get; private set; } = 1;
 
     public ulong NextSequence { get; private set; } = 1;
@@ -28,10 +29,10 @@ internal sealed class LogRecovery(
     /// <summary>The crc of the last group.</summary>
     public uint Chain { get; private set; } = SegmentFormat.FirstChain;
 
-    /// <summary>Number of the segment to continue; 0 when there is none.</summary>
+    /// <summary>The number of the segment to append to, or 0 if there is none.</summary>
     public long LastSegment { get; private set; }
 
-    /// <summary>Where the next group goes in it.</summary>
+    /// <summary>The offset of the next group in the last segment.</summary>
     public long Position { get; private set; }
 
     /// <summary>The salt of the last segment.</summary>
@@ -43,8 +44,8 @@ internal sealed class LogRecovery(
     public List<TornTail> Cuts { get; } = [];
 
     /// <summary>
-    /// Throws <see cref="LogFormatException"/> when a file of the log, be it one that waits for its next use,
-    /// has a format of another version. Changes nothing.
+    /// Throws <see cref="LogFormatException"/> if any log file, including a spare, has another release's format.
+    /// Modifies nothing.
     /// </summary>
     public static void CheckFormat(ILogDirectory directory)
     {
@@ -61,8 +62,8 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>
-    /// Reads everything, then cuts the torn tail. Until all records were handed over nothing is changed, so
-    /// that who takes them may refuse the log.
+    /// Replays all records, then truncates the torn tail. Nothing is modified until every record has been delivered, so
+    /// the callback can still reject the log.
     /// </summary>
     public void Run()
     {
@@ -90,8 +91,8 @@ internal sealed class LogRecovery(
             SearchBehind(reader, Position, headerHolds: true);
             if (i < numbers.Count - 1 && !options.WriteIsDurable)
             {
-                // The log may have been written at level os, and this segment be in the system's cache only.
-                // The last segment is synced when it is opened.
+                // If the log was written at level "os", this segment may exist only in the page cache. The last segment
+                // is synced when it is opened.
                 file.Sync();
             }
         }
@@ -120,14 +121,15 @@ internal sealed class LogRecovery(
             throw new LogCorruptException("the log is gone: no segment of it is left");
         }
 
-        // The extent was there before the first group that says so. To remove the file is an operator's consent.
+        // The extent file is written before any group that is flagged as maintaining it, so an empty file is corrupt. A
+        // missing file is accepted: deleting it is how an operator accepts the loss.
         if (extent is null && last >= FirstSequence && !_ignoredExtent && !options.TestAcceptShortLog
             && directory.List().Contains(LogExtent.FileName))
         {
             throw new LogCorruptException(LogExtent.FileName, 0, "it is empty");
         }
 
-        // An older release that ran here meanwhile has left the extent as it was, whatever it did to the log.
+        // An older release may have changed the log without updating the extent file, which is then stale.
         if (extent is not { } known || (_ignoredExtent && last > known.Adopted))
         {
             Adopted = last;
@@ -181,8 +183,8 @@ internal sealed class LogRecovery(
         return numbers;
     }
 
-    // False if the header is not intact. An intact one must continue where the segment before ended, since
-    // that segment was made durable before this one was begun.
+    // Returns false if the header is damaged. A valid header must continue where the previous segment ended, because
+    // that segment was durable before this one was created.
     private bool ReadHeader(SegmentReader reader, long number, bool isFirst)
     {
         var header = reader.Read(0, SegmentFormat.HeaderBytes).Span;
@@ -208,9 +210,9 @@ internal sealed class LogRecovery(
         return true;
     }
 
-    // A segment whose creation was cut short holds no group of its own, because its header is durable before
-    // its first group, and no segment comes after it. A group that belongs to the missing header proves that
-    // the header was there.
+    // Checks that an interrupted segment creation explains a damaged header. Such a segment is the last one and has no
+    // groups, because the header is durable before the first group is written. A group that matches the expected header
+    // therefore proves corruption.
     private void CheckTornSegment(SegmentReader reader, List<long> numbers, int place)
     {
         var name = SegmentFormat.Name(numbers[place]);
@@ -267,7 +269,7 @@ internal sealed class LogRecovery(
                 : BinaryPrimitives.ReadInt32LittleEndian(group.Span[at..]);
             if (payloadBytes < 0 || payloadBytes > group.Length - at - GroupFormat.RecordHeaderBytes)
             {
-                // The crc holds, so this was written: by another program, or by a bug.
+                // The CRC is valid, so the bad record was written by another program or by a bug.
                 throw new LogCorruptException(SegmentFormat.Name(LastSegment), position + at,
                     "a record leaves its group");
             }
@@ -289,7 +291,7 @@ internal sealed class LogRecovery(
         BinaryPrimitives.WriteUInt32LittleEndian(magic, GroupFormat.Magic);
         for (var at = position; at < reader.Length; at += windowBytes)
         {
-            // Groups begin at multiples of 8, windows too: no magic lies across two windows.
+            // Groups and windows are both aligned to 8 bytes, so a magic number never spans two windows.
             var window = reader.Read(at, windowBytes).Span;
             for (var from = 0; from < window.Length;)
             {
@@ -314,7 +316,7 @@ internal sealed class LogRecovery(
     {
         if (!GroupFormat.TryRead(reader.Read(candidate, GroupFormat.HeaderBytes).Span, out var header))
         {
-            // Right behind the last group this is a header that was torn.
+            // An invalid header directly after the last valid group is a torn write.
             _tailIsTorn |= headerHolds && candidate == position;
             return;
         }
@@ -336,8 +338,8 @@ internal sealed class LogRecovery(
         }
     }
 
-    // Truncate, so that nothing of the torn tail is ever recovered: if the next group were written byte for
-    // byte as one in that tail, stale groups behind it would continue its chain.
+    // Truncate so that the torn tail can never be recovered. Otherwise, if a new group were identical to one in the
+    // tail, the stale groups after it would continue its CRC chain.
     private void CutTail()
     {
         Cuts.Add(new TornTail(SegmentFormat.Name(LastSegment), Position, NextSequence - 1));

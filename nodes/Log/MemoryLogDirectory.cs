@@ -1,14 +1,13 @@
 namespace Testbed.Log;
 
 /// <summary>
-/// A disk in memory that keeps what was written apart from what is durable. <see cref="Kill"/> ends the
-/// process: the cache survives. <see cref="Crash(Func{bool})"/> ends the machine: of what was not synced, any
-/// sectors of any write, in the order of writing, may have reached the disk, and any creations, removals and
-/// new names of files. One owner.
+/// An in-memory disk that distinguishes cached from durable data. <see cref="Kill"/> simulates a process crash, which
+/// the cache survives. <see cref="Crash(Func{bool})"/> simulates a power failure: any subset of the unsynced sector
+/// writes, file creations, deletions and renames survives, applied in the original order. Not thread-safe.
 /// </summary>
 public sealed class MemoryLogDirectory : ILogDirectory
 {
-    /// <summary>What a disk writes whole or not at all.</summary>
+    /// <summary>The size of an atomic disk write.</summary>
     public const int SectorBytes = 512;
 
     private readonly SortedDictionary<string, MemoryLogFile> _cached = new(StringComparer.Ordinal);
@@ -18,30 +17,26 @@ public sealed class MemoryLogDirectory : ILogDirectory
     /// <summary>Every write throws <see cref="IOException"/> while true.</summary>
     public bool FailWrites { get; set; }
 
-    /// <summary>
-    /// Every sync throws <see cref="IOException"/> while true; nothing becomes durable by it.
-    /// </summary>
+    /// <summary>While true, every sync throws <see cref="IOException"/> and makes nothing durable.</summary>
     public bool FailSyncs { get; set; }
 
-    /// <summary>
-    /// Bytes of all files beyond which a write throws <see cref="IOException"/>: the disk is full.
-    /// </summary>
+    /// <summary>The disk's capacity. A write that would exceed it throws <see cref="IOException"/>.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
     /// <summary>
-    /// Changes and syncs that still succeed; all later ones throw <see cref="IOException"/>. For tests that
-    /// end a log at every point.
+    /// The number of changes and syncs that will still succeed. Later ones throw <see cref="IOException"/>, which lets
+    /// tests interrupt a log at every step.
     /// </summary>
     public long StepsLeft { get; set; } = long.MaxValue;
 
     public long Writes { get; internal set; }
 
-    /// <summary>Syncs of files and of the directory so far.</summary>
+    /// <summary>The number of file and directory syncs so far.</summary>
     public long Syncs { get; internal set; }
 
     /// <summary>
-    /// Grows with each <see cref="Kill"/> and <see cref="Crash(Func{bool})"/>: files opened before are
-    /// closed.
+    /// A generation number that <see cref="Kill"/> and <see cref="Crash(Func{bool})"/> increment to invalidate open
+    /// files.
     /// </summary>
     internal long Life { get; private set; }
 
@@ -94,15 +89,15 @@ public sealed class MemoryLogDirectory : ILogDirectory
         _changes.Clear();
     }
 
-    /// <summary>The process ends; what it wrote stays in the cache.</summary>
+    /// <summary>Simulates a process crash. Unsynced writes stay in the cache.</summary>
     public void Kill() => Life++;
 
-    /// <summary>The machine ends; nothing that was not synced reached the disk.</summary>
+    /// <summary>Simulates a power failure that loses all unsynced changes.</summary>
     public void Crash() => Crash(static () => false);
 
     /// <summary>
-    /// The machine ends. <paramref name="keep"/> is asked for each unsynced change, sector by sector, whether
-    /// it reached the disk; pass a seeded generator's bits.
+    /// Simulates a power failure. <paramref name="keep"/> decides for each unsynced change, sector by sector, whether
+    /// it reached the disk. Use a seeded random generator.
     /// </summary>
     public void Crash(Func<bool> keep)
     {
@@ -124,10 +119,10 @@ public sealed class MemoryLogDirectory : ILogDirectory
         }
     }
 
-    /// <summary>A file's bytes as a reader sees them now.</summary>
+    /// <summary>Returns a file's current contents, including unsynced writes.</summary>
     public byte[] Content(string name) => _cached[name].Cached.ToArray();
 
-    /// <summary>Sets a file's bytes, cached and durable: for tests that damage it.</summary>
+    /// <summary>Replaces a file's cached and durable contents, so that tests can corrupt it.</summary>
     public void SetContent(string name, ReadOnlySpan<byte> bytes)
     {
         var file = new MemoryLogFile();
@@ -171,6 +166,6 @@ public sealed class MemoryLogDirectory : ILogDirectory
         }
     }
 
-    // File null: it was removed.
+    // A null File represents a deletion.
     private readonly record struct Change(string Name, MemoryLogFile? File, string? FormerName = null);
 }

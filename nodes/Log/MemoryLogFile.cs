@@ -1,15 +1,13 @@
 namespace Testbed.Log;
 
-/// <summary>
-/// The two states of a simulated file: cached, and durable with the changes since the last sync.
-/// </summary>
+/// <summary>A simulated file: its cached contents, its durable contents, and the changes since the last sync.</summary>
 internal sealed class MemoryLogFile
 {
     private readonly List<Change> _changes = [];
     private readonly MemoryStream _cached = new();
     private readonly MemoryStream _durable = new();
 
-    /// <summary>What a reader sees.</summary>
+    /// <summary>The contents visible to readers, including unsynced writes.</summary>
     public ReadOnlySpan<byte> Cached => _cached.GetBuffer().AsSpan(0, (int)_cached.Length);
 
     public void Write(long offset, ReadOnlySpan<byte> bytes)
@@ -26,7 +24,7 @@ internal sealed class MemoryLogFile
 
     public void Sync() => Settle(static () => true);
 
-    /// <summary>Loses the cache; of the changes, those sectors remain that are kept.</summary>
+    /// <summary>Simulates a power failure. Only the unsynced sectors that <c>keep</c> selects survive.</summary>
     public void Crash(Func<bool> keep)
     {
         Settle(keep);
@@ -65,10 +63,10 @@ internal sealed class MemoryLogFile
         _changes.Clear();
     }
 
-    // Bytes null: the file was cut to Offset.
+    // Null Bytes represents a truncation to Offset.
     private readonly record struct Change(long Offset, byte[]? Bytes);
 
-    // A stream that grows shows zeros in what was not written.
+    // Writing past the end of a MemoryStream fills the gap with zeros.
     private static void Put(MemoryStream image, long offset, ReadOnlySpan<byte> bytes)
     {
         image.Position = offset;
@@ -76,7 +74,7 @@ internal sealed class MemoryLogFile
     }
 }
 
-/// <summary>One opening of a simulated file; closed by the end of the process that opened it.</summary>
+/// <summary>An open handle to a simulated file. A simulated crash invalidates it.</summary>
 internal sealed class MemoryLogHandle(MemoryLogDirectory directory, MemoryLogFile file) : ILogFile
 {
     private readonly long _life = directory.Life;

@@ -1,10 +1,9 @@
 namespace Testbed.Log;
 
 /// <summary>
-/// The files of a log besides the one that is written: the segments before it, oldest first, and the files
-/// that wait for their next use. Segments are removed oldest first, each durably before the next, and a file
-/// gets its next number only when the segment before it is complete. So after any crash the numbers of the
-/// segments have no gap, and only the last one's header may be torn.
+/// Manages a log's closed segments and its spare files for reuse. Segments are removed oldest first, and each removal
+/// is durable before the next. A new segment is created only when the previous one is complete. After any crash, the
+/// segment numbers therefore have no gaps, and only the last segment's header can be torn.
 /// </summary>
 internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
 {
@@ -13,12 +12,12 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
 
     public long Bytes { get; private set; }
 
-    /// <summary>How many segments there are before the one that is written.</summary>
+    /// <summary>The number of closed segments.</summary>
     public int Count => _closed.Count;
 
     /// <summary>
-    /// Begins a segment: its header is durable when this returns. No group a used file still holds can be
-    /// taken for one of this segment.
+    /// Creates a segment, reusing a spare file if possible. The header is durable on return. Stale groups in a reused
+    /// file cannot be mistaken for groups of this segment.
     /// </summary>
     public ILogFile Begin(long number, ulong firstSequence, uint chain, out uint salt)
     {
@@ -41,14 +40,14 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
         return file;
     }
 
-    /// <summary>Adds a segment that is complete and durable; a newer one is begun.</summary>
+    /// <summary>Adds a closed segment, which must be complete and durable.</summary>
     public void Add(Segment segment)
     {
         _closed.Enqueue(segment);
         Bytes += segment.Bytes;
     }
 
-    /// <summary>Adds a file that waits for its next use; one too many is deleted.</summary>
+    /// <summary>Keeps a file for reuse, or deletes it if there are enough spares.</summary>
     public void AddSpare(string name)
     {
         if (_spares.Count < options.SpareSegments)
@@ -61,7 +60,9 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
         }
     }
 
-    /// <summary>The last record that <see cref="Release"/> would give up; 0: none.</summary>
+    /// <summary>
+    /// Returns the last record that <see cref="Release"/> would remove, or 0 if it would remove none.
+    /// </summary>
     public ulong LastReleased(ulong upTo)
     {
         var last = 0UL;
@@ -78,7 +79,7 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
         return last;
     }
 
-    /// <summary>Gives up the segments that end with this sequence or before.</summary>
+    /// <summary>Removes or recycles the segments that end at or before the given sequence number.</summary>
     public void Release(ulong upTo)
     {
         while (_closed.TryPeek(out var oldest) && oldest.LastSequence <= upTo)
@@ -87,7 +88,7 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
             Bytes -= oldest.Bytes;
             var name = SegmentFormat.Name(oldest.Number);
 
-            // What one large group made longer is not kept.
+            // Do not reuse a file that a large group has grown beyond the segment size.
             if (_spares.Count < options.SpareSegments && oldest.Bytes <= options.SegmentBytes)
             {
                 var spare = SegmentFormat.SpareName(oldest.Number);
@@ -104,7 +105,8 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
     }
 
     /// <summary>
-    /// Makes names durable, where they must outlive the machine: the process finds them in any case.
+    /// Syncs the directory if the log must survive a power failure. A process crash alone cannot lose directory
+    /// changes.
     /// </summary>
     public void SyncDirectory()
     {
@@ -115,6 +117,6 @@ internal sealed class SegmentFiles(ILogDirectory directory, LogOptions options)
     }
 }
 
-/// <summary>A segment that is complete.</summary>
-/// <param name="LastSequence">Sequence of its last record.</param>
+/// <summary>A closed segment.</summary>
+/// <param name="LastSequence">The sequence number of the segment's last record.</param>
 internal readonly record struct Segment(long Number, ulong LastSequence, long Bytes);

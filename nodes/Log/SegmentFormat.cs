@@ -4,22 +4,22 @@ using System.Globalization;
 namespace Testbed.Log;
 
 /// <summary>
-/// A segment: a file named by its number (from 1, no gaps) that begins with
+/// The on-disk format of a segment. Files are numbered consecutively from 1 and start with this header:
 /// <code>
 /// magic u64 | format u32 | 0 u32 | number u64 | first sequence u64 | 0 (3 x u64) | chain u32 | crc u32
 /// </code>
-/// and continues with groups. What stands behind the last group are zeros, or what the file held in a former
-/// use. A file that waits for its next use is named by the last number it had. The format number covers the
-/// header and the groups. Of another format it is only known where the magic and the format number stand.
+/// Groups follow the header. After the last group come zeros, or stale data if the file was reused. A spare file is
+/// named after its last segment number. The format number covers the header and the groups. Only the positions of the
+/// magic and the format number are the same in all formats.
 /// </summary>
 internal static class SegmentFormat
 {
     public const int HeaderBytes = 64;
 
-    /// <summary>The format that is written and read: of segments, groups and the frame of records.</summary>
+    /// <summary>The current format version, which covers segments, groups and record framing.</summary>
     public const uint Format = 3;
 
-    /// <summary>The chain of the first group of a log.</summary>
+    /// <summary>The chain value of a log's first group, which has no predecessor.</summary>
     public const uint FirstChain = 0x54455354;
 
     private const ulong Magic = 0x474F4C4445425354;
@@ -30,14 +30,14 @@ internal static class SegmentFormat
 
     public static string Name(long number) => number.ToString("d10", CultureInfo.InvariantCulture) + Suffix;
 
-    /// <summary>The file's name while it waits for its next use.</summary>
+    /// <summary>Returns the file name of a released segment that is kept for reuse.</summary>
     public static string SpareName(long number) =>
         number.ToString("d10", CultureInfo.InvariantCulture) + SpareSuffix;
 
-    /// <summary>The number a segment's name says; false for other files.</summary>
+    /// <summary>Parses the segment number from a file name. Returns false if the file is not a segment.</summary>
     public static bool TryNumber(string name, out long number) => TryNumber(name, Suffix, out number);
 
-    /// <summary>True for the name of a file that waits for its next use.</summary>
+    /// <summary>Returns true if the name belongs to a spare segment file.</summary>
     public static bool IsSpare(string name) => TryNumber(name, SpareSuffix, out _);
 
     /// <summary>Writes a header of <see cref="HeaderBytes"/>; returns the salt of the segment.</summary>
@@ -59,7 +59,8 @@ internal static class SegmentFormat
         BinaryPrimitives.ReadUInt32LittleEndian(header[60..]);
 
     /// <summary>
-    /// Reads a header; false unless it is the whole and intact header of segment <paramref name="number"/>.
+    /// Parses a segment header. Returns false unless it is a complete, valid header of segment
+    /// <paramref name="number"/>.
     /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> header, long number, out ulong firstSequence,
         out uint chain)
@@ -80,8 +81,8 @@ internal static class SegmentFormat
     }
 
     /// <summary>
-    /// The format number in a file that another version of this program wrote; null for a file of our format,
-    /// even a torn or damaged one. If the header is intact except for that number, the number is damaged.
+    /// Returns the format number of a file in another release's format. Returns null for the current format, even if
+    /// the file is torn or damaged. A header that is valid except for its format number counts as damaged.
     /// </summary>
     public static uint? OtherFormat(ReadOnlySpan<byte> header)
     {
@@ -106,8 +107,8 @@ internal static class SegmentFormat
     }
 
     /// <summary>
-    /// True for what a header that was being written may have left: each byte of its start is there or still
-    /// zero. Anything else is damage, or no file of a log at all.
+    /// Returns true if the header could result from a torn write: each byte of the magic and format number is either
+    /// correct or zero. Anything else is corruption, or not a log file.
     /// </summary>
     public static bool MayBeTorn(ReadOnlySpan<byte> header)
     {

@@ -11,7 +11,7 @@ internal sealed class SegmentReader(ILogFile file)
     public long Length { get; } = file.Length;
 
     /// <summary>
-    /// The bytes from the offset on; fewer than <paramref name="bytes"/> only at the end of the file.
+    /// Reads from the given offset. Returns fewer than <paramref name="bytes"/> bytes only at the end of the file.
     /// </summary>
     public ReadOnlyMemory<byte> Read(long offset, int bytes)
     {

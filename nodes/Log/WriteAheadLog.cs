@@ -3,19 +3,19 @@ using System.Diagnostics.CodeAnalysis;
 namespace Testbed.Log;
 
 /// <summary>
-/// An append-only log of typed records in segments, see <see cref="GroupFormat"/>, of which the oldest can be
-/// given up. One thread at a time calls it. After an <see cref="IOException"/> it is not known what the disk
-/// holds: every further call throws, and the process must stop.
+/// An append-only log of typed records, written in groups (see <see cref="GroupFormat"/>) to segment files. The oldest
+/// segments can be released. Not thread-safe. After an <see cref="IOException"/> the state of the disk is unknown, so
+/// every later call throws and the process must stop.
 /// </summary>
 public sealed class WriteAheadLog : IDisposable
 {
     public const string ExtentFile = LogExtent.FileName;
 
-    // From here on it takes longer to write every byte twice than to sync a file that has grown.
+    // Above this group size, prefilling (which writes every byte twice) costs more than syncing a growing file.
     private const int LargeGroupBytes = 32 * 1024;
 
-    // A page at a time: on some systems larger writes make larger pages in the cache, and each small group
-    // then counts as several times its bytes in /proc/<pid>/io.
+    // Prefill one page at a time. On some systems larger writes create larger pages in the cache, and each small group
+    // is then counted at several times its size in /proc/<pid>/io.
     private static readonly byte[] Zeros = new byte[4096];
 
     private readonly ILogDirectory _directory;
@@ -26,10 +26,10 @@ public sealed class WriteAheadLog : IDisposable
     private long _position;
     private ulong _nextSequence;
 
-    // The current file is at least so long, see Prefill.
+    // A lower bound on the length of the current file. See Prefill.
     private long _filled;
 
-    // A mean in which the last eight groups or so count.
+    // An exponential moving average of the group size, over about the last eight groups.
     private int _meanGroupBytes;
 
     // The last sequence that is durable at the node's level. Written into each group, see
@@ -39,7 +39,7 @@ public sealed class WriteAheadLog : IDisposable
     private uint _salt;
     private bool _broken;
 
-    // Null until the first mark.
+    // Null until the first call to Mark.
     private ILogFile? _extentFile;
     private LogExtent _extent;
 
@@ -63,7 +63,7 @@ public sealed class WriteAheadLog : IDisposable
         }
         else
         {
-            // What was read may have been in the cache only, and the node is about to rely on it.
+            // The recovered data may exist only in the page cache. Sync it before the node relies on it.
             _file = directory.Open(SegmentFormat.Name(_segment));
             SyncUnlessWriteIsDurable();
             _files.SyncDirectory();
@@ -72,22 +72,18 @@ public sealed class WriteAheadLog : IDisposable
         _durable = LastSequence;
     }
 
-    /// <summary>
-    /// The format of the files, which each segment names: headers, groups and the frame of records.
-    /// </summary>
+    /// <summary>The format version stored in each segment. It covers headers, groups and record framing.</summary>
     public static int Format => (int)SegmentFormat.Format;
 
     /// <summary>
-    /// Sequence of the first record that recovery handed over, or of the next one when it found none.
+    /// The sequence number of the first recovered record, or of the next record if the log was empty.
     /// </summary>
     public ulong FirstSequence { get; }
 
-    /// <summary>
-    /// Sequence of the last record ever written; 0 when there is none. The first record has 1.
-    /// </summary>
+    /// <summary>The sequence number of the last record written, or 0 if there is none. Numbering starts at 1.</summary>
     public ulong LastSequence => _nextSequence - 1;
 
-    /// <summary>What recovery cut off.</summary>
+    /// <summary>The torn tails that recovery truncated.</summary>
     public IReadOnlyList<TornTail> Cuts { get; }
 
     public long Bytes => _files.Bytes + _position;
@@ -95,16 +91,16 @@ public sealed class WriteAheadLog : IDisposable
     public static bool IsFile(string name) =>
         SegmentFormat.TryNumber(name, out _) || SegmentFormat.IsSpare(name) || name == ExtentFile;
 
-    /// <summary>Throws when the log has another format than this program reads; changes nothing.</summary>
-    /// <exception cref="LogFormatException">Another version of this program wrote it.</exception>
+    /// <summary>Throws if the log has an unsupported format. Modifies nothing.</summary>
+    /// <exception cref="LogFormatException">The log has another release's format.</exception>
     public static void CheckFormat(ILogDirectory directory) => LogRecovery.CheckFormat(directory);
 
     /// <summary>
-    /// Opens the log and hands every record found, oldest first, to <paramref name="recovered"/>; payloads
-    /// may be kept.
+    /// Opens the log and passes every record, oldest first, to <paramref name="recovered"/>. The callback may keep the
+    /// payloads.
     /// </summary>
-    /// <exception cref="LogCorruptException">Something that was durable is damaged or gone.</exception>
-    /// <exception cref="LogFormatException">Another version of this program wrote it.</exception>
+    /// <exception cref="LogCorruptException">Durable data is corrupt or missing.</exception>
+    /// <exception cref="LogFormatException">The log has another release's format.</exception>
     public static WriteAheadLog Open(ILogDirectory directory, LogOptions options,
         Action<byte, ReadOnlyMemory<byte>> recovered)
     {
@@ -159,9 +155,9 @@ public sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Notes which records are durable, so that recovery refuses a log that holds fewer. It costs one small
-    /// write. A host marks with <paramref name="sync"/> after opening and before closing the log, and without
-    /// it in between: a mark that a power failure takes away only leaves an earlier one.
+    /// Writes the range of durable records to the extent file, so that recovery rejects a shorter log. This costs one
+    /// small write. The host sets <paramref name="sync"/> only after opening and before closing the log. In between, a
+    /// power failure that loses an update just leaves the previous range.
     /// </summary>
     public void Mark(bool sync)
     {
@@ -185,8 +181,8 @@ public sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>
-    /// Gives up whole segments whose records all have this sequence or a lower one, oldest first; never the
-    /// one that is written. What supersedes them must be durable: everything written has been synced.
+    /// Releases, oldest first, the closed segments whose records are all at or below the given sequence number.
+    /// Everything written must already be synced, so that the superseding records are durable.
     /// </summary>
     public void Release(ulong upTo)
     {

@@ -1,22 +1,25 @@
 namespace Testbed.Operations;
 
-/// <summary>What has happened to a write when it is acknowledged, from the weakest level up.</summary>
+/// <summary>The durability of an acknowledged write, from weakest to strongest.</summary>
 public enum Durability
 {
-    /// <summary>Nothing is written: a node that ends loses all it held.</summary>
+    /// <summary>Nothing is written to disk. A node loses all its data when its process exits.</summary>
     Memory,
 
-    /// <summary>The operating system has it: it survives a crash of the process.</summary>
+    /// <summary>The write has reached the operating system and survives a process crash.</summary>
     Os,
 
-    /// <summary>It is on the disk: it survives a power failure.</summary>
+    /// <summary>The write has been synced to disk and survives a power failure.</summary>
     Fsync,
 }
 
-/// <summary>The words for <see cref="Durability"/> in options, descriptions and manifests.</summary>
+/// <summary>The names of the <see cref="Durability"/> levels in options, descriptions and manifests.</summary>
 public static class DurabilityWords
 {
-    /// <summary>The word of a level. Attached stores may not say theirs: null is <c>unknown</c>.</summary>
+    /// <summary>
+    /// Returns the name of a level. Null, used for an attached store that does not report its level, gives
+    /// <c>unknown</c>.
+    /// </summary>
     public static string Word(this Durability? level) => level?.Word() ?? "unknown";
 
     /// <summary><c>memory</c>, <c>os</c> or <c>fsync</c>.</summary>
@@ -28,7 +31,7 @@ public static class DurabilityWords
         _ => throw new ArgumentOutOfRangeException(nameof(level)),
     };
 
-    /// <summary>The level of a word in any case; null for any other text.</summary>
+    /// <summary>Parses the name of a level, ignoring case. Returns null for any other text.</summary>
     public static Durability? Parse(string? word) => word?.ToLowerInvariant() switch
     {
         "memory" => Durability.Memory,

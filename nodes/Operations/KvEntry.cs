@@ -1,4 +1,4 @@
 namespace Testbed.Operations;
 
-/// <summary>One key and value of a scan's answer; both refer to an immutable buffer.</summary>
+/// <summary>A key and value returned by a scan. Both refer to an immutable buffer.</summary>
 public readonly record struct KvEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);

@@ -12,16 +12,18 @@ public enum OperationType : byte
     /// <summary>Read records in key order.</summary>
     Scan = 3,
 
-    /// <summary>Read a record, then write it; ok only when both halves are.</summary>
+    /// <summary>Read a record, then write it. Succeeds only if both steps succeed.</summary>
     ReadModifyWrite = 4,
 
-    /// <summary>Remove a record (beyond YCSB).</summary>
+    /// <summary>Remove a record (an extension to YCSB).</summary>
     Delete = 5,
 
-    /// <summary>Write a record if it holds a value that was seen earlier (beyond YCSB).</summary>
+    /// <summary>Write a record if it still has a previously observed value (an extension to YCSB).</summary>
     CompareAndSet = 6,
 
-    /// <summary>A transaction that appends to a list (beyond YCSB). One that only reads is a read.</summary>
+    /// <summary>
+    /// A transaction that appends to a list (an extension to YCSB). A read-only transaction counts as a read.
+    /// </summary>
     Append = 7,
 }
 
@@ -44,7 +46,7 @@ public static class OperationNames
         _ => "delete",
     };
 
-    /// <summary>The type with this name; null for none.</summary>
+    /// <summary>Returns the type with the given name, or null if there is none.</summary>
     public static OperationType? Find(string name) => Types.TryGetValue(name, out var type) ? type : null;
 
     public static bool IsRead(OperationType type) => type is OperationType.Read or OperationType.Scan;

@@ -1,35 +1,41 @@
 namespace Testbed.Operations;
 
 /// <summary>
-/// What is known about an operation when it ends, from the client's answer to the report. Only
-/// <see cref="Corrupt"/> and <see cref="Shed"/> are the load generator's, and not said by a client.
+/// The outcome of an operation, as returned by clients and shown in reports. <see cref="Corrupt"/> and
+/// <see cref="Shed"/> are assigned by the load generator, never by a client.
 /// </summary>
 public enum Outcome : byte
 {
-    /// <summary>It took effect exactly once, or the read saw a value (a scan: any number of keys).</summary>
+    /// <summary>
+    /// The write took effect exactly once, the read returned a value, or the scan returned any number of keys.
+    /// </summary>
     Ok = 0,
 
-    /// <summary>A read that proved the key absent: an answer like any other.</summary>
+    /// <summary>The read succeeded and found that the key does not exist.</summary>
     NotFound = 1,
 
-    /// <summary>It certainly had and will have no effect.</summary>
+    /// <summary>The operation had no effect and never will.</summary>
     Failed = 2,
 
     /// <summary>
-    /// It may have taken effect, now or later: a deadline passed or a stream broke after sending.
+    /// The operation may have taken effect, or still may: it timed out or its connection broke after it was sent.
     /// </summary>
     Unknown = 3,
 
-    /// <summary>A compare-and-set that met another value than it expected: it had no effect.</summary>
+    /// <summary>A compare-and-set found a value other than the expected one, and had no effect.</summary>
     PreconditionFailed = 4,
 
-    /// <summary>A value came back that is not what its identity says; makes the verdict invalid.</summary>
+    /// <summary>
+    /// The content of the returned value does not match its embedded identity. This makes the verdict invalid.
+    /// </summary>
     Corrupt = 5,
 
     /// <summary>Never sent: the in-flight limit was reached.</summary>
     Shed = 6,
 
-    /// <summary>A transaction was rolled back for a conflict: an answer with a latency, but no goodput.</summary>
+    /// <summary>
+    /// The transaction was rolled back because of a conflict. It counts toward latency but not goodput.
+    /// </summary>
     Aborted = 7,
 }
 
@@ -52,10 +58,12 @@ public static class OutcomeNames
         _ => "shed",
     };
 
-    /// <summary>The outcome with this name; null for none.</summary>
+    /// <summary>Returns the outcome with the given name, or null if there is none.</summary>
     public static Outcome? Find(string name) => Outcomes.TryGetValue(name, out var outcome) ? outcome : null;
 
-    /// <summary>The store did its job, so this is no outage.</summary>
+    /// <summary>
+    /// Returns true if the store responded normally, so the operation does not count toward an outage.
+    /// </summary>
     public static bool IsAnswer(this Outcome outcome) => outcome is Outcome.Ok or Outcome.NotFound or Outcome.Aborted;
 
     public static bool IsAnswer(string name) => Find(name)?.IsAnswer() == true;

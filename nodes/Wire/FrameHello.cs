@@ -3,35 +3,36 @@ using System.Text;
 namespace Testbed.Wire;
 
 /// <summary>
-/// The handshake: the only message of the first frame on a stream. The opener says who it is and what cluster
-/// it believes in; the node answers with the same form about itself, or refuses the stream with a status that
-/// says why. Type and version stand first in every version; of another one nothing else is known. The name of
-/// the cluster, where a node was told one, travels beside it; over gRPC in <see cref="ClusterHeader"/>, which
-/// nodes of the first release pass over.
+/// The handshake, which is the only message in a stream's first frame. The caller identifies itself and describes the
+/// cluster that it expects. The node replies with its own handshake, or rejects the stream with a status that gives the
+/// reason. Only the leading type and version bytes are the same in all wire versions. The cluster name, if configured,
+/// is sent separately: gRPC carries it in <see cref="ClusterHeader"/>, which nodes of the first release ignore.
 /// </summary>
 /// <param name="Strategy"><c>raft</c> or <c>ecc</c>.</param>
 /// <param name="DataElements">Data elements k of the ECC strategy; 0 for Raft.</param>
-/// <param name="Sender">Whether a peer or a client speaks.</param>
+/// <param name="Sender">Whether the sender is a peer or a client.</param>
 /// <param name="SenderNode">The peer's id; 0 for clients.</param>
-/// <param name="Target">The node that the opener means to reach; the answering node's own id.</param>
+/// <param name="Target">The node that the caller wants to reach. In the reply, the node's own id.</param>
 public readonly record struct FrameHello(
     byte Version, string Strategy, byte Nodes, byte DataElements, EndpointKind Sender, NodeId SenderNode,
     NodeId Target)
 {
-    /// <summary>Version of messages and framing that this program speaks.</summary>
+    /// <summary>The wire protocol version of this build, which covers messages and framing.</summary>
     public const byte CurrentVersion = 6;
 
-    /// <summary>Header of the stream's request with the name of the opener's cluster, in UTF-8.</summary>
+    /// <summary>The request header that carries the caller's cluster name in UTF-8.</summary>
     public const string ClusterHeader = "testbed-cluster-bin";
 
     public const int MaxBytes = 16 + MaxStrategyBytes;
 
-    /// <summary>No first frame is longer, in any version; protobuf's tag and length included.</summary>
+    /// <summary>
+    /// The maximum size of the first frame in any wire version, including the protobuf tag and length.
+    /// </summary>
     public const int MaxFrameBytes = 2 + FrameReader.PrefixBytes + MaxBytes;
 
     private const int MaxStrategyBytes = 16;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         Span<byte> strategy = stackalloc byte[MaxStrategyBytes];
@@ -50,7 +51,7 @@ public readonly record struct FrameHello(
 
     public byte[] ToFrame() => [.. FrameWriter.Of(MaxBytes, Write)];
 
-    /// <summary>Reads a frame that holds this message and nothing else; false when it does not.</summary>
+    /// <summary>Parses a handshake frame. Returns false unless the frame contains exactly one handshake.</summary>
     public static bool TryReadFrame(ReadOnlyMemory<byte> frame, out FrameHello hello)
     {
         hello = default;
@@ -60,7 +61,8 @@ public readonly record struct FrameHello(
     }
 
     /// <summary>
-    /// Reads the message; false when it is malformed. Of another version it may hold the version alone.
+    /// Parses the handshake. Returns false if it is malformed. For a different wire version, only <c>Version</c> may be
+    /// set.
     /// </summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out FrameHello hello)
     {
@@ -89,7 +91,7 @@ public readonly record struct FrameHello(
     }
 
     /// <summary>
-    /// Why <paramref name="other"/>, who opened a stream to this node, must be refused; null when it fits.
+    /// Returns the reason to reject the incoming handshake <paramref name="other"/>, or null if it is compatible.
     /// </summary>
     public string? Refusal(in FrameHello other)
     {
@@ -117,8 +119,8 @@ public readonly record struct FrameHello(
     }
 
     /// <summary>
-    /// The words with which a node refuses another version; all versions say it so, and who reads them can
-    /// tell this refusal from others with <see cref="IsVersionRefusal"/>.
+    /// Formats the error for a wire version mismatch. All releases use this text, and <see cref="IsVersionRefusal"/>
+    /// recognizes it.
     /// </summary>
     public static string VersionRefusal(byte spoken, byte understood) =>
         $"wire version {spoken} spoken to a node of version {understood}";

@@ -3,20 +3,20 @@ using System.Buffers.Binary;
 namespace Testbed.Wire;
 
 /// <summary>
-/// Walks the messages of one frame. A frame is one or more messages, each behind a four-byte little-endian
-/// length, so two frames laid end to end are a frame again: that is how writers batch.
+/// Iterates over the messages in a frame. A frame is one or more messages, each with a four-byte little-endian length
+/// prefix. Concatenated frames therefore form a valid frame, which is how writers batch.
 /// </summary>
 public ref struct FrameReader(ReadOnlyMemory<byte> frame)
 {
-    /// <summary>Bytes before every message.</summary>
+    /// <summary>The size of a message's length prefix.</summary>
     public const int PrefixBytes = 4;
 
     private readonly ReadOnlyMemory<byte> _frame = frame;
     private int _position;
 
     /// <summary>
-    /// Why the frame must be refused, as a constant phrase; null when it is well formed. Checked before the
-    /// first message is handled, so a malformed frame has no effect at all.
+    /// Validates a frame. Returns a constant error message, or null if the frame is well formed. It is called before
+    /// any message is handled, so a malformed frame has no effect.
     /// </summary>
     public static string? Refusal(ReadOnlySpan<byte> frame)
     {
@@ -61,8 +61,8 @@ public ref struct FrameReader(ReadOnlyMemory<byte> frame)
     }
 
     /// <summary>
-    /// The next message as a slice of the frame; false at the end, and at the first malformed byte if the
-    /// frame was not checked with <see cref="Refusal"/>.
+    /// Gets the next message as a slice of the frame. Returns false at the end, or on malformed data in a frame that
+    /// was not checked with <see cref="Refusal"/>.
     /// </summary>
     public bool TryNext(out ReadOnlyMemory<byte> message)
     {
@@ -87,7 +87,9 @@ public ref struct FrameReader(ReadOnlyMemory<byte> frame)
 
 public static class FrameWriter
 {
-    /// <summary>A frame of one message, which <paramref name="write"/> writes and returns the length of.</summary>
+    /// <summary>
+    /// Builds a frame with one message. <paramref name="write"/> writes the message and returns its length.
+    /// </summary>
     public static ArraySegment<byte> Of(int maxBytes, Func<Span<byte>, int> write)
     {
         var buffer = new byte[FrameReader.PrefixBytes + maxBytes];

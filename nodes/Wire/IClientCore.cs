@@ -11,55 +11,54 @@ public enum KvKind : byte
     Delete = 2,
 
     /// <summary>
-    /// Up to <see cref="ClientOperation.ScanLimit"/> present keys in byte order, from the given key on.
+    /// Reads up to <see cref="ClientOperation.ScanLimit"/> keys in byte order, starting at the given key.
     /// </summary>
     Scan = 3,
 
     /// <summary>
-    /// Write of one key if it holds <see cref="ClientOperation.Expected"/>, or if it is absent. Raft only.
+    /// Writes a key only if it is in the expected state: equal to <see cref="ClientOperation.Expected"/>, or absent.
+    /// Raft only.
     /// </summary>
     CompareAndSet = 4,
 
-    /// <summary>Opens a session for writes that count once; between client core and node only.</summary>
+    /// <summary>Opens a session for deduplicating writes. Used only between the client core and a node.</summary>
     OpenSession = 5,
 }
 
-/// <summary>
-/// One operation as a client core takes it. The memory must stay unchanged until completion.
-/// </summary>
+/// <summary>An operation submitted to a client core. Its buffers must not change until it completes.</summary>
 public readonly record struct ClientOperation(
     KvKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int ScanLimit,
     long DeadlineMonotonicMicros)
 {
     /// <summary>
-    /// True: a compare-and-set needs the key to hold <see cref="Expected"/>; false: to be absent.
+    /// True if a compare-and-set requires the value <see cref="Expected"/>. False if it requires the key to be absent.
     /// </summary>
     public bool ExpectsValue { get; init; }
 
-    /// <summary>The value it must hold then; empty otherwise.</summary>
+    /// <summary>The value that a compare-and-set expects. Empty unless <c>ExpectsValue</c> is true.</summary>
     public ReadOnlyMemory<byte> Expected { get; init; }
 }
 
-/// <summary>How an operation ended, and what it cost.</summary>
+/// <summary>The outcome and cost of an operation.</summary>
 public readonly struct ClientResult
 {
-    /// <summary>What is known about the operation's effect.</summary>
+    /// <summary>Whether the operation took effect, as far as the client knows.</summary>
     public required Outcome Outcome { get; init; }
 
     /// <summary>The value of a get that is <see cref="Outcome.Ok"/>; immutable, may be kept.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
-    /// <summary>The answer of a scan; null otherwise.</summary>
+    /// <summary>The entries returned by a scan. Null for other operations.</summary>
     public IReadOnlyList<KvEntry>? Entries { get; init; }
 
-    /// <summary>A constant phrase that says why it failed or is unknown; null when neither.</summary>
+    /// <summary>A constant message that explains a failed or unknown outcome. Null on success.</summary>
     public string? Reason { get; init; }
 
     /// <summary>Message rounds this operation took.</summary>
     public byte Rounds { get; init; }
 
     /// <summary>
-    /// True when an ECC get had to use a parity element, or a put was stored narrower than k.
+    /// True if an ECC get needed a parity element, or a put was encoded with fewer than k data elements.
     /// </summary>
     public bool Degraded { get; init; }
 }
@@ -71,56 +70,55 @@ public readonly struct ClientResult
 public interface IClientCore
 {
     /// <summary>
-    /// Advances time. The host calls it before each batch of inputs, and when <see cref="DueMicros"/> has
-    /// come.
+    /// Advances time. The host calls it before each batch of inputs, and when <see cref="DueMicros"/> is reached.
     /// </summary>
     void Tick(CoreTime now, IClientOutput output);
 
     /// <summary>
-    /// The monotonic time before which a tick sends and ends nothing. Asked after each batch. A time that is
-    /// over: ticks are wanted every few milliseconds.
+    /// The monotonic time at which the next tick is needed. The host reads it after each batch. A time in the past
+    /// requests a tick every few milliseconds.
     /// </summary>
     long DueMicros => 0;
 
     /// <summary>
-    /// Begins an operation. <paramref name="slot"/> is a small number, unique among those outstanding (0 to
-    /// the host's in-flight limit); it comes back in <see cref="IClientOutput.Complete"/> exactly once.
+    /// Starts an operation. <paramref name="slot"/> is unique among the outstanding operations and below the host's
+    /// in-flight limit. It is passed to <see cref="IClientOutput.Complete"/> exactly once.
     /// </summary>
     void Submit(int slot, in ClientOperation operation, IClientOutput output);
 
-    /// <summary>Handles one message from a node. False: malformed; the host closes that stream.</summary>
+    /// <summary>
+    /// Handles a message from a node. Returns false if it is malformed; the host then closes the stream.
+    /// </summary>
     bool Receive(NodeId from, ReadOnlyMemory<byte> message, IClientOutput output);
 
     void LinkUp(NodeId node, IClientOutput output);
 
-    /// <summary>The stream to the node broke, or could not be opened.</summary>
+    /// <summary>Called when the stream to a node breaks or cannot be opened.</summary>
     void LinkDown(NodeId node, IClientOutput output);
 
     /// <summary>Writes counters (rounds, retries, hedges, bytes).</summary>
     void Report(IStatusSink sink);
 }
 
-/// <summary>Where a client core puts what it wants done. Valid during the call only.</summary>
+/// <summary>
+/// Receives a client core's messages and completions. Valid only during the call to which it is passed.
+/// </summary>
 public interface IClientOutput
 {
     /// <summary>
-    /// Room for one message, written in place into the node's next frame; followed by <see cref="End"/>.
+    /// Reserves space for one message in the next frame to the node. Must be followed by <see cref="End"/>.
     /// </summary>
     Span<byte> Begin(NodeId to, int maxBytes);
 
-    /// <summary>Ends the message begun last with its true length; 0 takes it back.</summary>
+    /// <summary>Completes the current message with its actual length. A length of 0 discards it.</summary>
     void End(int writtenBytes);
 
-    /// <summary>
-    /// Ends an operation. The slot may be used again at once, even before this call returns.
-    /// </summary>
+    /// <summary>Completes an operation. The slot may be reused immediately, even before this call returns.</summary>
     void Complete(int slot, in ClientResult result);
 
-    /// <summary>
-    /// A node that the client was not told of at its start, and where it is reached, in ASCII. Once for each.
-    /// </summary>
+    /// <summary>Reports a newly discovered node and its address in ASCII. Called once per node.</summary>
     void Node(NodeId node, ReadOnlySpan<byte> address)
     {
-        // Only strategies whose members change have news.
+        // Only strategies with dynamic membership discover nodes.
     }
 }

@@ -1,98 +1,91 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// A replica of either strategy as a pure state machine: messages, ticks and storage completions in; messages
-/// and log records out. One owner calls it; nothing is awaited; it never throws for what a peer or client can
-/// cause. The node host and the simulator drive the same object, so both see messages only as bytes.
+/// A replica of either strategy as a pure state machine. Its inputs are messages, ticks and storage completions; its
+/// outputs are messages and log records. It is synchronous, has a single caller, and never throws because of input from
+/// a peer or client. The node host and the simulator drive the same object, so both treat messages as opaque bytes.
 /// </summary>
-/// <remarks>
-/// Order of calls: <see cref="Recover"/> for every record of the log, oldest first; <see cref="Start"/> once;
-/// then the others in any order, each batch of them (one call or many) ended by <see cref="Flush"/>. A
-/// message buffer is immutable and owned by the garbage collector: a core may keep slices of it, but who
-/// keeps a slice keeps the whole frame (64 KiB or more), so lasting values are copied into the store.
-/// </remarks>
+/// <remarks>The host calls <see cref="Recover"/> for every log record, oldest first, and then <see cref="Start"/> once.
+/// The other methods follow in any order, and each batch of calls ends with <see cref="Flush"/>. Message buffers are
+/// immutable and garbage collected. A core may keep slices of them, but a slice keeps its whole frame (64 KiB or more)
+/// alive, so long-lived values are copied into the store.</remarks>
 public interface INodeCore
 {
     /// <summary>
-    /// True once this node has a part in a cluster, or has promised to take one. At level memory the host
-    /// keeps a sign of it before anything leaves that was put out since.
+    /// True once this node has joined a cluster or has promised to found one. At durability level "memory", the host
+    /// persists a marker of this before sending any later output.
     /// </summary>
     bool HasPart { get; }
 
     /// <summary>
-    /// What a later process of this node is to be told should this one's memory be lost. The host keeps it
-    /// with the sign, before anything leaves that was put out since it changed.
+    /// A note for this node's next process, in case the current one loses its state. When the note changes, the host
+    /// persists it with the membership marker before sending any later output.
     /// </summary>
     ReadOnlyMemory<byte> PartNote => default;
 
-    /// <summary>
-    /// True when it is certain that the cluster cannot serve any more what it had acknowledged.
-    /// </summary>
+    /// <summary>True if the cluster is known to be permanently unable to serve its acknowledged writes.</summary>
     bool IsLost => false;
 
     /// <summary>
-    /// The term that this node is in, and who leads there as far as it knows; default for a strategy without
-    /// leaders.
+    /// This node's current term and the leader, if known. A leaderless strategy returns the default value.
     /// </summary>
     (ulong Term, NodeId? Leader) Reign => default;
 
-    /// <summary>
-    /// Takes back one record that was appended in an earlier life. The payload may be kept.
-    /// </summary>
+    /// <summary>Replays a log record written by an earlier process. The core may keep the payload.</summary>
     void Recover(byte recordType, ReadOnlyMemory<byte> payload);
 
-    /// <summary>Begins work after recovery.</summary>
+    /// <summary>Starts the core after recovery.</summary>
     void Start(CoreTime now, ICoreOutput output);
 
     /// <summary>
-    /// Advances time. The host calls it before each batch of inputs, and when <see cref="DueMicros"/> has
-    /// come.
+    /// Advances time. The host calls it before each batch of inputs, and when <see cref="DueMicros"/> is reached.
     /// </summary>
     void Tick(CoreTime now, ICoreOutput output);
 
     /// <summary>
-    /// The monotonic time before which a tick changes nothing unless something comes. Asked after each
-    /// <see cref="Flush"/>. A time that is over: ticks are wanted every few milliseconds.
+    /// The monotonic time at which the next tick is needed if no input arrives. The host reads it after each
+    /// <see cref="Flush"/>. A time in the past requests a tick every few milliseconds.
     /// </summary>
     long DueMicros => 0;
 
     /// <summary>
-    /// True when the last batch has left work that needs no input, such as the rest of a checkpoint: ticks
-    /// are wanted every few milliseconds, whatever else is due.
+    /// True if background work remains, such as the rest of a checkpoint. The host then ticks every few milliseconds,
+    /// regardless of <c>DueMicros</c>.
     /// </summary>
     bool HasWorkLeft => false;
 
     /// <summary>
-    /// The messages of this frame come next, so what they need may be fetched from memory for all at once.
-    /// Nothing but speed depends on it.
+    /// Announces the next frame, so that the core can prefetch the data for all its messages. This is only a
+    /// performance hint.
     /// </summary>
     void Expect(ReadOnlyMemory<byte> frame)
     {
     }
 
     /// <summary>
-    /// Handles one message. False: it is malformed; the host closes that stream and the core has not changed.
+    /// Handles a message. Returns false, without changing any state, if it is malformed; the host then closes the
+    /// stream.
     /// </summary>
     bool Receive(Endpoint from, ReadOnlyMemory<byte> message, ICoreOutput output);
 
     /// <summary>
-    /// A stream to or from the endpoint was opened (for peers: the outgoing one, messages can be sent now).
+    /// Called when a stream to or from the endpoint opens. For a peer this is the outgoing stream, so messages can now
+    /// be sent.
     /// </summary>
     void LinkUp(Endpoint endpoint, ICoreOutput output);
 
-    /// <summary>The stream broke; anything sent on it and not answered may or may not have arrived.</summary>
+    /// <summary>Called when a stream breaks. Unacknowledged messages may or may not have been delivered.</summary>
     void LinkDown(Endpoint endpoint, ICoreOutput output);
 
     /// <summary>
-    /// Every record up to and including <paramref name="upTo"/> is durable at the node's level.
+    /// Called when all records up to and including <paramref name="upTo"/> have reached the node's durability level.
     /// </summary>
     void StorageDone(LogSequence upTo, ICoreOutput output);
 
     /// <summary>
-    /// Ends a batch of inputs. The host calls it after it has handed in everything that had arrived,
-    /// <see cref="Tick"/> and <see cref="StorageDone"/> included, and before it sends or writes what the core
-    /// put out; so a core may gather a batch and build one record and one message per peer here. Inputs
-    /// without a Flush after them may stay without effect.
+    /// Ends a batch of inputs. The host calls it after delivering all pending inputs, including <see cref="Tick"/> and
+    /// <see cref="StorageDone"/>, and before it sends or writes the core's output. A core can therefore build one
+    /// record and one message per peer for the whole batch here. Inputs may have no effect until the next flush.
     /// </summary>
     void Flush(ICoreOutput output);
 
@@ -100,8 +93,8 @@ public interface INodeCore
     void Report(IStatusSink sink);
 
     /// <summary>
-    /// A number that is the same on all nodes that hold the same write of a key; 0 where it is absent. With it the
-    /// value, if this node has it whole. Changes nothing.
+    /// Returns a fingerprint that is equal on all nodes that have the same write of a key, or 0 if the key is absent.
+    /// Also returns the value if this node stores all of it. Has no side effects.
     /// </summary>
     ulong Peek(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
@@ -109,30 +102,30 @@ public interface INodeCore
         return 0;
     }
 
-    /// <summary>Fetches at once what the node would otherwise be slow to notice that it lacks.</summary>
+    /// <summary>
+    /// Starts fetching missing data immediately, instead of waiting for background repair to find it.
+    /// </summary>
     void Repair()
     {
     }
 }
 
-/// <summary>Where a core puts what it wants done. Valid during the call only.</summary>
+/// <summary>Receives a core's messages and log records. Valid only during the call to which it is passed.</summary>
 public interface ICoreOutput
 {
     /// <summary>
-    /// Room for one message of at most <paramref name="maxBytes"/> to the endpoint, written in place into its
-    /// next frame. Must be followed by <see cref="End"/> before any other call. Sending to an endpoint that
-    /// is gone is allowed and lost.
+    /// Reserves up to <paramref name="maxBytes"/> for one message in the next frame to the endpoint. Must be followed
+    /// by <see cref="End"/> before any other call. A message to a disconnected endpoint is silently dropped.
     /// </summary>
     Span<byte> Begin(Endpoint to, int maxBytes);
 
     /// <summary>
-    /// Like <see cref="Begin"/>, but the message leaves only after every record appended so far is durable at
-    /// the node's level. Two such messages to one endpoint keep their order; a plain message may overtake
-    /// them.
+    /// Like <see cref="Begin"/>, but the message is held until all records appended so far are durable. Held messages
+    /// to the same endpoint keep their order, but an ordinary message may overtake them.
     /// </summary>
     Span<byte> BeginAfterDurable(Endpoint to, int maxBytes);
 
-    /// <summary>Ends the message begun last with its true length; 0 takes it back.</summary>
+    /// <summary>Completes the current message with its actual length. A length of 0 discards it.</summary>
     void End(int writtenBytes);
 
     /// <summary>
@@ -143,15 +136,15 @@ public interface ICoreOutput
     LogSequence Append(byte recordType, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body);
 
     /// <summary>
-    /// Records up to and including this one are no longer needed: they may be missing at the next recovery.
-    /// Only a hint: how many of them really go is the log's business. What supersedes them was appended
-    /// before; none of them goes until everything appended before this call is durable.
+    /// Allows the log to delete the records up to and including this one, so they may be missing at the next recovery.
+    /// The log decides how many to delete. The records that supersede them must already be appended; nothing is deleted
+    /// until everything appended before this call is durable.
     /// </summary>
     void Release(LogSequence upTo);
 
     /// <summary>
-    /// A node that was not among the first ones is reached at this address, <c>host:port</c> in ASCII: the
-    /// host keeps a stream to it from now on. A host whose nodes are all known beforehand ignores it.
+    /// Reports the address of an added node, as <c>host:port</c> in ASCII. The host then maintains a stream to it. A
+    /// host that knows all nodes in advance ignores the call.
     /// </summary>
     void Peer(NodeId node, ReadOnlySpan<byte> address)
     {
@@ -166,9 +159,9 @@ public interface IStatusSink
     /// <summary>A value that can go up and down (bytes held, term, commit index).</summary>
     void Gauge(string name, long value);
 
-    /// <summary>A count that only grows during a process's life (messages, degraded reads).</summary>
+    /// <summary>A count that never decreases while the process runs (messages, degraded reads).</summary>
     void Counter(string name, long value);
 
-    /// <summary>A word (role, leader).</summary>
+    /// <summary>A text value (role, leader).</summary>
     void Text(string name, string value);
 }

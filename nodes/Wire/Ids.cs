@@ -8,7 +8,7 @@ public readonly record struct NodeId(byte Index) : IComparable<NodeId>
     public override string ToString() => $"n{Index}";
 }
 
-/// <summary>What sits at the other end of a stream.</summary>
+/// <summary>The kind of party at the other end of a stream.</summary>
 public enum EndpointKind : byte
 {
     /// <summary>Another node of the cluster; the id is its <see cref="NodeId"/>.</summary>
@@ -20,7 +20,7 @@ public enum EndpointKind : byte
     Client = 1,
 }
 
-/// <summary>Where a message came from, or shall go. Client ids are never used twice by one process.</summary>
+/// <summary>The source or destination of a message. A process never reuses a client id.</summary>
 public readonly record struct Endpoint(EndpointKind Kind, int Id)
 {
     public static Endpoint Peer(NodeId node) => new(EndpointKind.Peer, node.Index);
@@ -32,14 +32,14 @@ public readonly record struct Endpoint(EndpointKind Kind, int Id)
 }
 
 /// <summary>
-/// The time a core may see. Monotonic time drives every timeout; wall time only feeds hybrid logical clocks,
-/// may jump, and is never used for safety.
+/// The time that the host passes to a core. Monotonic time drives every timeout. Wall time only feeds hybrid logical
+/// clocks; it may jump, and safety never depends on it.
 /// </summary>
 /// <param name="MonotonicMicros">Microseconds since an arbitrary start; never decreases.</param>
 /// <param name="WallMicros">Microseconds since 1970-01-01 UTC by the machine's clock.</param>
 public readonly record struct CoreTime(long MonotonicMicros, long WallMicros);
 
-/// <summary>Place of a record in a node's log, from 1; 0 means "nothing appended yet".</summary>
+/// <summary>The sequence number of a log record, starting at 1. 0 means that nothing has been appended.</summary>
 public readonly record struct LogSequence(long Value) : IComparable<LogSequence>
 {
     public int CompareTo(LogSequence other) => Value.CompareTo(other.Value);

@@ -4,11 +4,11 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Wire;
 
 /// <summary>
-/// A protocol invariant did not hold: the process must stop before it answers anything else.
+/// Thrown when a protocol invariant is violated. The process must stop before it sends another reply.
 /// </summary>
 public sealed class InvariantViolation(string message) : Exception(message);
 
-/// <summary>Checks that stay on in every build. Ids are those of docs/design/invariants.md.</summary>
+/// <summary>Assertions that are enabled in every build. The ids are defined in docs/design/invariants.md.</summary>
 public static class Invariant
 {
     /// <summary>

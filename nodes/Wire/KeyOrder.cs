@@ -1,10 +1,11 @@
 namespace Testbed.Wire;
 
-/// <summary>The order of keys, byte by byte, in which scans show them.</summary>
+/// <summary>The lexicographic byte order in which scans return keys.</summary>
 public static class KeyOrder
 {
     /// <summary>
-    /// The smallest key behind another one, where a scan that was cut goes on; false when no key can follow.
+    /// Computes the smallest key greater than the given one, to resume a truncated scan. Returns false if there is no
+    /// such key.
     /// </summary>
     public static bool TryGetNext(ReadOnlySpan<byte> key, out byte[] next)
     {
@@ -14,7 +15,7 @@ public static class KeyOrder
             return true;
         }
 
-        // None is longer, so the next one differs within its length.
+        // The key has the maximum length, so increment its last byte below 0xFF and drop the rest.
         var last = key.LastIndexOfAnyExcept(byte.MaxValue);
         next = [.. key[..(last + 1)]];
         if (last >= 0)

@@ -3,57 +3,54 @@ using Testbed.Operations;
 
 namespace Testbed.Wire;
 
-/// <summary>How a node answered a <see cref="KvRequest"/>.</summary>
+/// <summary>The status of a reply to a <see cref="KvRequest"/>.</summary>
 public enum KvStatus : byte
 {
     Ok = 0,
     NotFound = 1,
 
     /// <summary>
-    /// Refused before any side effect: this node does not lead. <see cref="KvReply.LeaderHint"/> may say who
-    /// does.
+    /// Rejected without effect because this node is not the leader. <see cref="KvReply.LeaderHint"/> may name the
+    /// leader.
     /// </summary>
     NotLeader = 2,
 
-    /// <summary>Refused before any side effect: a limit is reached; try again later.</summary>
+    /// <summary>Rejected without effect because a limit was reached. The client should retry later.</summary>
     Busy = 3,
 
-    /// <summary>Refused before any side effect, for good: the request cannot be carried out.</summary>
+    /// <summary>Rejected permanently and without effect, because the request cannot be executed.</summary>
     Rejected = 4,
 
     /// <summary>The effect is not known (leadership lost after append, coordinator's deadline).</summary>
     Unknown = 5,
 
-    /// <summary>A compare-and-set met another value than it expected: no effect.</summary>
+    /// <summary>A compare-and-set found a value other than the expected one, and had no effect.</summary>
     PreconditionFailed = 6,
 
     /// <summary>
-    /// No effect now, because the node does not know the write's session, or has forgotten it. The same write
-    /// may have been applied earlier.
+    /// This attempt had no effect because the write's session is unknown or was evicted. An earlier attempt may have
+    /// been applied.
     /// </summary>
     SessionExpired = 7,
 
     /// <summary>
-    /// A scan that did not reach its limit: more keys follow, for which the answer has no room. It holds one
-    /// at least.
+    /// The scan reply filled up before reaching the key limit, and more keys follow. It contains at least one entry.
     /// </summary>
     More = 8,
 }
 
-/// <summary>The answer to a <see cref="KvRequest"/>.</summary>
-/// <param name="CorrelationId">That of the request.</param>
-/// <param name="LeaderHint">Index of the node thought to lead, or 255.</param>
-/// <param name="Value">The value of a get; the eight bytes of a session that was opened; the reason of a
-/// rejection or of busy, as text, or nothing; empty otherwise.</param>
+/// <summary>The reply to a <see cref="KvRequest"/>.</summary>
+/// <param name="CorrelationId">The id of the request.</param>
+/// <param name="LeaderHint">The index of the presumed leader, or 255 if it is unknown.</param>
+/// <param name="Value">The value for a get, the eight-byte id of a new session, or an optional text reason for Rejected
+/// or Busy. Empty otherwise.</param>
 /// <param name="Entries">The keys and values of a scan, in <see cref="KvEntryCodec"/>'s form; empty
 /// otherwise.</param>
 public readonly record struct KvReply(
     ulong CorrelationId, KvStatus Status, byte LeaderHint, ReadOnlyMemory<byte> Value,
     ReadOnlyMemory<byte> Entries)
 {
-    /// <summary>
-    /// Why a write is rejected where a store is full, for people. The numbers are those of the usual limit.
-    /// </summary>
+    /// <summary>The error message for a write to a full store. The sizes are those of the default limit.</summary>
     public const string StoreFull =
         "FULL: a node's store holds 32 GiB and takes writes up to 30; delete keys to make room";
 
@@ -76,11 +73,11 @@ public readonly record struct KvReply(
 
     public int MaxBytes => HeaderBytes + Value.Length + Entries.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination) =>
         Write(destination, CorrelationId, Status, LeaderHint, Value.Span, Entries.Span);
 
-    /// <summary>Writes a reply whose value still lies in the store; returns its length.</summary>
+    /// <summary>Writes a reply, copying the value directly from the store, and returns its length.</summary>
     public static int Write(Span<byte> destination, ulong correlationId, KvStatus status, byte leaderHint,
         ReadOnlySpan<byte> value, ReadOnlySpan<byte> entries)
     {
@@ -94,7 +91,7 @@ public readonly record struct KvReply(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed or breaks a limit.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed or exceeds a limit.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out KvReply reply)
     {
         var reader = new WireReader(message);
@@ -107,13 +104,15 @@ public readonly record struct KvReply(
 }
 
 /// <summary>
-/// Keys and values of a scan, one after another: key behind a two-byte length, value behind a four-byte one.
+/// Encodes the entries of a scan. Each key has a two-byte length prefix, and each value a four-byte one.
 /// </summary>
 public static class KvEntryCodec
 {
     public static int Bytes(int keyBytes, int valueBytes) => 6 + keyBytes + valueBytes;
 
-    /// <summary>Reads all entries; null when malformed or more than <see cref="Limits.ScanKeys"/>.</summary>
+    /// <summary>
+    /// Parses all entries. Returns null if they are malformed or exceed <see cref="Limits.ScanKeys"/>.
+    /// </summary>
     public static IReadOnlyList<KvEntry>? TryRead(ReadOnlyMemory<byte> entries)
     {
         var reader = new WireReader(entries);

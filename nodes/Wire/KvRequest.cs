@@ -1,46 +1,47 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// A whole operation sent to one node, the same for both strategies: a Raft leader carries it out itself, an
-/// ECC node coordinates it for a thin client.
+/// A complete operation sent to one node, in either strategy. A Raft leader executes it; an ECC node coordinates it on
+/// behalf of a thin client.
 /// </summary>
-/// <param name="CorrelationId">Chosen by the sender; comes back in the reply.</param>
-/// <param name="Key">1 to <see cref="Limits.KeyBytes"/> bytes; for a scan the first key, may be
-/// empty; empty for a session to open.</param>
-/// <param name="Value">The value of a put or compare-and-set; a number of the client's own, eight bytes, for
-/// a session to open; empty otherwise.</param>
+/// <param name="CorrelationId">An id chosen by the sender and echoed in the reply.</param>
+/// <param name="Key">The key, of 1 to <see cref="Limits.KeyBytes"/> bytes. For a scan it is the start key and may be
+/// empty. Empty when opening a session.</param>
+/// <param name="Value">The value for a put or compare-and-set, or the client's eight-byte nonce when opening a session.
+/// Empty otherwise.</param>
 /// <param name="ScanLimit">Maximum keys a scan returns; 0 otherwise.</param>
-/// <param name="TimeoutMicros">How long the asker waits; a node may give up then.</param>
+/// <param name="TimeoutMicros">The client's timeout, after which the node may abandon the request.</param>
 public readonly record struct KvRequest(
     ulong CorrelationId, KvKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int ScanLimit,
     uint TimeoutMicros)
 {
     /// <summary>
-    /// Bytes that name a session to open: any number that other clients are unlikely to take.
+    /// The size of the nonce in an open-session request. The nonce is any value that other clients are unlikely to
+    /// choose.
     /// </summary>
     public const int NonceBytes = 8;
 
     private const int HeadBytes = 24;
 
-    /// <summary>Makes a write count once.</summary>
+    /// <summary>The session and sequence number used to deduplicate a write.</summary>
     public SessionStamp Stamp { get; init; }
 
     /// <summary>
-    /// True: a compare-and-set needs the key to hold <see cref="Expected"/>; false: to be absent.
+    /// True if a compare-and-set requires the value <see cref="Expected"/>. False if it requires the key to be absent.
     /// </summary>
     public bool ExpectsValue { get; init; }
 
-    /// <summary>The value it must hold then; empty otherwise.</summary>
+    /// <summary>The value that a compare-and-set expects. Empty unless <c>ExpectsValue</c> is true.</summary>
     public ReadOnlyMemory<byte> Expected { get; init; }
 
-    /// <summary>True for what may change a key.</summary>
+    /// <summary>True if the request can modify a key.</summary>
     public bool IsWrite => Kind is KvKind.Put or KvKind.Delete or KvKind.CompareAndSet;
 
-    /// <summary>Bytes that certainly suffice for <see cref="Write"/>.</summary>
+    /// <summary>An upper bound on the bytes that <see cref="Write"/> writes.</summary>
     public int MaxBytes => HeadBytes + SessionStamp.Bytes + Key.Length + Value.Length
         + (Kind == KvKind.CompareAndSet ? 1 + 4 + Expected.Length : 0);
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -65,7 +66,7 @@ public readonly record struct KvRequest(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed or breaks a limit.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed or exceeds a limit.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out KvRequest request)
     {
         var reader = new WireReader(message);

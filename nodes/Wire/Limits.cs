@@ -1,8 +1,6 @@
 namespace Testbed.Wire;
 
-/// <summary>
-/// Bounds that hold on every stream. A peer or client that exceeds one loses that stream, nothing else.
-/// </summary>
+/// <summary>Limits that apply to every stream. If a peer or client exceeds one, only that stream is closed.</summary>
 public static class Limits
 {
     /// <summary>Longest key in bytes; the shortest is 1.</summary>
@@ -25,13 +23,14 @@ public static class Limits
     public const int ScanKeys = 10_000;
 
     /// <summary>
-    /// Maximum bytes of keys and values in one answer to a scan, unless a single entry has more: what gRPC
-    /// clients take unless told otherwise (4 MiB), less what protobuf adds.
+    /// Maximum bytes of keys and values in one scan reply, unless a single entry is larger. This is gRPC's default
+    /// receive limit of 4 MiB, minus protobuf overhead.
     /// </summary>
     public const int ScanAnswerBytes = 4 * 1024 * 1024 - 128 * 1024;
 
     /// <summary>
-    /// A session's writes are numbered; none is sent while one so many numbers before it is unanswered.
+    /// The size of a session's sliding window. A write is sent only if its sequence number is less than this far ahead
+    /// of the oldest unanswered write.
     /// </summary>
     public const int SessionWindow = 16_384;
 
@@ -39,7 +38,7 @@ public static class Limits
 }
 
 /// <summary>
-/// First byte of every message. Ranges keep the rooms apart: 1-15 common, 16-47 Raft, 48-95 ECC.
+/// The message types, stored in the first byte of a message: 1-15 are common, 16-47 are Raft, and 48-95 are ECC.
 /// </summary>
 public static class MessageTypes
 {

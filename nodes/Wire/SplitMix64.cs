@@ -1,8 +1,8 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// The seeded generator that cores use: Steele, Lea, Flood, "Fast splittable pseudorandom number generators"
-/// (OOPSLA 2014). Same seed, same numbers, on any machine.
+/// The seeded random number generator of the cores (Steele, Lea and Flood, "Fast splittable pseudorandom number
+/// generators", OOPSLA 2014). A seed yields the same sequence on every machine.
 /// </summary>
 public sealed class SplitMix64(ulong seed)
 {

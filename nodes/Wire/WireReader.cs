@@ -4,9 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Wire;
 
 /// <summary>
-/// Reads what <see cref="WireWriter"/> wrote, from untrusted bytes. The first read past the end or over a
-/// limit sets <see cref="Failed"/>; from then on everything reads as zero or empty, so a decoder checks once,
-/// at its end.
+/// Reads the format of <see cref="WireWriter"/> from untrusted input. A read past the end or over a limit sets
+/// <see cref="Failed"/>. All later reads return zero or empty, so a decoder only needs to check once, at the end.
 /// </summary>
 public ref struct WireReader(ReadOnlyMemory<byte> source)
 {
@@ -14,15 +13,13 @@ public ref struct WireReader(ReadOnlyMemory<byte> source)
     private readonly ReadOnlySpan<byte> _source = source.Span;
     private int _position;
 
-    /// <summary>True once any read was refused.</summary>
+    /// <summary>True once any read has failed.</summary>
     public bool Failed { get; private set; }
 
     /// <summary>Bytes not read yet.</summary>
     public readonly int Remaining => _source.Length - _position;
 
-    /// <summary>
-    /// True when nothing failed and every byte was read: what a complete message looks like.
-    /// </summary>
+    /// <summary>True if no read failed and all input was consumed.</summary>
     public readonly bool Complete => !Failed && _position == _source.Length;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -41,14 +38,14 @@ public ref struct WireReader(ReadOnlyMemory<byte> source)
     public UInt128 U128() =>
         Take(16) ? BinaryPrimitives.ReadUInt128LittleEndian(_source[(_position - 16)..]) : UInt128.Zero;
 
-    /// <summary>A known number of bytes, as a slice of the message.</summary>
+    /// <summary>Reads the given number of bytes as a slice of the message.</summary>
     public ReadOnlyMemory<byte> Raw(int bytes) =>
         Take(bytes) ? _memory.Slice(_position - bytes, bytes) : default;
 
-    /// <summary>Bytes behind a two-byte length, at most <paramref name="maxBytes"/>.</summary>
+    /// <summary>Reads up to <paramref name="maxBytes"/> bytes with a two-byte length prefix.</summary>
     public ReadOnlyMemory<byte> Short(int maxBytes) => Limited(U16(), maxBytes);
 
-    /// <summary>Bytes behind a four-byte length, at most <paramref name="maxBytes"/>.</summary>
+    /// <summary>Reads up to <paramref name="maxBytes"/> bytes with a four-byte length prefix.</summary>
     public ReadOnlyMemory<byte> Long(int maxBytes) => Limited(U32(), maxBytes);
 
     private ReadOnlyMemory<byte> Limited(uint length, int maxBytes)

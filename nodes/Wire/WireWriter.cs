@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Wire;
 
 /// <summary>
-/// Writes little-endian integers and length-prefixed bytes into a span the caller sized. Running over the end
-/// is a bug of the caller and throws.
+/// Writes little-endian integers and length-prefixed bytes into a span. The caller must make the span large enough;
+/// writing past its end throws.
 /// </summary>
 public ref struct WireWriter(Span<byte> destination)
 {
@@ -43,21 +43,21 @@ public ref struct WireWriter(Span<byte> destination)
         Position += 16;
     }
 
-    /// <summary>The bytes alone; the reader must know their number.</summary>
+    /// <summary>Writes bytes without a length prefix.</summary>
     public void Raw(scoped ReadOnlySpan<byte> bytes)
     {
         bytes.CopyTo(_destination[Position..]);
         Position += bytes.Length;
     }
 
-    /// <summary>A two-byte length, then the bytes (keys).</summary>
+    /// <summary>Writes bytes with a two-byte length prefix. Used for keys.</summary>
     public void Short(scoped ReadOnlySpan<byte> bytes)
     {
         U16(checked((ushort)bytes.Length));
         Raw(bytes);
     }
 
-    /// <summary>A four-byte length, then the bytes (values).</summary>
+    /// <summary>Writes bytes with a four-byte length prefix. Used for values.</summary>
     public void Long(scoped ReadOnlySpan<byte> bytes)
     {
         U32((uint)bytes.Length);

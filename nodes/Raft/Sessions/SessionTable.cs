@@ -214,20 +214,24 @@ internal sealed class SessionTable
         Results -= session.Held;
     }
 
-    /// <summary>One client's writes from the first unanswered on, in a ring that grows with need.</summary>
+    /// <summary>
+    /// One client's cached write results, in a growable ring buffer that starts at its first unanswered write.
+    /// </summary>
     private sealed class Session
     {
         private byte[] _ring = new byte[SmallestRing];
 
         public required ulong Id { get; init; }
 
-        /// <summary>Index of the entry that used it last.</summary>
+        /// <summary>The index of the last entry that used this session.</summary>
         public required ulong LastUse { get; set; }
 
-        /// <summary>The client has the answers of all writes below. Never falls.</summary>
+        /// <summary>
+        /// The lowest sequence number for which the client may still need a result. It never decreases.
+        /// </summary>
         public required ulong First { get; set; }
 
-        /// <summary>From the first unanswered write to the last with a result.</summary>
+        /// <summary>The length of the range from the first unanswered write to the last write with a result.</summary>
         public int Span { get; private set; }
 
         public int Held { get; private set; }
@@ -247,7 +251,7 @@ internal sealed class SessionTable
             Held++;
         }
 
-        /// <summary>Returns how many results were forgotten.</summary>
+        /// <summary>Discards the results below the given sequence number and returns how many were discarded.</summary>
         public int ForgetBelow(ulong first)
         {
             var before = Held;

@@ -5,27 +5,27 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>
-/// What committed entries change: the store, and the sessions that make a write that was sent twice count
-/// once. All of it depends on the entries alone, so every node holds the same (R5).
+/// The replicated state machine: the store, and the session table that deduplicates retried writes. Its state depends
+/// only on the committed entries, so it is the same on every node (invariant R5).
 /// </summary>
 internal sealed class StateMachine(KvStore store, SessionTable sessions, RaftMutants mutants)
 {
-    /// <summary>The records; replaced when a snapshot is taken in.</summary>
+    /// <summary>The key-value store. It is replaced when a snapshot is installed.</summary>
     public KvStore Store { get; set; } = store;
 
-    /// <summary>The sessions; replaced when a snapshot is taken in.</summary>
+    /// <summary>The session table. It is replaced when a snapshot is installed.</summary>
     public SessionTable Sessions { get; set; } = sessions;
 
-    /// <summary>The session that the last entry opened.</summary>
+    /// <summary>The id of the most recently opened session.</summary>
     public ulong Opened { get; private set; }
 
-    /// <summary>Writes that had been applied before and were not again.</summary>
+    /// <summary>The number of duplicate writes that were skipped.</summary>
     public long Deduplicated { get; private set; }
 
-    /// <summary>Writes refused because their session is unknown.</summary>
+    /// <summary>The number of writes rejected because their session is unknown.</summary>
     public long Expired { get; private set; }
 
-    /// <summary>Applies an entry; says what is to be answered to who proposed it.</summary>
+    /// <summary>Applies an entry and returns the status for the client.</summary>
     public KvStatus Apply(in RaftEntryView entry)
     {
         if (entry.Kind == RaftEntryKind.OpenSession)
@@ -66,8 +66,7 @@ internal sealed class StateMachine(KvStore store, SessionTable sessions, RaftMut
             case RaftEntryKind.CompareAndSet when !IsAsExpected(entry.Command):
                 return KvStatus.PreconditionFailed;
             case RaftEntryKind.Put or RaftEntryKind.CompareAndSet:
-                // No checksum: a full copy is guarded by the log's CRC on its way here, and nobody would
-                // compare it.
+                // No checksum is stored: the log's CRC already protects the value, and nothing would verify it later.
                 Store.Put(entry.Key, new RecordHeader(entry.Index, 0, entry.Value.Length, 0), entry.Value);
                 return KvStatus.Ok;
             case RaftEntryKind.Delete:

@@ -5,12 +5,11 @@ using Testbed.Wire;
 namespace Testbed.Raft.Snapshots;
 
 /// <summary>
-/// A snapshot is a row of pieces: one head, any number of pieces with records, one foot. Each begins with its
-/// XXH3 checksum (8 bytes) over what follows and with its kind (1). Head: the members by part, the member
-/// book, the client sessions. Records: key behind a two-byte length, index of the entry that wrote it (8),
-/// value behind a four-byte length, one after another. Foot: how many records and bytes there were, and a
-/// digest of the checksums of all pieces before it, in order. The same bytes travel to members and lie in the
-/// log.
+/// The snapshot format, used both on the wire and in the log. A snapshot is a sequence of chunks: a header, any number
+/// of record chunks, and a footer. Each chunk starts with an XXH3 checksum of the rest (8 bytes) and its kind (1). The
+/// header holds the members by role, the member book and the client sessions. Each record is a key with a two-byte
+/// length prefix, the index of the entry that wrote it (8), and a value with a four-byte length prefix. The footer
+/// holds the record and byte counts, and a digest of all preceding chunk checksums in order.
 /// </summary>
 internal static class SnapshotFormat
 {
@@ -22,7 +21,7 @@ internal static class SnapshotFormat
 
     public static int RecordBytes(int keyBytes, int valueBytes) => 14 + keyBytes + valueBytes;
 
-    /// <summary>Writes kind and checksum of a piece whose content stands behind the prefix.</summary>
+    /// <summary>Writes the kind and checksum into the prefix of a filled chunk, and returns the checksum.</summary>
     public static ulong Seal(Span<byte> piece, byte kind)
     {
         piece[8] = kind;
@@ -31,7 +30,7 @@ internal static class SnapshotFormat
         return checksum;
     }
 
-    /// <summary>The kind of a whole piece and its checksum; 0 when it is damaged.</summary>
+    /// <summary>Verifies a chunk's checksum and returns its kind. Returns 0 if the chunk is corrupt.</summary>
     public static byte Open(ReadOnlyMemory<byte> piece, out ulong checksum, out WireReader content)
     {
         content = new WireReader(piece);

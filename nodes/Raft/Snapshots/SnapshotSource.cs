@@ -4,9 +4,9 @@ using Testbed.Wire;
 namespace Testbed.Raft.Snapshots;
 
 /// <summary>
-/// Makes the pieces of one snapshot while the store goes on changing: records come in the order of their
-/// hashes, or just before they are overwritten (copy on write). What clients overwrite ahead of the reader
-/// waits here, at most the store's size.
+/// Produces the chunks of one snapshot while the store keeps changing. Records are copied in hash order, or just before
+/// they are overwritten (copy on write). Records copied early are buffered here, which takes at most the size of the
+/// store.
 /// </summary>
 internal sealed class SnapshotSource
 {
@@ -23,7 +23,7 @@ internal sealed class SnapshotSource
     private ulong _bytes;
 
     /// <summary>
-    /// A picture of the store as it is now; <paramref name="head"/> is taken over and sealed.
+    /// Starts a snapshot of the store's current state. Takes ownership of <paramref name="head"/> and seals it.
     /// </summary>
     public SnapshotSource(
         KvStore store, ulong index, ulong term, byte[] head, int chunkBytes, bool losesOverwritten)
@@ -35,16 +35,18 @@ internal sealed class SnapshotSource
         store.BeginSnapshot(Take);
     }
 
-    /// <summary>The last entry it covers.</summary>
+    /// <summary>The index of the last entry included in the snapshot.</summary>
     public ulong Index { get; }
 
-    /// <summary>That entry's term.</summary>
+    /// <summary>The term of the last entry included in the snapshot.</summary>
     public ulong Term { get; }
 
-    /// <summary>True once every piece was taken.</summary>
+    /// <summary>True once all chunks have been returned.</summary>
     public bool IsDrained => _footMade && _ready.Count == 0;
 
-    /// <summary>The next piece; the last one is the foot. Must not be called once drained.</summary>
+    /// <summary>
+    /// Returns the next chunk; the last one is the footer. Must not be called once the source is drained.
+    /// </summary>
     public byte[] Next(out bool isLast)
     {
         while (_ready.Count == 0 && !_footMade)

@@ -5,8 +5,8 @@ using Testbed.Wire;
 namespace Testbed.Raft.Snapshots;
 
 /// <summary>
-/// Puts the pieces of a snapshot together beside the state in use; nothing of it counts before the foot has
-/// confirmed the whole.
+/// Assembles a snapshot from its chunks, separately from the live state. The result is valid only after the footer has
+/// been verified.
 /// </summary>
 internal sealed class SnapshotStaging(ulong index, ulong term)
 {
@@ -15,16 +15,16 @@ internal sealed class SnapshotStaging(ulong index, ulong term)
     private ulong _bytes;
     private bool _broken;
 
-    /// <summary>The last entry it covers.</summary>
+    /// <summary>The index of the last entry included in the snapshot.</summary>
     public ulong Index { get; } = index;
 
-    /// <summary>That entry's term.</summary>
+    /// <summary>The term of the last entry included in the snapshot.</summary>
     public ulong Term { get; } = term;
 
-    /// <summary>Pieces taken, all from the first on.</summary>
+    /// <summary>The number of consecutive chunks received.</summary>
     public ulong Pieces { get; private set; }
 
-    /// <summary>True once everything arrived and agreed with the foot.</summary>
+    /// <summary>True once all chunks have arrived and match the footer.</summary>
     public bool IsComplete { get; private set; }
 
     public KvStore Store { get; } = new();
@@ -36,8 +36,7 @@ internal sealed class SnapshotStaging(ulong index, ulong term)
     public SessionTable Sessions { get; private set; } = new(1);
 
     /// <summary>
-    /// Takes the next piece; false when it is damaged or out of place, which makes the whole snapshot
-    /// useless.
+    /// Adds the next chunk. Returns false if it is corrupt or out of order, which invalidates the whole snapshot.
     /// </summary>
     public bool TryTake(ReadOnlyMemory<byte> piece)
     {

@@ -1,10 +1,8 @@
 namespace Testbed.Wire;
 
-/// <summary>
-/// A stretch of the key order: behind <paramref name="After"/>, up to and with <paramref name="Last"/>.
-/// </summary>
-/// <param name="After">Excluded; empty means from the very first key.</param>
-/// <param name="Last">Included; empty means to the very last key.</param>
+/// <summary>The keys greater than <paramref name="After"/> and less than or equal to <paramref name="Last"/>.</summary>
+/// <param name="After">The exclusive lower bound. Empty means unbounded.</param>
+/// <param name="Last">The inclusive upper bound. Empty means unbounded.</param>
 public readonly record struct EccKeyRange(ReadOnlyMemory<byte> After, ReadOnlyMemory<byte> Last)
 {
     internal int WireBytes => 4 + After.Length + Last.Length;
@@ -20,16 +18,17 @@ public readonly record struct EccKeyRange(ReadOnlyMemory<byte> After, ReadOnlyMe
 }
 
 /// <summary>
-/// Compares fins: "in this range I have so many keys, with this digest over keys and fins".
+/// An anti-entropy request with the sender's key count and digest for a key range. The digest covers each key and its
+/// fin (highest finalised version).
 /// </summary>
-/// <param name="ExchangeId">Comes back in the reply.</param>
-/// <param name="Count">Keys of the sender in the range.</param>
-/// <param name="Sum">Order-free sum over (key, fin).</param>
+/// <param name="ExchangeId">The request id, which the reply echoes.</param>
+/// <param name="Count">The number of keys that the sender has in the range.</param>
+/// <param name="Sum">An order-independent checksum of the (key, fin) pairs.</param>
 public readonly record struct EccDigest(ulong ExchangeId, EccKeyRange Range, uint Count, ulong Sum)
 {
     public int MaxBytes => 21 + Range.WireBytes;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -41,7 +40,7 @@ public readonly record struct EccDigest(ulong ExchangeId, EccKeyRange Range, uin
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccDigest digest)
     {
         var reader = new WireReader(message);
@@ -51,12 +50,12 @@ public readonly record struct EccDigest(ulong ExchangeId, EccKeyRange Range, uin
     }
 }
 
-/// <summary>Keys and fins one after another.</summary>
+/// <summary>Encodes a list of keys, each with its fin (highest finalised version).</summary>
 public static class EccFinList
 {
     public static int Bytes(int keyBytes) => 18 + keyBytes;
 
-    /// <summary>Writes one entry; returns its length.</summary>
+    /// <summary>Writes one entry and returns its length.</summary>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> key, EccVersion fin)
     {
         var writer = new WireWriter(destination);
@@ -65,7 +64,7 @@ public static class EccFinList
         return writer.Position;
     }
 
-    /// <summary>Reads the first entry and moves <paramref name="rest"/> behind it.</summary>
+    /// <summary>Reads the first entry and advances <paramref name="rest"/> past it.</summary>
     public static bool TryRead(ref ReadOnlyMemory<byte> rest, out ReadOnlyMemory<byte> key,
         out EccVersion fin)
     {
@@ -95,17 +94,18 @@ public static class EccFinList
     }
 }
 
-/// <summary>The answer to an <see cref="EccDigest"/>.</summary>
-/// <param name="Incarnation">The replier's; what an earlier incarnation knew may be forgotten.</param>
-/// <param name="Same">True when count and sum agree; then there are no entries.</param>
-/// <param name="Last">The entries cover the range up to and with this key; empty: the whole range.</param>
-/// <param name="Entries">Keys and fins of the replier (<see cref="EccFinList"/>).</param>
+/// <summary>The reply to an <see cref="EccDigest"/>.</summary>
+/// <param name="Incarnation">The replying node's incarnation. Data reported by an earlier incarnation may have been
+/// lost.</param>
+/// <param name="Same">True if the count and sum match, in which case there are no entries.</param>
+/// <param name="Last">The last key that the entries cover. Empty if they cover the whole range.</param>
+/// <param name="Entries">The replying node's keys and finalised versions (<see cref="EccFinList"/>).</param>
 public readonly record struct EccDigestReply(
     ulong ExchangeId, uint Incarnation, bool Same, ReadOnlyMemory<byte> Last, ReadOnlyMemory<byte> Entries)
 {
     public int MaxBytes => 20 + Last.Length + Entries.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -118,7 +118,7 @@ public readonly record struct EccDigestReply(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccDigestReply reply)
     {
         var reader = new WireReader(message);
@@ -129,14 +129,14 @@ public readonly record struct EccDigestReply(
     }
 }
 
-/// <summary>Tells a peer fins that it lacks.</summary>
-/// <param name="Incarnation">The sender's.</param>
-/// <param name="Entries">Keys and fins (<see cref="EccFinList"/>).</param>
+/// <summary>Sends a peer the finalised versions that it is missing.</summary>
+/// <param name="Incarnation">The sender's incarnation.</param>
+/// <param name="Entries">The keys and their finalised versions (<see cref="EccFinList"/>).</param>
 public readonly record struct EccDigestPush(uint Incarnation, ReadOnlyMemory<byte> Entries)
 {
     public int MaxBytes => 9 + Entries.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -146,7 +146,7 @@ public readonly record struct EccDigestPush(uint Incarnation, ReadOnlyMemory<byt
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccDigestPush push)
     {
         var reader = new WireReader(message);

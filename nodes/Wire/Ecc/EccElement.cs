@@ -3,18 +3,17 @@ using System.Buffers.Binary;
 namespace Testbed.Wire;
 
 /// <summary>
-/// One element as it travels and as it is stored: eight bytes XXH3 of the whole value, then the element's
-/// bytes; a checksum over both stands beside it. So elements of different values never combine into one.
+/// One erasure-coded element of a value, in the form used on the wire and in storage. The blob is an eight-byte XXH3
+/// hash of the whole value followed by the element's bytes, and has a checksum of its own. The value hash prevents
+/// elements of different values from being combined.
 /// </summary>
-/// <param name="Version">
-/// The version it belongs to; <see cref="EccVersion.None"/> when there is no element.
-/// </param>
+/// <param name="Version">The element's version, or <see cref="EccVersion.None"/> if there is no element.</param>
 /// <param name="Checksum">XXH3 of <paramref name="Blob"/>.</param>
 /// <param name="Blob">Value checksum and element; empty for a tombstone.</param>
 public readonly record struct EccElement(
     EccVersion Version, int ValueBytes, ulong Checksum, ReadOnlyMemory<byte> Blob)
 {
-    /// <summary>Bytes before the element proper.</summary>
+    /// <summary>The size of the value hash that precedes the element's bytes.</summary>
     public const int PrefixBytes = 8;
 
     public const int MaxBlobBytes = Limits.ValueBytes + PrefixBytes;
@@ -27,10 +26,10 @@ public readonly record struct EccElement(
     /// <summary>XXH3 of the whole value.</summary>
     public ulong ValueChecksum => BinaryPrimitives.ReadUInt64LittleEndian(Blob.Span);
 
-    /// <summary>Bytes of the wire form besides the blob.</summary>
+    /// <summary>The encoded size, excluding the blob.</summary>
     internal const int HeaderBytes = 32;
 
-    /// <summary>Writes all but the blob's bytes, which must follow.</summary>
+    /// <summary>Writes the element's header. The caller must write the blob next.</summary>
     internal static void WriteHeader(ref WireWriter writer, EccVersion version, int valueBytes,
         ulong checksum,
         int blobBytes)
@@ -51,7 +50,7 @@ public readonly record struct EccElement(
     }
 
     /// <summary>
-    /// True for lengths that a version of that width can have; says nothing about checksums.
+    /// Returns true if the lengths are consistent with the version's width. Does not verify checksums.
     /// </summary>
     internal bool IsWellFormed()
     {

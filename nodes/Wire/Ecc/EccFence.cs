@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Testbed.Wire;
 
 /// <summary>
-/// A list of fences: twelve bytes each, a client and the highest clock of it that is fenced. Versions that
-/// this client made up to that clock are never finalised, unless somebody knows them as finalised.
+/// Encodes a list of fences. Each fence takes twelve bytes: a client id and a clock value. The versions that this
+/// client wrote up to that clock value are never finalised, unless they are already known to be finalised.
 /// </summary>
 public static class EccFences
 {
@@ -27,11 +27,11 @@ public static class EccFences
 }
 
 /// <summary>
-/// "Finalise nothing more that this client wrote up to that clock; and which of these keys have got that
-/// far?"
+/// Asks a node to stop finalising the versions that a client wrote up to a clock value, and to report which of the
+/// listed keys are already finalised at or above the listed versions.
 /// </summary>
-/// <param name="ExchangeId">Comes back in the reply.</param>
-/// <param name="Incarnation">The sender's.</param>
+/// <param name="ExchangeId">The request id, which the reply echoes.</param>
+/// <param name="Incarnation">The sender's incarnation.</param>
 /// <param name="Known">The sender's crash vector, four bytes per node.</param>
 /// <param name="Orphans">Keys and versions (<see cref="EccFinList"/>); none in the first round.</param>
 public readonly record struct EccFence(
@@ -40,13 +40,13 @@ public readonly record struct EccFence(
 {
     public int MaxBytes => 30 + Known.Length + Orphans.Length;
 
-    /// <summary>Nodes the crash vector names.</summary>
+    /// <summary>The number of nodes in the crash vector.</summary>
     public int Nodes => Known.Length / 4;
 
-    /// <summary>The crash vector's entry of a node.</summary>
+    /// <summary>Returns a node's highest known incarnation from the crash vector.</summary>
     public uint KnownOf(int node) => BinaryPrimitives.ReadUInt32LittleEndian(Known.Span[(node * 4)..]);
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -61,7 +61,7 @@ public readonly record struct EccFence(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccFence fence)
     {
         var reader = new WireReader(message);
@@ -74,18 +74,16 @@ public readonly record struct EccFence(
     }
 }
 
-/// <summary>The answer to an <see cref="EccFence"/>.</summary>
-/// <param name="Head">
-/// As in every reply: ready where the fence holds here and this node votes about every key; fin is none.
-/// </param>
-/// <param name="Reached">
-/// A byte per key that was asked for: 1 where fin is not below the version's tag, else 0.
-/// </param>
+/// <summary>The reply to an <see cref="EccFence"/>.</summary>
+/// <param name="Head">The common reply header. <c>Ready</c> is true if this node has installed the fence and votes on
+/// every key. <c>Fin</c> is unused.</param>
+/// <param name="Reached">One byte per requested key: 1 if its finalised version has reached the requested version's
+/// tag, otherwise 0.</param>
 public readonly record struct EccFenceReply(EccReplyHead Head, ReadOnlyMemory<byte> Reached)
 {
     public int MaxBytes => EccReplyHead.MaxBytes + 4 + Reached.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -94,7 +92,7 @@ public readonly record struct EccFenceReply(EccReplyHead Head, ReadOnlyMemory<by
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccFenceReply reply)
     {
         var reader = new WireReader(message);

@@ -1,28 +1,25 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// Read or Finalize: both are answered with fin and, when wanted, an element. Finalize first raises fin to
-/// <paramref name="Version"/>.
+/// A Read or Finalize request. The reply carries the key's fin (highest finalised version) and, if requested, an
+/// element. Finalize first raises the fin to <paramref name="Version"/>.
 /// </summary>
-/// <param name="OperationId">Comes back in the reply.</param>
+/// <param name="OperationId">The request id, which the reply echoes.</param>
 /// <param name="Key">1 to <see cref="Limits.KeyBytes"/> bytes.</param>
 /// <param name="Version">The version to finalise; none for a read.</param>
-/// <param name="NodeMask">
-/// Nodes that were asked for elements. A node sends its element when its element index is among the first
-/// "width" of theirs, so a healthy read moves exactly the value's bytes; a mask of one node always gets that
-/// node's element, 0 none.
-/// </param>
-/// <param name="Pin">
-/// Keep this version and what follows for a second, even when a higher one is finalised.
-/// </param>
-/// <param name="Evidence">What a Finalize rests on; nothing for a read.</param>
+/// <param name="NodeMask">The nodes that were asked for elements. For a version of width w, only the w nodes with the
+/// lowest element indexes send theirs, so a healthy read transfers exactly the value's size. A mask with one node
+/// always yields that node's element, and 0 yields none.</param>
+/// <param name="Pin">Whether to retain this version and later ones for one second, even if a higher version is
+/// finalised.</param>
+/// <param name="Evidence">The acknowledgement that justifies a Finalize. Unused for a read.</param>
 public readonly record struct EccFetch(
     ulong OperationId, ReadOnlyMemory<byte> Key, EccVersion Version, uint NodeMask, bool Pin,
     EccEvidence Evidence)
 {
     public static int MaxBytes(int keyBytes) => 37 + keyBytes;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public static int Write(Span<byte> destination, ulong operationId, ReadOnlySpan<byte> key,
         EccVersion version, uint nodeMask, bool pin, EccEvidence evidence = default)
     {
@@ -41,7 +38,7 @@ public readonly record struct EccFetch(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccFetch fetch)
     {
         var reader = new WireReader(message);
@@ -58,20 +55,21 @@ public readonly record struct EccFetch(
 }
 
 /// <summary>
-/// Why a version may be finalised: a node acknowledged its pre-write to the writer, or showed it as
-/// finalised. Void, and the Finalize with it, where a later incarnation of that node is known.
+/// The evidence that a version may be finalised: a node acknowledged its pre-write to the writer, or reported it as
+/// finalised. A receiver that knows a later incarnation of that node treats the evidence and the Finalize as invalid.
 /// </summary>
-/// <param name="Incarnation">Its incarnation in that acknowledgement.</param>
-/// <param name="IsWriters">Sent by who wrote the version; nobody may have finalised it yet.</param>
+/// <param name="Incarnation">The node's incarnation in that acknowledgement.</param>
+/// <param name="IsWriters">True if the sender wrote the version, which may then not be finalised anywhere yet.</param>
 public readonly record struct EccEvidence(int Node, uint Incarnation, bool IsWriters)
 {
-    /// <summary>A number no node has: the Finalize rests on nothing and only asks what is known.</summary>
+    /// <summary>A reserved node number that marks a Finalize without evidence, which only queries the node.</summary>
     public const int NoNode = Limits.Nodes;
 
     private const byte WritersFlag = 0x80;
 
     /// <summary>
-    /// Four bytes of incarnation follow. Without them it is 0: the node never lost its memory.
+    /// Set if a four-byte incarnation follows. Otherwise the incarnation is 0, meaning that the node never lost its
+    /// state.
     /// </summary>
     private const byte IncarnationFlag = 0x40;
 
@@ -92,16 +90,15 @@ public readonly record struct EccEvidence(int Node, uint Incarnation, bool IsWri
     }
 }
 
-/// <summary>The answer to an <see cref="EccFetch"/>.</summary>
-/// <param name="Element">
-/// The element of the asked version, else of fin; none when not wanted or not held.
-/// </param>
+/// <summary>The reply to an <see cref="EccFetch"/>.</summary>
+/// <param name="Element">The element of the requested version, or else of the highest finalised version. Absent if not
+/// requested or not stored.</param>
 public readonly record struct EccFetchReply(EccReplyHead Head, EccElement Element)
 {
-    /// <summary>Bytes that suffice for a reply with a blob of that size.</summary>
+    /// <summary>Returns an upper bound on the size of a reply with a blob of the given size.</summary>
     public static int MaxBytes(int blobBytes) => EccReplyHead.MaxBytes + EccElement.HeaderBytes + blobBytes;
 
-    /// <summary>Writes the message; returns its length. The blob still lies in the store.</summary>
+    /// <summary>Writes the message, copying the blob directly from the store, and returns its length.</summary>
     public static int Write(Span<byte> destination, in EccReplyHead head, EccVersion version, int valueBytes,
         ulong checksum, ReadOnlySpan<byte> blob)
     {
@@ -116,7 +113,7 @@ public readonly record struct EccFetchReply(EccReplyHead Head, EccElement Elemen
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccFetchReply reply)
     {
         var reader = new WireReader(message);

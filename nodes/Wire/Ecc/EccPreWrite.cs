@@ -4,33 +4,32 @@ namespace Testbed.Wire;
 
 public enum EccStoreStatus : byte
 {
-    /// <summary>It holds the element, durably at its level.</summary>
+    /// <summary>The node has stored the element at its durability level.</summary>
     Stored = 0,
 
-    /// <summary>The version is not above its fin: nothing to store, which counts as stored.</summary>
+    /// <summary>The node has already finalised this version or a later one. This counts as stored.</summary>
     Superseded = 1,
 
     /// <summary>
-    /// It does not hold the version to rename, or the element arrived damaged: send the element.
+    /// The client must send the element: the version to retag is missing, or the element arrived corrupt.
     /// </summary>
     NeedData = 2,
 
-    /// <summary>Too much is under way; nothing was stored.</summary>
+    /// <summary>Too many writes are in progress. Nothing was stored.</summary>
     Refused = 3,
 
     /// <summary>
-    /// The node's store is full; nothing was stored. Travels as <see cref="Refused"/> without a version,
-    /// which programs of the first release understand, too.
+    /// The node's store is full. Nothing was stored. For compatibility with the first release, this is encoded as
+    /// <see cref="Refused"/> without a version.
     /// </summary>
     Full = 4,
 }
 
-/// <summary>
-/// Asks a node to hold an element of a version that is not finalised yet, and for its vote.
-/// </summary>
-/// <param name="OperationId">Comes back in the reply.</param>
+/// <summary>Asks a node to store an element of a version that is not finalised yet, and to return its vote.</summary>
+/// <param name="OperationId">The request id, which the reply echoes.</param>
 /// <param name="Key">1 to <see cref="Limits.KeyBytes"/> bytes.</param>
-/// <param name="From">When not none: rename this held version, no element follows (retag).</param>
+/// <param name="From">If set, the node retags this stored version with the new one, and the message has no element
+/// data.</param>
 public readonly record struct EccPreWrite(
     ulong OperationId, ReadOnlyMemory<byte> Key, EccVersion From, EccElement Element)
 {
@@ -38,7 +37,7 @@ public readonly record struct EccPreWrite(
         9 + 2 + keyBytes + 16 + EccElement.HeaderBytes + blobBytes;
 
     /// <summary>
-    /// Writes everything but blob and its checksum; returns where the blob begins. The caller fills in
+    /// Writes everything except the blob and its checksum, and returns the blob's offset. The caller writes
     /// <paramref name="blobBytes"/> bytes there and calls <see cref="Seal"/>.
     /// </summary>
     public static int Write(Span<byte> destination, ulong operationId, ReadOnlySpan<byte> key,
@@ -54,11 +53,11 @@ public readonly record struct EccPreWrite(
         return writer.Position;
     }
 
-    /// <summary>Enters the checksum of the blob that begins at <paramref name="blobOffset"/>.</summary>
+    /// <summary>Writes the checksum of the blob that starts at <paramref name="blobOffset"/>.</summary>
     public static void Seal(Span<byte> message, int blobOffset, ulong checksum) =>
         BinaryPrimitives.WriteUInt64LittleEndian(message[(blobOffset - 12)..], checksum);
 
-    /// <summary>Reads a message; false when it is malformed or breaks a limit.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed or exceeds a limit.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccPreWrite preWrite)
     {
         var reader = new WireReader(message);
@@ -74,11 +73,13 @@ public readonly record struct EccPreWrite(
     }
 }
 
-/// <summary>The answer to an <see cref="EccPreWrite"/>: store ack and vote in one.</summary>
-/// <param name="Version">That of the pre-write; none where the store is full.</param>
+/// <summary>
+/// The reply to an <see cref="EccPreWrite"/>, which combines the storage acknowledgement and the vote.
+/// </summary>
+/// <param name="Version">The version of the pre-write, or None if the store is full.</param>
 public readonly record struct EccPreWriteAck(EccReplyHead Head, EccVersion Version, EccStoreStatus Status)
 {
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -89,7 +90,7 @@ public readonly record struct EccPreWriteAck(EccReplyHead Head, EccVersion Versi
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccPreWriteAck ack)
     {
         var reader = new WireReader(message);
@@ -104,13 +105,13 @@ public readonly record struct EccPreWriteAck(EccReplyHead Head, EccVersion Versi
     }
 }
 
-/// <summary>Takes back a pre-write that its writer never finalised and never will.</summary>
+/// <summary>Withdraws a pre-write that its writer has not finalised and never will.</summary>
 /// <param name="Version">All generations of this version's tag are dropped.</param>
 public readonly record struct EccRetract(ReadOnlyMemory<byte> Key, EccVersion Version)
 {
     public int MaxBytes => 19 + Key.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -120,7 +121,7 @@ public readonly record struct EccRetract(ReadOnlyMemory<byte> Key, EccVersion Ve
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccRetract retract)
     {
         var reader = new WireReader(message);

@@ -1,22 +1,23 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// A recovering node asks what a peer holds of a stretch of the hash order. The peer remembers the asker's
-/// incarnation before it looks.
+/// A recovering node's request for the keys and versions that a peer has in a hash range. The peer records the
+/// requester's incarnation before scanning.
 /// </summary>
-/// <param name="ExchangeId">Comes back in the reply.</param>
-/// <param name="Incarnation">The asker's; below a known one the request is void.</param>
-/// <param name="First">First group of hashes: the leading 24 bits.</param>
-/// <param name="End">Behind the last group.</param>
-/// <param name="Limit">About so many keys; a group is never cut.</param>
+/// <param name="ExchangeId">The request id, which the reply echoes.</param>
+/// <param name="Incarnation">The requester's incarnation. The request is invalid if the peer knows a later one.</param>
+/// <param name="First">The first hash group. A key's group is the leading 24 bits of its hash.</param>
+/// <param name="End">The exclusive end of the range of groups.</param>
+/// <param name="Limit">The approximate maximum number of keys. A group is never split.</param>
 public readonly record struct EccSlotScan(
     ulong ExchangeId, uint Incarnation, uint First, uint End, int Limit)
 {
-    /// <summary>Leading bits of a key's hash that name its group.</summary>
+    /// <summary>The number of leading bits of a key's hash that identify its group.</summary>
     public const int GroupBits = 24;
 
     /// <summary>
-    /// Slots: the leading eight bits of a key's hash. A node votes or does not vote per slot.
+    /// The number of slots. A key's slot is the leading eight bits of its hash. A recovering node resumes voting slot
+    /// by slot.
     /// </summary>
     public const int Slots = 256;
 
@@ -27,7 +28,7 @@ public readonly record struct EccSlotScan(
 
     public static int SlotOf(ulong hash) => (int)(hash >> 56);
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -40,7 +41,7 @@ public readonly record struct EccSlotScan(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccSlotScan scan)
     {
         var reader = new WireReader(message);
@@ -52,15 +53,16 @@ public readonly record struct EccSlotScan(
     }
 }
 
-/// <summary>The answer to an <see cref="EccSlotScan"/>.</summary>
-/// <param name="Head">As in every reply: ready of the first group's slot; fin is none.</param>
-/// <param name="Next">The entries are complete for the groups below; the asker goes on there.</param>
-/// <param name="Entries">Read with <see cref="EccSlotEntry.TryRead"/>; in no order.</param>
+/// <summary>The reply to an <see cref="EccSlotScan"/>.</summary>
+/// <param name="Head">The common reply header. <c>Ready</c> refers to the first group's slot, and <c>Fin</c> is
+/// unused.</param>
+/// <param name="Next">The group at which to continue the scan. The entries of all earlier groups are complete.</param>
+/// <param name="Entries">The unordered entries, to be read with <see cref="EccSlotEntry.TryRead"/>.</param>
 public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, ReadOnlyMemory<byte> Entries)
 {
     public int MaxBytes => EccReplyHead.MaxBytes + 8 + Entries.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -70,7 +72,7 @@ public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, Rea
         return writer.Position;
     }
 
-    /// <summary>Reads a message and walks its entries once; false when anything is malformed.</summary>
+    /// <summary>Parses a message and validates its entries. Returns false if any part is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccSlotScanReply reply)
     {
         var reader = new WireReader(message);
@@ -96,14 +98,14 @@ public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, Rea
 }
 
 /// <summary>One version of one key that a peer knows.</summary>
-/// <param name="IsFin">It is the peer's fin of the key; else a pre-write.</param>
-/// <param name="Holds">The peer has its element of it.</param>
+/// <param name="IsFin">True for the peer's highest finalised version of the key, false for a pre-write.</param>
+/// <param name="Holds">True if the peer stores an element of this version.</param>
 public readonly record struct EccSlotEntry(
     ReadOnlyMemory<byte> Key, EccVersion Version, int ValueBytes, bool IsFin, bool Holds)
 {
     public static int Bytes(int keyBytes) => 23 + keyBytes;
 
-    /// <summary>Writes one entry; returns its length.</summary>
+    /// <summary>Writes one entry and returns its length.</summary>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> key, EccVersion version,
         int valueBytes, bool isFin, bool holds)
     {
@@ -115,7 +117,7 @@ public readonly record struct EccSlotEntry(
         return writer.Position;
     }
 
-    /// <summary>Reads the first entry and moves <paramref name="rest"/> behind it.</summary>
+    /// <summary>Reads the first entry and advances <paramref name="rest"/> past it.</summary>
     public static bool TryRead(ref ReadOnlyMemory<byte> rest, out EccSlotEntry entry)
     {
         var reader = new WireReader(rest);
@@ -136,15 +138,15 @@ public readonly record struct EccSlotEntry(
     }
 }
 
-/// <summary>A recovering node asks a peer for elements that a scan has shown.</summary>
-/// <param name="ExchangeId">Comes back in the reply.</param>
-/// <param name="Incarnation">The asker's.</param>
+/// <summary>A recovering node's request for elements that it found in a slot scan.</summary>
+/// <param name="ExchangeId">The request id, which the reply echoes.</param>
+/// <param name="Incarnation">The requester's incarnation.</param>
 /// <param name="Wanted">Keys and versions (<see cref="EccFinList"/>).</param>
 public readonly record struct EccPull(ulong ExchangeId, uint Incarnation, ReadOnlyMemory<byte> Wanted)
 {
     public int MaxBytes => 17 + Wanted.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -155,7 +157,7 @@ public readonly record struct EccPull(ulong ExchangeId, uint Incarnation, ReadOn
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccPull pull)
     {
         var reader = new WireReader(message);
@@ -165,13 +167,13 @@ public readonly record struct EccPull(ulong ExchangeId, uint Incarnation, ReadOn
     }
 }
 
-/// <summary>The answer to an <see cref="EccPull"/>: one entry per wanted element, in that order.</summary>
-/// <param name="Head">As in every reply; fin is none.</param>
+/// <summary>The reply to an <see cref="EccPull"/>, with one entry per requested element, in request order.</summary>
+/// <param name="Head">The common reply header. <c>Fin</c> is unused.</param>
 public readonly record struct EccPullReply(EccReplyHead Head, ReadOnlyMemory<byte> Entries)
 {
     public static int MaxBytes(int entriesBytes) => EccReplyHead.MaxBytes + 4 + entriesBytes;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public static int Write(Span<byte> destination, in EccReplyHead head, ReadOnlySpan<byte> entries)
     {
         var writer = new WireWriter(destination);
@@ -180,7 +182,7 @@ public readonly record struct EccPullReply(EccReplyHead Head, ReadOnlyMemory<byt
         return writer.Position;
     }
 
-    /// <summary>Reads a message and walks its entries once; false when anything is malformed.</summary>
+    /// <summary>Parses a message and validates its entries. Returns false if any part is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccPullReply reply)
     {
         var reader = new WireReader(message);
@@ -204,14 +206,14 @@ public readonly record struct EccPullReply(EccReplyHead Head, ReadOnlyMemory<byt
     }
 }
 
-/// <summary>What a peer has of one wanted element.</summary>
-/// <param name="Fin">The peer's fin of the key: what is below is no longer needed.</param>
-/// <param name="Element">The element; none when it is gone.</param>
+/// <summary>A peer's result for one requested element.</summary>
+/// <param name="Fin">The peer's highest finalised version of the key. Lower versions are obsolete.</param>
+/// <param name="Element">The element. Absent if the peer no longer stores it.</param>
 public readonly record struct EccPullEntry(EccVersion Fin, EccElement Element)
 {
     public static int Bytes(int blobBytes) => 16 + EccElement.HeaderBytes + blobBytes;
 
-    /// <summary>Writes one entry; returns its length.</summary>
+    /// <summary>Writes one entry and returns its length.</summary>
     public static int Write(Span<byte> destination, EccVersion fin, in EccElement element,
         ReadOnlySpan<byte> blob)
     {
@@ -223,7 +225,7 @@ public readonly record struct EccPullEntry(EccVersion Fin, EccElement Element)
         return writer.Position;
     }
 
-    /// <summary>Reads the first entry and moves <paramref name="rest"/> behind it.</summary>
+    /// <summary>Reads the first entry and advances <paramref name="rest"/> past it.</summary>
     public static bool TryRead(ref ReadOnlyMemory<byte> rest, out EccPullEntry entry)
     {
         var reader = new WireReader(rest);

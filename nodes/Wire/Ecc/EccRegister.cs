@@ -2,38 +2,37 @@ using System.Buffers.Binary;
 
 namespace Testbed.Wire;
 
-/// <summary>How far a node is on its way from an empty memory to votes.</summary>
+/// <summary>The recovery state of an ECC node.</summary>
 public enum EccStanding : byte
 {
-    /// <summary>It has no registered incarnation and acknowledges nothing.</summary>
+    /// <summary>The node has no registered incarnation and acknowledges nothing.</summary>
     Starting = 0,
 
-    /// <summary>Its store and finalise acks count; it votes in the slots that it has recovered.</summary>
+    /// <summary>
+    /// The node's store and finalise acknowledgements count, but it votes only in the slots that it has recovered.
+    /// </summary>
     Recovering = 1,
 
-    /// <summary>It votes on every key.</summary>
+    /// <summary>The node votes on every key.</summary>
     Ready = 2,
 }
 
-/// <summary>One of the processes that ran under a node's number; they differ in the nonce.</summary>
-/// <param name="Incarnation">The incarnation it took, or would take.</param>
-/// <param name="Nonce">Random, one per process; 0: none is known.</param>
-/// <param name="Since">
-/// The incarnation under which it acknowledged when it asked for this one; this one where it acknowledged
-/// nothing yet. Orders processes: one that is to be registered has a higher one than all that were.
-/// </param>
+/// <summary>Identifies one process of a node. Each process has a different nonce.</summary>
+/// <param name="Incarnation">The incarnation that the process has registered or proposes.</param>
+/// <param name="Nonce">A random value unique to the process, or 0 if no process is known.</param>
+/// <param name="Since">The incarnation under which the process was acknowledging writes when it requested the new one,
+/// or the new one if it had acknowledged nothing. It orders processes: to register, a process needs a higher value than
+/// all previously registered ones.</param>
 public readonly record struct EccProcess(uint Incarnation, ulong Nonce, uint Since)
 {
     public const int Bytes = 16;
 
     /// <summary>
-    /// True when this is another process and the later one. A process with 0 is never the later one.
+    /// Returns true if this is a different, later process. A process whose <c>Since</c> is 0 is never later.
     /// </summary>
     public bool CameAfter(EccProcess other) => Nonce != other.Nonce && Since > other.Since;
 
-    /// <summary>
-    /// True when somebody who remembers this means that process, and knows its incarnation.
-    /// </summary>
+    /// <summary>Returns true if both the incarnation and the nonce match.</summary>
     public bool Is(uint incarnation, ulong nonce) => Incarnation == incarnation && Nonce == nonce;
 
     public void Write(ref WireWriter writer)
@@ -47,19 +46,19 @@ public readonly record struct EccProcess(uint Incarnation, ulong Nonce, uint Sin
 }
 
 /// <summary>
-/// "I am the process of this node number": asks a peer to remember the incarnation, so that whatever an
-/// earlier one acknowledged is void from then on.
+/// Asks a peer to register the sender as the current incarnation of its node, which invalidates the acknowledgements of
+/// earlier incarnations.
 /// </summary>
-/// <param name="Process">The sender, and the incarnation it would take.</param>
-/// <param name="HasMemory">The sender is registered, and holds all that it acknowledged.</param>
+/// <param name="Process">The sender and its proposed incarnation.</param>
+/// <param name="HasMemory">True if the sender is registered and still has all the data that it acknowledged.</param>
 public readonly record struct EccRegister(EccProcess Process, bool HasMemory)
 {
-    /// <summary>No node restarts that often; a higher number is refused.</summary>
+    /// <summary>A sanity limit on incarnation numbers, far above any realistic number of restarts.</summary>
     public const uint MaxIncarnations = 1 << 30;
 
     public const int Bytes = 2 + EccProcess.Bytes;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -69,7 +68,7 @@ public readonly record struct EccRegister(EccProcess Process, bool HasMemory)
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccRegister register)
     {
         var reader = new WireReader(message);
@@ -80,30 +79,26 @@ public readonly record struct EccRegister(EccProcess Process, bool HasMemory)
     }
 }
 
-/// <summary>The answer to an <see cref="EccRegister"/>.</summary>
-/// <param name="Asked">Who asked, and for which incarnation.</param>
-/// <param name="Own">The replier, tentative while it is STARTING.</param>
-/// <param name="Fresh">The replier never voted and knows of no earlier process that did.</param>
-/// <param name="Known">The replier's crash vector, four bytes per node, the asker's entry included.</param>
-/// <param name="Processes">
-/// Per node the last <see cref="EccProcess"/> that is known to have registered; of a later incarnation the
-/// replier has only heard.
-/// </param>
-/// <param name="Founders">
-/// Eight bytes per node: nonces of the processes that were all fresh at once and so began the cluster. Empty
-/// when the replier knows of no such moment.
-/// </param>
-/// <param name="Fences">Every fence the replier knows of (<see cref="EccFences"/>).</param>
+/// <summary>The reply to an <see cref="EccRegister"/>.</summary>
+/// <param name="Asked">The requesting process and its proposed incarnation.</param>
+/// <param name="Own">The replying process. Its incarnation is tentative while it is STARTING.</param>
+/// <param name="Fresh">True if the replying process has never voted and knows of no predecessor that did.</param>
+/// <param name="Known">The replying node's crash vector, with four bytes per node, including the requester.</param>
+/// <param name="Processes">The last <see cref="EccProcess"/> known to have registered for each node. Any higher
+/// incarnation in the crash vector is known only indirectly.</param>
+/// <param name="Founders">The eight-byte nonces of the processes that founded the cluster by all being fresh at the
+/// same time. Empty if the replying node does not know them.</param>
+/// <param name="Fences">All fences known to the replying node (<see cref="EccFences"/>).</param>
 public readonly record struct EccRegisterReply(
     EccProcess Asked, EccProcess Own, EccStanding Standing, bool Fresh, ReadOnlyMemory<byte> Known,
     ReadOnlyMemory<byte> Processes, ReadOnlyMemory<byte> Founders, ReadOnlyMemory<byte> Fences)
 {
     public int MaxBytes => 42 + (28 * Limits.Nodes) + Fences.Length;
 
-    /// <summary>Nodes the reply tells about.</summary>
+    /// <summary>The number of nodes that the reply describes.</summary>
     public int Nodes => Known.Length / 4;
 
-    /// <summary>The crash vector's entry of a node.</summary>
+    /// <summary>Returns a node's highest known incarnation from the crash vector.</summary>
     public uint KnownOf(int node) => BinaryPrimitives.ReadUInt32LittleEndian(Known.Span[(node * 4)..]);
 
     /// <summary>The last process of a node that is known to have registered.</summary>
@@ -115,7 +110,7 @@ public readonly record struct EccRegisterReply(
 
     public ulong FounderOf(int node) => BinaryPrimitives.ReadUInt64LittleEndian(Founders.Span[(node * 8)..]);
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -133,7 +128,7 @@ public readonly record struct EccRegisterReply(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccRegisterReply reply)
     {
         var reader = new WireReader(message);
@@ -155,14 +150,15 @@ public readonly record struct EccRegisterReply(
 }
 
 /// <summary>
-/// "My node and more than f others are empty": the operation cannot succeed until that changes.
+/// Rejects an operation because this node and more than f others have lost their state. The operation cannot succeed
+/// until that changes.
 /// </summary>
-/// <param name="OperationId">That of the request.</param>
+/// <param name="OperationId">The id of the rejected request.</param>
 public readonly record struct EccRefusal(ulong OperationId)
 {
     public const int Bytes = 9;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -171,7 +167,7 @@ public readonly record struct EccRefusal(ulong OperationId)
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccRefusal refusal)
     {
         var reader = new WireReader(message);
@@ -182,19 +178,18 @@ public readonly record struct EccRefusal(ulong OperationId)
 }
 
 /// <summary>
-/// The operator gives up what a LOST cluster held: the node forgets everything and takes part in founding the
-/// cluster anew. Every node needs one. The answer is a <see cref="KvReply"/>: ok once the data are given up,
-/// for good where anything is kept for good, or rejected.
+/// An operator's request to discard the data of a LOST cluster. The node clears its state and takes part in founding a
+/// new cluster. Every node must be reset. The reply is a <see cref="KvReply"/>: either Rejected, or Ok once the data is
+/// discarded (durably, if the node keeps a log).
 /// </summary>
-/// <param name="CorrelationId">Comes back in the answer.</param>
-/// <param name="Incarnation">
-/// That of the node, as its status shows it: one for another process is rejected.
-/// </param>
+/// <param name="CorrelationId">The request id, which the reply echoes.</param>
+/// <param name="Incarnation">The node's incarnation, as shown in its status. The request is rejected if it does not
+/// match.</param>
 public readonly record struct EccReset(ulong CorrelationId, uint Incarnation)
 {
     public const int Bytes = 13;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -204,7 +199,7 @@ public readonly record struct EccReset(ulong CorrelationId, uint Incarnation)
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccReset reset)
     {
         var reader = new WireReader(message);

@@ -2,26 +2,24 @@ using System.Buffers.Binary;
 
 namespace Testbed.Wire;
 
-/// <summary>What every reply of an ECC node carries.</summary>
-/// <param name="OperationId">That of the request.</param>
-/// <param name="Incarnation">
-/// How often the node started without its memory; an ack below a known one is void.
-/// </param>
-/// <param name="Ready">True when its fin may be counted as a vote.</param>
-/// <param name="Known">
-/// Crash vector: per node four bytes, the highest incarnation the replier knows. Empty stands for all zero.
-/// </param>
-/// <param name="Fin">Highest finalised version of the key that the replier knows.</param>
+/// <summary>The common header of an ECC node's replies.</summary>
+/// <param name="OperationId">The id of the request.</param>
+/// <param name="Incarnation">The number of times that the node has started without its state. An acknowledgement is
+/// invalid once a later incarnation is known.</param>
+/// <param name="Ready">True if <c>Fin</c> may be counted as a vote.</param>
+/// <param name="Known">The crash vector: the highest known incarnation of each node, in four bytes each. Empty means
+/// all zeros.</param>
+/// <param name="Fin">The highest finalised version of the key known to the replying node.</param>
 public readonly record struct EccReplyHead(
     ulong OperationId, uint Incarnation, bool Ready, ReadOnlyMemory<byte> Known, EccVersion Fin)
 {
-    /// <summary>Bytes that suffice for any head, the type byte included.</summary>
+    /// <summary>The maximum size of a header, including the type byte.</summary>
     public const int MaxBytes = 31 + (4 * Limits.Nodes);
 
-    /// <summary>Nodes the crash vector names.</summary>
+    /// <summary>The number of nodes in the crash vector.</summary>
     public int KnownCount => Known.Length / 4;
 
-    /// <summary>The crash vector's entry of a node.</summary>
+    /// <summary>Returns a node's highest known incarnation from the crash vector.</summary>
     public uint KnownOf(int node) => BinaryPrimitives.ReadUInt32LittleEndian(Known.Span[(node * 4)..]);
 
     internal void Write(ref WireWriter writer, byte type)
@@ -35,7 +33,7 @@ public readonly record struct EccReplyHead(
         writer.U128(Fin.Value);
     }
 
-    /// <summary>Reads what follows the type byte.</summary>
+    /// <summary>Reads a header whose type byte has already been consumed.</summary>
     internal static EccReplyHead Read(ref WireReader reader)
     {
         var operationId = reader.U64();

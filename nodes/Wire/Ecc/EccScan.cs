@@ -2,17 +2,17 @@ using System.Buffers.Binary;
 
 namespace Testbed.Wire;
 
-/// <summary>Asks a node for its present keys in byte order, with elements.</summary>
-/// <param name="OperationId">Comes back in the reply.</param>
+/// <summary>Requests a node's existing keys in byte order, with their elements.</summary>
+/// <param name="OperationId">The request id, which the reply echoes.</param>
 /// <param name="Start">First key.</param>
-/// <param name="AfterStart">True to begin behind <paramref name="Start"/>.</param>
-/// <param name="NodeMask">As in <see cref="EccFetch"/>.</param>
+/// <param name="AfterStart">True to exclude <paramref name="Start"/> itself.</param>
+/// <param name="NodeMask">Selects the nodes that send elements, as in <see cref="EccFetch"/>.</param>
 public readonly record struct EccScan(
     ulong OperationId, ReadOnlyMemory<byte> Start, bool AfterStart, int Limit, uint NodeMask)
 {
     public int MaxBytes => 20 + Start.Length;
 
-    /// <summary>Writes the message; returns its length.</summary>
+    /// <summary>Writes the message and returns its length.</summary>
     public int Write(Span<byte> destination)
     {
         var writer = new WireWriter(destination);
@@ -25,7 +25,7 @@ public readonly record struct EccScan(
         return writer.Position;
     }
 
-    /// <summary>Reads a message; false when it is malformed.</summary>
+    /// <summary>Parses a message. Returns false if it is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccScan scan)
     {
         var reader = new WireReader(message);
@@ -36,19 +36,19 @@ public readonly record struct EccScan(
     }
 }
 
-/// <summary>The answer to an <see cref="EccScan"/>: entries in key order, bounded in bytes.</summary>
-/// <param name="Head">What every reply carries; fin is none.</param>
-/// <param name="Truncated">True when the node has further keys behind the last one.</param>
+/// <summary>The reply to an <see cref="EccScan"/>: entries in key order, up to a size limit.</summary>
+/// <param name="Head">The common reply header. <c>Fin</c> is unused.</param>
+/// <param name="Truncated">True if the node has more keys after the last entry.</param>
 public readonly record struct EccScanReply(EccReplyHead Head, bool Truncated, ReadOnlyMemory<byte> Entries)
 {
     /// <summary>
-    /// Entries of one reply take at most this; a larger element is left out, the key is not.
+    /// The maximum size of the entries in one reply. A key whose element is larger is returned without the element.
     /// </summary>
     public const int EntriesLimitBytes = 1024 * 1024;
 
     public static int MaxBytes(int entriesBytes) => EccReplyHead.MaxBytes + 5 + entriesBytes;
 
-    /// <summary>Writes all but the entries; returns where they begin.</summary>
+    /// <summary>Writes the header and returns the offset of the entries.</summary>
     public static int WriteHead(Span<byte> destination, in EccReplyHead head)
     {
         var writer = new WireWriter(destination);
@@ -58,14 +58,14 @@ public readonly record struct EccScanReply(EccReplyHead Head, bool Truncated, Re
         return writer.Position;
     }
 
-    /// <summary>Enters what is known once the entries are written.</summary>
+    /// <summary>Fills in the length and the truncation flag after the entries have been written.</summary>
     public static void Seal(Span<byte> message, int entriesOffset, int entriesBytes, bool truncated)
     {
         message[entriesOffset - 5] = truncated ? (byte)1 : (byte)0;
         BinaryPrimitives.WriteUInt32LittleEndian(message[(entriesOffset - 4)..], (uint)entriesBytes);
     }
 
-    /// <summary>Reads a message and walks its entries once; false when anything is malformed.</summary>
+    /// <summary>Parses a message and validates its entries. Returns false if any part is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out EccScanReply reply)
     {
         var reader = new WireReader(message);
@@ -91,15 +91,15 @@ public readonly record struct EccScanReply(EccReplyHead Head, bool Truncated, Re
 }
 
 /// <summary>One key of a scan's reply.</summary>
-/// <param name="Fin">Its fin at the replier.</param>
-/// <param name="Element">The replier's element of it; none when not wanted, not held or too large.</param>
+/// <param name="Fin">The key's highest finalised version on the replying node.</param>
+/// <param name="Element">The node's element of that version. Absent if not requested, not stored or too large.</param>
 public readonly record struct EccScanEntry(ReadOnlyMemory<byte> Key, EccVersion Fin, EccElement Element)
 {
-    /// <summary>Bytes of an entry; without element a negative blob size.</summary>
+    /// <summary>Returns the size of an entry. Pass a negative blob size for an entry without an element.</summary>
     public static int Bytes(int keyBytes, int blobBytes) =>
         2 + keyBytes + 1 + (blobBytes < 0 ? 16 : EccElement.HeaderBytes + blobBytes);
 
-    /// <summary>Writes one entry; returns its length.</summary>
+    /// <summary>Writes one entry and returns its length.</summary>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> key, EccVersion fin, bool hasElement,
         int valueBytes, ulong checksum, ReadOnlySpan<byte> blob)
     {
@@ -119,7 +119,7 @@ public readonly record struct EccScanEntry(ReadOnlyMemory<byte> Key, EccVersion 
         return writer.Position;
     }
 
-    /// <summary>Reads the first entry and moves <paramref name="rest"/> behind it.</summary>
+    /// <summary>Reads the first entry and advances <paramref name="rest"/> past it.</summary>
     public static bool TryRead(ref ReadOnlyMemory<byte> rest, out EccScanEntry entry)
     {
         var reader = new WireReader(rest);

@@ -1,6 +1,6 @@
 namespace Testbed.Wire;
 
-/// <summary>First bytes of the ECC strategy's messages.</summary>
+/// <summary>The message types of the ECC strategy. The type is the first byte of a message.</summary>
 public static class EccTypes
 {
     public const byte PreWrite = MessageTypes.EccFirst;
@@ -31,7 +31,8 @@ public static class EccTypes
     public const byte FenceReply = MessageTypes.EccFirst + 20;
 
     /// <summary>
-    /// The key of a pre-write or a fetch, which both begin alike; empty for all else. The rest is not read.
+    /// Returns the key of a pre-write or fetch, which share a prefix, without parsing the rest. The result is empty for
+    /// other messages.
     /// </summary>
     public static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> message)
     {

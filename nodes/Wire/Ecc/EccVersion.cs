@@ -1,9 +1,9 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// A version of a key's value under the ECC strategy: (hlc, client, gen, rid, width) packed so that the
-/// integer order is the order of (hlc, client, gen, rid). The tag is (hlc, client): one tag, one value.
-/// Generations and repairer ids number encodings of that same value.
+/// A version of a key's value in the ECC strategy. The fields (hlc, client, gen, rid, width) are packed so that integer
+/// comparison orders by (hlc, client, gen, rid). The tag (hlc, client) identifies the value. The generation and
+/// repairer id distinguish encodings of the same value.
 /// </summary>
 /// <param name="Value">The packed form; 0 is <see cref="None"/>.</param>
 public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion>
@@ -11,7 +11,7 @@ public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion
     /// <summary>Highest generation; nothing may be re-encoded beyond it.</summary>
     public const int MaxGen = 255;
 
-    /// <summary>"Never written": below every version.</summary>
+    /// <summary>The version of a key that was never written. It sorts below all other versions.</summary>
     public static readonly EccVersion None;
 
     public static EccVersion Of(ulong hlc, uint client, int gen, int rid, int width) =>
@@ -19,29 +19,31 @@ public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion
             byte)rid << 8)
             | (byte)width);
 
-    /// <summary>Hybrid logical clock: microseconds of wall time, pushed forward by what was seen.</summary>
+    /// <summary>The hybrid logical clock: wall time in microseconds, advanced past any observed timestamp.</summary>
     public ulong Hlc => (ulong)(Value >> 56);
 
     public uint Client => (uint)(Value >> 24);
 
-    /// <summary>Number of the encoding of the value.</summary>
+    /// <summary>The generation, which numbers the encodings of the value.</summary>
     public int Gen => (byte)(Value >> 16);
 
-    /// <summary>0 for the writer's own encodings, else the repairer.</summary>
+    /// <summary>The id of the repairer that made this encoding, or 0 if the writer made it.</summary>
     public int Rid => (byte)(Value >> 8);
 
-    /// <summary>Data elements of the encoding: any that many decode. 0 is a tombstone.</summary>
+    /// <summary>
+    /// The number of data elements, and so the number of elements needed to decode. 0 marks a tombstone.
+    /// </summary>
     public int Width => (byte)Value;
 
     /// <summary>(hlc, client) as one comparable number.</summary>
     public UInt128 Tag => Value >> 24;
 
-    /// <summary>True for "never written".</summary>
+    /// <summary>True if the key was never written.</summary>
     public bool IsNone => ((ulong)Value | (ulong)(Value >> 64)) == 0;
 
     /// <summary>
-    /// True for a version that a node or client can have made. A clock too far ahead is refused, because no
-    /// later write could exceed it.
+    /// True if the clock is within the valid range. A clock too far in the future is rejected, because no later write
+    /// could exceed it.
     /// </summary>
     public bool IsPlausible => Value >> 118 == 0;
 
@@ -49,16 +51,12 @@ public readonly record struct EccVersion(UInt128 Value) : IComparable<EccVersion
 
     public int CompareTo(EccVersion other) => Value.CompareTo(other.Value);
 
-    /// <summary>Order of versions.</summary>
     public static bool operator <(EccVersion left, EccVersion right) => left.Value < right.Value;
 
-    /// <summary>Order of versions.</summary>
     public static bool operator >(EccVersion left, EccVersion right) => left.Value > right.Value;
 
-    /// <summary>Order of versions.</summary>
     public static bool operator <=(EccVersion left, EccVersion right) => left.Value <= right.Value;
 
-    /// <summary>Order of versions.</summary>
     public static bool operator >=(EccVersion left, EccVersion right) => left.Value >= right.Value;
 
     public override string ToString() => IsNone ? "none" : $"{Hlc}.{Client:x8}.g{Gen}.r{Rid}.w{Width}";

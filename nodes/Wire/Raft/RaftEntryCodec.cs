@@ -5,7 +5,7 @@ namespace Testbed.Wire;
 public enum RaftEntryKind : byte
 {
     /// <summary>
-    /// Nothing: a new leader's first entry, which lets it commit what earlier terms left (section 8).
+    /// The no-op that a new leader appends, which lets it commit entries from earlier terms (section 8).
     /// </summary>
     Nothing = 0,
 
@@ -15,36 +15,36 @@ public enum RaftEntryKind : byte
     /// <summary>Changes the members of the cluster; its value is opaque here.</summary>
     Configuration = 3,
 
-    /// <summary>Sets a key if it holds the expected value, or is absent where that is expected.</summary>
+    /// <summary>Sets a key only if it has the expected value, or is absent as expected.</summary>
     CompareAndSet = 4,
 
-    /// <summary>Opens a session (thesis, 6.3); its value is the client's eight bytes.</summary>
+    /// <summary>Opens a session (thesis, 6.3). The value is the client's eight-byte nonce.</summary>
     OpenSession = 5,
 }
 
-/// <summary>What an entry says, before it has a place in the log.</summary>
+/// <summary>The content of a log entry, without its index and term.</summary>
 public readonly ref struct RaftCommand
 {
     public required RaftEntryKind Kind { get; init; }
 
-    /// <summary>The session of a write; none: it is applied whenever it is committed.</summary>
+    /// <summary>The session stamp of a write. A write without one is not deduplicated.</summary>
     public SessionStamp Stamp { get; init; }
 
     /// <summary>The key of a write; empty otherwise.</summary>
     public ReadOnlySpan<byte> Key { get; init; }
 
-    /// <summary>The value to set, the bytes of a configuration or of a session; empty otherwise.</summary>
+    /// <summary>The value to write, an encoded configuration change, or a session nonce. Empty otherwise.</summary>
     public ReadOnlySpan<byte> Value { get; init; }
 
-    /// <summary>True for a compare-and-set of a key that must be there.</summary>
+    /// <summary>True if a compare-and-set requires the key to exist.</summary>
     public bool ExpectsValue { get; init; }
 
-    /// <summary>The value it must hold; empty otherwise.</summary>
+    /// <summary>The value that a compare-and-set expects. Empty unless <c>ExpectsValue</c> is true.</summary>
     public ReadOnlySpan<byte> Expected { get; init; }
 }
 
 /// <summary>
-/// One entry as it lies in the log, on the disk and in append messages: the same bytes everywhere.
+/// A view of an encoded log entry. The encoding is the same in memory, on disk and in append messages.
 /// </summary>
 public readonly ref struct RaftEntryView
 {
@@ -61,19 +61,20 @@ public readonly ref struct RaftEntryView
     /// <summary>The key of a write; empty otherwise.</summary>
     public ReadOnlySpan<byte> Key => Command.Key;
 
-    /// <summary>The value to set, the bytes of a configuration or of a session; empty otherwise.</summary>
+    /// <summary>The value to write, an encoded configuration change, or a session nonce. Empty otherwise.</summary>
     public ReadOnlySpan<byte> Value => Command.Value;
 }
 
 /// <summary>
-/// Form of an entry: length of the whole (4 bytes), index (8), term (8), kind (1); if the kind's highest bit
-/// is set, a stamp (session 8, sequence 8, how far the first unanswered one lies behind 2); for writes the
-/// key behind a two-byte length; for a compare-and-set 1 and the expected value behind a four-byte length, or
-/// 0 alone; the value up to the end. An entry is encoded once, by the leader that creates it.
+/// Encodes and decodes log entries. An entry starts with its total length (4 bytes), index (8), term (8) and kind (1).
+/// If the kind's high bit is set, a stamp follows: session (8), sequence number (8) and distance to the first
+/// unanswered write (2). A write then has its key, with a two-byte length prefix. A compare-and-set adds either the
+/// byte 0, or the byte 1 and the expected value with a four-byte length prefix. The rest is the value. Each entry is
+/// encoded once, by the leader that creates it.
 /// </summary>
 public static class RaftEntryCodec
 {
-    /// <summary>Largest index or term anyone accepts, far from overflow.</summary>
+    /// <summary>The largest valid index or term, chosen to leave a wide margin against overflow.</summary>
     public const ulong Largest = 1UL << 62;
 
     public const int ConfigurationBytes = 64 * 1024;
@@ -87,12 +88,12 @@ public static class RaftEntryCodec
             ? 0 : command.ExpectsValue ? 5 + command.Expected.Length : 1)
         + command.Value.Length;
 
-    /// <summary>Bytes an entry without a stamp will take.</summary>
+    /// <summary>Returns the encoded size of an entry without a stamp.</summary>
     public static int Bytes(RaftEntryKind kind, int keyBytes, int valueBytes) =>
         HeadBytes + (HasKey(kind) ? 2 + keyBytes : 0) + valueBytes;
 
     /// <summary>
-    /// Writes an entry into exactly as many bytes as <see cref="Bytes(in RaftCommand)"/> says.
+    /// Writes an entry. The destination must have exactly the size returned by <see cref="Bytes(in RaftCommand)"/>.
     /// </summary>
     public static void Write(Span<byte> destination, ulong index, ulong term, in RaftCommand command)
     {
@@ -128,9 +129,7 @@ public static class RaftEntryCodec
         ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         Write(destination, index, term, new RaftCommand { Kind = kind, Key = key, Value = value });
 
-    /// <summary>
-    /// Reads the entry at the start of the bytes; false when it is malformed or breaks a limit.
-    /// </summary>
+    /// <summary>Parses the first entry in the buffer. Returns false if it is malformed or exceeds a limit.</summary>
     public static bool TryRead(ReadOnlySpan<byte> source, out RaftEntryView entry)
     {
         entry = default;
@@ -154,8 +153,8 @@ public static class RaftEntryCodec
     }
 
     /// <summary>
-    /// True when the bytes are whole entries that follow the given position one by one, with terms that
-    /// never fall and never exceed the sender's.
+    /// Returns true if the buffer holds complete entries with consecutive indexes after <c>previousIndex</c>, whose
+    /// terms never decrease and never exceed the sender's term.
     /// </summary>
     public static bool IsRun(
         ReadOnlySpan<byte> entries, ulong previousIndex, ulong previousTerm, ulong senderTerm)

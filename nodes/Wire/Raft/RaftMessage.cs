@@ -6,12 +6,10 @@ public enum RaftMessageKind : byte
     /// <summary>Leader to follower: entries after a position (section 5.3).</summary>
     Append = MessageTypes.RaftFirst,
 
-    /// <summary>Follower to leader: durable up to a position, or refused with a hint.</summary>
+    /// <summary>Follower to leader: acknowledges entries as durable, or rejects them with a hint.</summary>
     AppendReply = 17,
 
-    /// <summary>
-    /// Leader to follower: the leader lives; carries the commit index and the latest read round.
-    /// </summary>
+    /// <summary>Leader to follower: a keep-alive with the commit index and the latest read round.</summary>
     Heartbeat = 18,
 
     /// <summary>Follower to leader: the latest read round it has seen.</summary>
@@ -22,53 +20,51 @@ public enum RaftMessageKind : byte
 
     VoteReply = 21,
 
-    /// <summary>Would you vote for me? Changes no state (thesis, section 9.6).</summary>
+    /// <summary>
+    /// Asks whether a node would grant its vote, without changing its term or vote (thesis, section 9.6).
+    /// </summary>
     PreVote = 22,
 
     PreVoteReply = 23,
 
-    /// <summary>Client to node: who leads?</summary>
+    /// <summary>Client to node: asks for the current leader.</summary>
     LeaderQuery = 24,
 
     /// <summary>Node to client: term and leader as far as this node knows.</summary>
     LeaderInfo = 25,
 
-    /// <summary>
-    /// Node without a part in the cluster to all: lets it found the cluster with them, or join it.
-    /// </summary>
+    /// <summary>Broadcast by a node without an incarnation, to found or join a cluster.</summary>
     Join = 26,
 
     /// <summary>
-    /// Founder to one that asks: the cluster is founded and it is part of it. Leader to one that asks: which
-    /// incarnation it has become.
+    /// The reply to a Join. A founder confirms that the receiver is also a founder, or the leader tells the receiver
+    /// its new incarnation.
     /// </summary>
     Welcome = 27,
 
-    /// <summary>Leader to follower: stand for election now (thesis, 3.10).</summary>
+    /// <summary>Leader to follower: start an election now (thesis, 3.10).</summary>
     TimeoutNow = 28,
 
-    /// <summary>Leader to follower: a piece of a snapshot (section 7).</summary>
+    /// <summary>Leader to follower: one chunk of a snapshot (section 7).</summary>
     SnapshotChunk = 29,
 
-    /// <summary>
-    /// Follower to leader: how many pieces arrived in order, and whether the whole is installed.
-    /// </summary>
+    /// <summary>Follower to leader: the number of snapshot chunks received in order.</summary>
     SnapshotReply = 30,
 
-    /// <summary>Operator to node: change the members, or hand over the leadership.</summary>
+    /// <summary>Operator to node: change the membership or transfer leadership.</summary>
     Admin = 31,
 
     /// <summary>
-    /// Answer to a <see cref="Join"/> without a nonce, which only asks: what became of the asked node's
-    /// lives. Nodes of the first release never ask, so they never get one.
+    /// Reports a node's incarnation and known voters, in reply to a <see cref="Join"/> without a nonce. Nodes of the
+    /// first release never send that query, so they never receive this message.
     /// </summary>
     Account = 32,
 }
 
-/// <summary>What an operator asks of a leader.</summary>
+/// <summary>The kind of an operator's request to the leader.</summary>
 public enum RaftAdminKind : byte
 {
-    /// <summary>Adds a node as a learner, or names the address of one.</summary>
+    /// <summary>Adds a node as a learner, or sets its address.</summary>
     AddLearner = 1,
 
     /// <summary>Lets a learner vote once it has caught up.</summary>
@@ -81,42 +77,40 @@ public enum RaftAdminKind : byte
 }
 
 /// <summary>
-/// Any Raft message. Comments name the kinds that carry a field; it reads as zero in the others. Fields of
-/// different kinds share a place where that keeps the struct small: it is copied with every message.
+/// A Raft message of any kind. Each field's comment lists the kinds that use it. Fields of different kinds share
+/// storage to keep the struct small, because it is copied with every message. Unused storage is zero.
 /// </summary>
 public readonly record struct RaftMessage
 {
-    /// <summary>Bytes that suffice for any message, its entries apart.</summary>
+    /// <summary>An upper bound on the size of any message, excluding its entries and payload.</summary>
     public const int HeadBytes = 80;
 
     public const int AddressBytes = 255;
 
-    /// <summary>Longest note of who votes.</summary>
+    /// <summary>The maximum size of a serialized voter note.</summary>
     public const int NoteBytes = 1024;
 
     public required RaftMessageKind Kind { get; init; }
 
-    /// <summary>
-    /// The sender's term; for a pre-vote and a granted pre-vote the term that would begin.
-    /// </summary>
+    /// <summary>The sender's term. In a pre-vote request or grant, the proposed term.</summary>
     public ulong Term { get; init; }
 
     /// <summary>
-    /// Between members: the sender's incarnation; 0 while it has none. What a former life of a node sent
-    /// counts for nothing. Account: the same.
+    /// The sender's incarnation, or 0 if it has none. Used between members and in Account, so that a message from an
+    /// earlier incarnation is not credited to the current one.
     /// </summary>
     public uint From { get; init; }
 
     /// <summary>
-    /// Between members: the incarnation it is meant for; others ignore it. Welcome from a leader: the
-    /// incarnation that the receiver has become.
+    /// The intended receiver's incarnation; other incarnations ignore the message. In a Welcome from the leader, the
+    /// incarnation assigned to the receiver.
     /// </summary>
     public uint To { get; init; }
 
     /// <summary>
-    /// Append: index before the entries. AppendReply: durable up to here, or the refused index. Heartbeat:
-    /// what the leader knows the follower to hold. Votes: the candidate's last index. Snapshots: last index
-    /// they cover.
+    /// Append: the index preceding the entries. AppendReply: the last durable matching index, or the rejected index.
+    /// Heartbeat: the follower's match index. Vote requests: the candidate's last index. Snapshot messages: the last
+    /// index included.
     /// </summary>
     public ulong Index { get; init; }
 
@@ -126,35 +120,38 @@ public readonly record struct RaftMessage
     /// </summary>
     public ulong LogTerm { get; init; }
 
-    /// <summary>The leader's commit index; of vote replies the voter's own.</summary>
+    /// <summary>The leader's commit index. In a vote reply, the voter's commit index.</summary>
     public ulong Commit { get; init; }
 
     /// <summary>
-    /// Every voter holds the log durably up to here, so entries below are needed by nobody.
+    /// The index up to which every member has stored the log durably, so earlier entries can be dropped from memory.
     /// </summary>
     public ulong Trim { get; init; }
 
     /// <summary>Read round of a heartbeat and its reply.</summary>
     public ulong Round { get; init; }
 
-    /// <summary>Admin: the node meant.</summary>
+    /// <summary>Admin: the target node.</summary>
     public ulong Node { get => Index; init => Index = value; }
 
     public RaftAdminKind Order { get => (RaftAdminKind)LogTerm; init => LogTerm = (ulong)value; }
 
     /// <summary>
-    /// Leader query, admin: the question's number. LeaderInfo, account: that of the question they answer.
+    /// LeaderQuery and Admin: the request id. LeaderInfo and Account: the id of the request being answered.
     /// </summary>
     public ulong Question { get => Round; init => Round = value; }
 
-    /// <summary>Joins and welcomes: the asking process; 0 of a join that only asks for an account.</summary>
+    /// <summary>
+    /// Join and Welcome: the nonce of the joining process. It is 0 in a Join that only requests an Account.
+    /// </summary>
     public ulong Nonce { get => Round; init => Round = value; }
 
-    /// <summary>A join that only asks for an account: the question's number.</summary>
+    /// <summary>The request id of a Join that only requests an Account.</summary>
     public ulong AccountQuestion { get => Shared; init => Shared = value; }
 
     /// <summary>
-    /// Join: the founders that the process has agreed to, 0 for none. Welcome: the founders, 0 from a leader.
+    /// Join: the digest of the founders that the process has promised, or 0 if none. Welcome: the same digest if the
+    /// receiver is a founder, otherwise 0.
     /// </summary>
     public ulong Promise { get => Shared; init => Shared = value; }
 
@@ -163,28 +160,28 @@ public readonly record struct RaftMessage
     /// </summary>
     public ulong AgreesAtMost { get => Shared; init => Shared = value; }
 
-    /// <summary>SnapshotChunk: number of the piece, from 0.</summary>
+    /// <summary>SnapshotChunk: the zero-based chunk number.</summary>
     public ulong Piece { get => Shared; init => Shared = value; }
 
-    /// <summary>SnapshotReply: pieces received in order.</summary>
+    /// <summary>SnapshotReply: the number of chunks received in order.</summary>
     public ulong PiecesHeld { get => Shared; init => Shared = value; }
 
-    /// <summary>AppendReply: the follower has taken the entries.</summary>
+    /// <summary>AppendReply: true if the follower accepted the entries.</summary>
     public bool IsAccepted { get => Flagged; init => Flagged = value; }
 
-    /// <summary>Vote: the leader itself wants this election.</summary>
+    /// <summary>Vote: true if the election is part of a leadership transfer.</summary>
     public bool IsHandOver { get => Flagged; init => Flagged = value; }
 
-    /// <summary>Vote replies: the vote is given, or would be.</summary>
+    /// <summary>VoteReply and PreVoteReply: true if the vote is granted.</summary>
     public bool IsGranted { get => Flagged; init => Flagged = value; }
 
-    /// <summary>LeaderInfo: the answering node leads.</summary>
+    /// <summary>LeaderInfo: true if the replying node is the leader.</summary>
     public bool Leads { get => Flagged; init => Flagged = value; }
 
     /// <summary>Join: the process may found a cluster.</summary>
     public bool MayFound { get => Flagged; init => Flagged = value; }
 
-    /// <summary>SnapshotChunk: the last piece.</summary>
+    /// <summary>SnapshotChunk: true for the last chunk.</summary>
     public bool IsLast { get => Flagged; init => Flagged = value; }
 
     /// <summary>SnapshotReply: installed and durable.</summary>
@@ -199,23 +196,25 @@ public readonly record struct RaftMessage
     public ReadOnlyMemory<byte> Entries { get; init; }
 
     /// <summary>
-    /// A piece of a snapshot, or an admin request's address. LeaderInfo: where the leader is reached, empty
-    /// when it is one of the founders; where no leader is known and none can be any more, the reason.
-    /// Account: who votes, as far as the node or its earlier process knew. A slice of the message.
+    /// A slice of the message buffer. SnapshotChunk: the chunk. Admin: the node's address. LeaderInfo: the leader's
+    /// address (empty for a founder), or an error message if the cluster is LOST. Account: the voters known to the node
+    /// or its previous process.
     /// </summary>
     public ReadOnlyMemory<byte> Payload { get; init; }
 
-    /// <summary>Number whose name depends on the kind.</summary>
+    /// <summary>Backing storage for the kind-specific numeric properties.</summary>
     private ulong Shared { get; init; }
 
-    /// <summary>Flag whose name depends on the kind.</summary>
+    /// <summary>Backing storage for the kind-specific flags.</summary>
     private bool Flagged { get; init; }
 
-    /// <summary>True for what members say to each other as members: it names both incarnations.</summary>
+    /// <summary>
+    /// True for member-to-member messages, which carry both the sender's and the receiver's incarnation.
+    /// </summary>
     public bool IsBetweenMembers => Kind is not (RaftMessageKind.LeaderQuery or RaftMessageKind.LeaderInfo
         or RaftMessageKind.Join or RaftMessageKind.Admin or RaftMessageKind.Account);
 
-    /// <summary>The numbers it carries in a line, for traces.</summary>
+    /// <summary>Formats the message as one line for traces.</summary>
     public string ToLine() => $"{Kind} t{Term} i{Index} c{Commit} r{Round} "
         + $"{(Flagged ? "yes " : "")}{(Shared != 0 ? $"h{Shared} " : "")}"
         + $"{From}>{To} {Entries.Length + Payload.Length}B";
@@ -224,8 +223,8 @@ public readonly record struct RaftMessage
     public int Write(Span<byte> destination) => WriteHead(destination, 0);
 
     /// <summary>
-    /// Writes everything but the entries; an append's entries, <paramref name="entryBytes"/> long, are to
-    /// follow right behind. Returns the bytes written.
+    /// Writes everything except the entries and returns the bytes written. For an append, the caller must write
+    /// <paramref name="entryBytes"/> bytes of entries next.
     /// </summary>
     public int WriteHead(Span<byte> destination, int entryBytes)
     {
@@ -314,7 +313,7 @@ public readonly record struct RaftMessage
         return writer.Position;
     }
 
-    /// <summary>Reads a message, entries included; false when it is malformed or breaks a limit.</summary>
+    /// <summary>Parses a message, including its entries. Returns false if it is malformed or exceeds a limit.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> source, out RaftMessage message)
     {
         var reader = new WireReader(source);
@@ -393,7 +392,7 @@ public readonly record struct RaftMessage
         or RaftMessageKind.Join or RaftMessageKind.Account;
 
     /// <summary>
-    /// True when positions are within bounds and an append's entries continue its position.
+    /// True if the indexes and terms are in range, and an append's entries directly follow <c>Index</c>.
     /// </summary>
     private bool IsSane =>
         Kind is RaftMessageKind.LeaderQuery or RaftMessageKind.LeaderInfo or RaftMessageKind.Join

@@ -1,22 +1,22 @@
 namespace Testbed.Wire;
 
 /// <summary>
-/// What makes a write count once however often it is sent (Ongaro's thesis, 6.3): the session it belongs to,
-/// its number in it, and the lowest number whose answer the client still waits for. Results below that may be
-/// forgotten.
+/// Identifies a write so that retries are applied only once (Ongaro's thesis, 6.3). It holds the session, the write's
+/// sequence number, and the lowest sequence number for which the client still awaits a reply. Nodes may discard the
+/// results of earlier writes.
 /// </summary>
-/// <param name="Session">The session, as the cluster named it when it was opened; 0: none.</param>
-/// <param name="Sequence">Number of the write, from 1.</param>
-/// <param name="FirstUnanswered">From 1 to <paramref name="Sequence"/>, less than
-/// <see cref="Limits.SessionWindow"/> below it.</param>
+/// <param name="Session">The session id assigned by the cluster, or 0 if there is no session.</param>
+/// <param name="Sequence">The write's sequence number, starting at 1.</param>
+/// <param name="FirstUnanswered">The lowest sequence number that awaits a reply. It is between 1 and
+/// <paramref name="Sequence"/>, and trails it by less than <see cref="Limits.SessionWindow"/>.</param>
 public readonly record struct SessionStamp(ulong Session, ulong Sequence, ulong FirstUnanswered)
 {
     public const int Bytes = 18;
 
-    /// <summary>Set in the byte of a kind that a stamp follows.</summary>
+    /// <summary>The bit in the kind byte that indicates the presence of a stamp.</summary>
     internal const byte Flag = 0x80;
 
-    /// <summary>True for a write without a session: it is applied whenever it is committed.</summary>
+    /// <summary>True for a write without a session, which is not deduplicated.</summary>
     public bool IsNone => Session == 0;
 
     internal void Write(ref WireWriter writer)
