@@ -1,6 +1,7 @@
 namespace Testbed.Harness.Systems;
 
-/// <summary>A cluster as its system needs to know it.</summary>
-/// <param name="DataElements">Data elements k of a code; systems that keep copies ignore it.</param>
-/// <param name="Settings">What was said for the system's own options.</param>
+/// <summary>The cluster parameters that a system description needs.</summary>
+/// <param name="DataElements">The number of data elements, k, of the erasure code. Replicated systems ignore
+/// it.</param>
+/// <param name="Settings">The values given for system-specific options.</param>
 internal sealed record ClusterLayout(int Nodes, int DataElements, SystemSettings Settings);

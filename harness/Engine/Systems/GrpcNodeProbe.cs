@@ -5,9 +5,9 @@ using Testbed.Client;
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// Asks real nodes over gRPC, over one kept connection each, so that a sample costs one small round trip.
+/// Probes built-in nodes over gRPC. One connection per node is kept open, so a sample costs one small round trip.
 /// </summary>
-/// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+/// <param name="certificates">The directory with the cluster's certificate, or null to disable TLS.</param>
 internal sealed class GrpcNodeProbe(string? certificates = null) : INodeProbe, IDisposable
 {
     private readonly ConcurrentDictionary<string, NodeProbe> _probes = new(StringComparer.Ordinal);

@@ -1,7 +1,7 @@
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// How a cluster asks a node how it is; apart from the cluster so that tests need no real node.
+/// Queries a node's health and status. It is separate from the cluster so that tests need no real nodes.
 /// </summary>
 internal interface INodeProbe
 {
@@ -11,25 +11,25 @@ internal interface INodeProbe
     /// </summary>
     Task<bool> IsServingAsync(string address, CancellationToken cancel);
 
-    /// <summary>Why the node did not count as serving when it was asked last; null: nobody knows more.</summary>
+    /// <summary>Returns the reason why the node's last health check failed, or null if unknown.</summary>
     ProbeFailure? FailureAt(string address) => null;
 
-    /// <summary>Why it did not count as the leader, likewise.</summary>
+    /// <summary>Returns the reason why the node's last leader probe failed, or null if unknown.</summary>
     ProbeFailure? LeaderFailureAt(string address) => null;
 
     /// <summary>
-    /// Why a node that serves would refuse a client of this version, in one line with both; null: it does
-    /// not.
+    /// Returns a one-line error with both versions if the node would reject this client's wire version. Returns null if
+    /// they are compatible.
     /// </summary>
     Task<string?> WireRefusalAsync(string address, CancellationToken cancel) =>
         Task.FromResult<string?>(null);
 
-    /// <summary>The node's status by name; null when it does not answer.</summary>
+    /// <summary>Returns the node's status fields, or null if it does not respond.</summary>
     Task<IReadOnlyDictionary<string, string>?> StatusAsync(string address, CancellationToken cancel);
 }
 
-/// <param name="Why">A clause, without secrets.</param>
-/// <param name="IsFinal">The probe itself is wrong: asking again is of no use.</param>
+/// <param name="Why">The reason as a clause, with secrets redacted.</param>
+/// <param name="IsFinal">True if the probe itself is invalid, so retrying cannot help.</param>
 internal sealed record ProbeFailure(string Why, bool IsFinal = false)
 {
     public static ProbeFailure Late { get; } = new("no complete response arrived in time");

@@ -4,12 +4,11 @@ using Testbed.Simulator;
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// The systems that can be put under test: one line for each built-in one. Files describe external ones, see
-/// <see cref="ExternalSystems"/>.
+/// The registry of built-in systems. External stores are defined by files; see <see cref="ExternalSystems"/>.
 /// </summary>
 internal static class KnownSystems
 {
-    /// <summary>The one that runs where none is named.</summary>
+    /// <summary>The system used if none is specified.</summary>
     public static SystemDescription Default { get; } = new Ecc.EccSystem();
 
     public static IReadOnlyList<SystemDescription> All { get; } =
@@ -23,15 +22,15 @@ internal static class KnownSystems
     public static IReadOnlyList<SystemOption> Options { get; } =
         [.. All.SelectMany(system => system.Options).Distinct()];
 
-    /// <summary>The system of a name; null when there is none.</summary>
+    /// <summary>Returns the system with this name, or null if there is none.</summary>
     public static SystemDescription? Find(string name) =>
         All.FirstOrDefault(system => system.Name == name) ?? ExternalSystems.Find(name);
 
-    /// <summary>The system of a name; throws <see cref="UsageException"/> when there is none.</summary>
+    /// <summary>Returns the system with this name, or throws <see cref="UsageException"/>.</summary>
     public static SystemDescription Of(string name) => Find(name) ?? throw new UsageException(
         $"there is no strategy '{name}'; this version knows {string.Join(" and ", Names)}");
 
-    /// <summary>The first system that has an option.</summary>
+    /// <summary>Returns the first system that supports the option.</summary>
     public static SystemDescription OwnerOf(SystemOption option) =>
         All.First(system => system.Options.Contains(option));
 

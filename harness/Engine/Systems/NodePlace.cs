@@ -2,63 +2,75 @@ using System.Diagnostics;
 
 namespace Testbed.Harness.Systems;
 
-/// <summary>Where a node of an external store listens.</summary>
+/// <summary>The addresses and data directory of one node of an external store.</summary>
 internal sealed record NodePlace
 {
-    /// <summary>The further port for other nodes, where that is not the one for clients.</summary>
+    /// <summary>The name of the port for peer traffic, if it differs from the client port.</summary>
     public const string PeerPort = "peer";
 
-    /// <summary>The name of the port for clients among all ports.</summary>
+    /// <summary>The name of the client port.</summary>
     public const string ClientPort = "client";
 
-    /// <summary>Among a cluster's further addresses: those by which its nodes reach each other.</summary>
+    /// <summary>
+    /// The key, in a cluster's additional addresses, of the addresses that nodes use to reach each other.
+    /// </summary>
     public const string ReachName = "{reach}";
 
-    /// <summary>Among them too, where clients dial the link proxy: those at which probes reach the nodes.</summary>
+    /// <summary>
+    /// The key, in a cluster's additional addresses, of the direct addresses that probes use when clients go through
+    /// the link proxy.
+    /// </summary>
     public const string DirectName = "{direct}";
 
     /// <summary>host:port for clients.</summary>
     public required string Address { get; init; }
 
-    /// <summary>Where it listens if others dial an address that it does not have; null: there.</summary>
+    /// <summary>
+    /// The host to bind to if the advertised address is not local to the node. Null means the host of <c>Address</c>.
+    /// </summary>
     public string? Listen { get; init; }
 
     /// <summary>
-    /// host:port at which the other nodes reach it, the same for all of them; the link proxy's where there is
-    /// one.
+    /// The host:port that all other nodes use to reach this node. It belongs to the link proxy, if there is one.
     /// </summary>
     public required string Reach { get; init; }
 
-    /// <summary>Its further ports, by the names that its description gives them.</summary>
+    /// <summary>The node's extra ports, by their names in the description.</summary>
     public IReadOnlyDictionary<string, int> Ports { get; init; } = new Dictionary<string, int>();
 
-    /// <summary>Empty where it is not on this machine.</summary>
+    /// <summary>The node's data directory. Empty if it is not on this machine.</summary>
     public string DataDirectory { get; init; } = "";
 
-    /// <summary>Starts a command for this node, so that a power failure knows what it did to the files.</summary>
+    /// <summary>
+    /// Starts a command on behalf of this node, so that simulated power failures track its file changes.
+    /// </summary>
     public Func<ProcessStartInfo, Process?>? StartCommand { get; init; }
 
-    /// <summary>It was taken out of the cluster, and is nobody's peer.</summary>
+    /// <summary>True if the node was removed from the cluster, so that peer lists omit it.</summary>
     public bool IsRemoved { get; init; }
 
-    /// <summary>Nothing is known of how it was started.</summary>
+    /// <summary>True if only the node's address is known, not how it was started.</summary>
     public bool IsAddressOnly { get; private init; }
 
-    /// <summary>Places of nodes of which no more is known than where clients reach them.</summary>
+    /// <summary>Creates entries for nodes that are known only by their client addresses.</summary>
     public static IReadOnlyList<NodePlace> Of(IEnumerable<string> addresses) =>
         [.. addresses.Select(address => new NodePlace { Address = address, Reach = address, IsAddressOnly = true })];
 
-    /// <summary>host:port of each of its ports, by name.</summary>
+    /// <summary>The host:port of each of the node's ports, by name.</summary>
     public IReadOnlyDictionary<string, string> Listeners =>
         new Dictionary<string, string>(Ports.ToDictionary(port => port.Key, port => $"{HostOf(Address)}:{port.Value}"))
         {
             [ClientPort] = Address,
         };
 
-    /// <summary>Where the other nodes reach these ports instead, as with <see cref="Reach"/>.</summary>
+    /// <summary>
+    /// The addresses that peers use instead of <c>Listeners</c>, by port name. See also <see cref="Reach"/>.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Doors { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Among a cluster's further addresses: the ports for clients, as the nodes know them.</summary>
+    /// <summary>
+    /// Returns the client addresses as the nodes know them, as entries for a cluster's additional addresses.
+    /// </summary>
     public static Dictionary<string, IReadOnlyList<string>> ClientAliases(IReadOnlyList<NodePlace> places) => new()
     {
         ["{host}:{port}"] = [.. places.Select(place => place.Address)],

@@ -2,22 +2,29 @@ using System.Collections.ObjectModel;
 
 namespace Testbed.Harness.Systems;
 
-/// <summary>What it takes to start one node besides its program and arguments. Placeholders are expanded.</summary>
+/// <summary>
+/// Everything needed to start a node besides its program and arguments, with placeholders already expanded.
+/// </summary>
 internal sealed record NodeRecipe
 {
-    /// <summary>Null takes a variable away, and a name that ends with <c>*</c> stands for all that begin so.</summary>
+    /// <summary>
+    /// The environment variables to set. A null value unsets a variable, and a name ending in <c>*</c> matches by
+    /// prefix.
+    /// </summary>
     public IReadOnlyDictionary<string, string?> Environment { get; init; } = ReadOnlyDictionary<string, string?>.Empty;
 
-    /// <summary>Texts of files that must be in its data directory when it first starts.</summary>
+    /// <summary>The files to create in the data directory before the first start, with their contents.</summary>
     public IReadOnlyDictionary<string, string> Files { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>Commands that must succeed in its data directory before it first starts, after the files.</summary>
+    /// <summary>
+    /// Commands that must succeed in the data directory before the first start. They run after the files are created.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<string>> Prepare { get; init; } = [];
 
-    /// <summary>A line of shell that gets the program with its arguments as <c>$@</c>.</summary>
+    /// <summary>A shell command that receives the program and its arguments as <c>$@</c>.</summary>
     public string? Shell { get; init; }
 
-    /// <summary>Commands of helper processes that run as long as the cluster is there, by name.</summary>
+    /// <summary>The commands of helper processes that run for the lifetime of the cluster, by name.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Sidecars { get; init; } =
         ReadOnlyDictionary<string, IReadOnlyList<string>>.Empty;
 }

@@ -14,28 +14,32 @@ internal sealed record NodeStart
 
     public required ClusterLayout Layout { get; init; }
 
-    /// <summary>The first so many nodes found the cluster, the others join it; 0: all.</summary>
+    /// <summary>
+    /// The number of initial members, starting from node 0. The other nodes join later. Zero means all nodes.
+    /// </summary>
     public int Founders { get; init; }
 
-    /// <summary>It was added, or lost its data: as a founder it would vote twice.</summary>
+    /// <summary>
+    /// True if the node must join because it was added or lost its data. As an initial member it could vote twice.
+    /// </summary>
     public bool Joins { get; init; }
 
-    /// <summary>It starts with a new cluster: this is no restart and no replacement.</summary>
+    /// <summary>True if the node starts with a new cluster, as opposed to a restart or replacement.</summary>
     public bool IsInitial { get; init; }
 
     public required Durability Durability { get; init; }
     public required string DataDirectory { get; init; }
     public required ulong Seed { get; init; }
 
-    /// <summary>host:port of its metrics, or off.</summary>
+    /// <summary>The host:port of the node's metrics endpoint, or "off".</summary>
     public required string Metrics { get; init; }
 
-    /// <summary>Directory with the cluster's certificate, as the node sees it; null: no TLS.</summary>
+    /// <summary>The directory with the cluster's certificate, as seen by the node, or null to disable TLS.</summary>
     public string? Certificates { get; init; }
 
-    /// <summary>It ends with its standard input.</summary>
+    /// <summary>True if the node exits when its standard input is closed.</summary>
     public bool EndsWithParent { get; init; }
 
-    /// <summary>Test only: further arguments.</summary>
+    /// <summary>Extra arguments, used only by tests.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];
 }

@@ -4,15 +4,20 @@ using Testbed.Harness.Systems.External;
 
 namespace Testbed.Harness.Systems;
 
-/// <summary>The account that nodes run under when the harness is root. Others can only be themselves.</summary>
+/// <summary>
+/// The account that nodes run as if the harness is root. An unprivileged harness cannot switch users.
+/// </summary>
 internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
 {
-    // The C library keeps one answer for all threads.
+    // getpwnam returns a static buffer that all threads share.
     private static readonly Lock s_lock = new();
 
     private static string? Setpriv => OperatingSystem.IsLinux() ? ProgramSearch.Find("setpriv", "/") : null;
 
-    /// <summary>Null where nodes run as the harness does, or <see cref="Missing"/> says why not.</summary>
+    /// <summary>
+    /// Looks up a user. Returns null if no switch is needed, or if it is impossible; <see cref="Missing"/> then
+    /// explains why.
+    /// </summary>
     public static NodeUser? Of(string? name)
     {
         lock (s_lock)
@@ -27,14 +32,16 @@ internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
         : Setpriv is null ? $"nodes cannot run as {name} without setpriv (Linux: util-linux); run the harness as an ordinary user"
         : $"there is no user '{name}' to run the nodes as; add it, or name another in start.user, such as nobody";
 
-    /// <summary>Unlike su it becomes the command, which keeps its limits and its parent.</summary>
+    /// <summary>
+    /// Wraps a command in setpriv. Unlike su, setpriv execs the command, which keeps its resource limits and parent.
+    /// </summary>
     public IReadOnlyList<string> Command(IEnumerable<string> words) =>
         [Setpriv!, $"--reuid={Id}", $"--regid={Group}", "--init-groups", "--", .. words];
 
     public Task<bool> ReachesAsync(string directory, CancellationToken cancel) =>
         SucceedsAsync(Command(["test", "-x", directory]), cancel);
 
-    /// <summary>Gives it a directory; false where it cannot write there all the same.</summary>
+    /// <summary>Makes this user the owner of a directory. Returns false if the user still cannot write to it.</summary>
     public async Task<bool> TakeOverAsync(string directory, CancellationToken cancel) =>
         await SucceedsAsync(["chown", "-hR", $"{Id}:{Group}", directory], cancel).ConfigureAwait(false)
         && await SucceedsAsync(Command(["test", "-w", directory]), cancel).ConfigureAwait(false);
@@ -48,6 +55,6 @@ internal sealed record NodeUser(string Name, uint Id, uint Group, string Home)
     [DllImport("libc", EntryPoint = "getpwnam")]
     private static extern nint Look(byte[] name);
 
-    /// <summary>The beginning of struct passwd.</summary>
+    /// <summary>The leading fields of <c>struct passwd</c>.</summary>
     private readonly record struct Entry(nint Name, nint Password, uint Id, uint Group, nint About, nint Home);
 }

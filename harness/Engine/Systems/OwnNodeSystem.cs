@@ -5,10 +5,12 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Systems;
 
-/// <summary>A built-in store: its nodes run <c>testbed-node</c>, and <see cref="KvClients"/> knows it.</summary>
+/// <summary>
+/// A built-in store. Its nodes run <c>testbed-node</c>, and <see cref="KvClients"/> creates its clients.
+/// </summary>
 internal abstract class OwnNodeSystem : SystemDescription
 {
-    /// <summary>What carries the streams of clients and peers.</summary>
+    /// <summary>The option that selects the transport for client and peer streams.</summary>
     public static SystemOption Transport { get; } = new()
     {
         Name = "--transport",
@@ -59,7 +61,7 @@ internal abstract class OwnNodeSystem : SystemDescription
         ];
         foreach (var option in Options)
         {
-            // Defaults are left out: node programs of earlier versions do not know every option.
+            // Omit defaults, because older node versions do not support every option.
             if (node.Layout.Settings[option] is { } value && value != option.Default)
             {
                 words.AddRange([option.Name, value]);

@@ -8,93 +8,97 @@ using Testbed.Simulator;
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// A store that can be put under test, as it describes itself. Command line, clusters, runs, manifest and
-/// comparison ask here what holds for it, and never its name. What a description leaves out is the plainest
-/// there is: copies on every node, fixed members, no options.
+/// Describes a store that can be tested. The command line, clusters, runs, manifests and comparisons query its
+/// properties and never branch on its name. The defaults describe the simplest store: full replication, fixed
+/// membership and no options.
 /// </summary>
 internal abstract class SystemDescription
 {
-    /// <summary>How commands, files and directories name it.</summary>
+    /// <summary>The store's name in commands, files and directories.</summary>
     public abstract string Name { get; }
 
-    /// <summary>The file that describes it; null: it comes with this program.</summary>
+    /// <summary>The path of the description file, or null if the description is built in.</summary>
     public virtual string? SourceFile => null;
 
-    /// <summary>
-    /// Its description as a run stores it, without secrets; null: it is part of this program.
-    /// </summary>
+    /// <summary>The redacted description that is saved with a run, or null for a built-in store.</summary>
     public virtual string? SourceText => null;
 
-    /// <summary><see cref="Redact"/> has something to take out.</summary>
+    /// <summary>True if the description has secrets for <see cref="Redact"/> to remove.</summary>
     public virtual bool HasSecrets => false;
 
     /// <summary>
-    /// Its client is code of this process: load generators in other processes cannot have it.
+    /// True if the client exists only in this process, so load generators in other processes cannot use it.
     /// </summary>
     public virtual bool HasInProcessClient => false;
 
-    /// <summary>What it is, in a few words for the help.</summary>
+    /// <summary>A short description of the store for help text.</summary>
     public abstract string Kind { get; }
 
-    /// <summary>What reports need to know of it; kept in the manifest of each run.</summary>
+    /// <summary>The properties that reports need. They are saved in each run's manifest.</summary>
     public abstract SystemFacts Facts { get; }
 
     public virtual IReadOnlyList<SystemOption> Options => [];
 
     public virtual IReadOnlyList<Durability> DurabilityLevels => Enum.GetValues<Durability>();
 
-    /// <summary>The level where none is named.</summary>
+    /// <summary>The durability level used if none is specified.</summary>
     public Durability DefaultDurability =>
         DurabilityLevels.Contains(Durability.Memory) ? Durability.Memory : DurabilityLevels[0];
 
-    /// <summary>Maximum nodes of a cluster; 0: there are none to be started.</summary>
+    /// <summary>The maximum cluster size. Zero means that the harness starts no nodes.</summary>
     public virtual int MaxNodes => 32;
 
     public virtual int MinNodes => 1;
 
     public virtual int DefaultNodes => 5;
 
-    /// <summary>Whom nodes run as where they would run as root; null: it does not matter.</summary>
+    /// <summary>The user that nodes run as instead of root, or null if any user will do.</summary>
     public virtual string? User => null;
 
-    /// <summary>For a node that hangs, on the slowest machine. One that ends is reported at once.</summary>
+    /// <summary>
+    /// How long to wait for a node to start, sized for the slowest machine. A node that exits is reported immediately.
+    /// </summary>
     public virtual TimeSpan StartTimeout => TimeSpan.FromSeconds(30);
 
-    /// <summary>A node is one program, and needs no files of its own: it can run in a Pod.</summary>
+    /// <summary>True if a node is a single program that needs no extra files, so it can run in a Pod.</summary>
     public virtual bool IsOneProgram => true;
 
-    /// <summary>Its only node takes requests on standard input, so it must be a child of the harness.</summary>
+    /// <summary>
+    /// True if the store's only node reads requests from standard input, so it must be a child of the harness.
+    /// </summary>
     public virtual bool IsEmbedded => false;
 
-    /// <summary>Clients are of no use without nodes.</summary>
+    /// <summary>True if clients need node addresses to connect to.</summary>
     public virtual bool NeedsNodes => true;
 
-    /// <summary>Clients can ask for records in the order of their keys.</summary>
+    /// <summary>True if the client supports range scans in key order.</summary>
     public virtual bool CanScan => true;
 
     public virtual bool CanCompareAndSet => true;
 
     public virtual bool CanDelete => true;
 
-    /// <summary>Its client can send transactions over several keys.</summary>
+    /// <summary>True if the client supports multi-key transactions.</summary>
     public virtual bool CanTransact => false;
 
-    /// <summary>Its client is set to let replicas answer reads.</summary>
+    /// <summary>True if the client is configured to read from replicas.</summary>
     public virtual bool ReadsReplicas => false;
 
-    /// <summary>Each node can be asked what it holds, so that replicas can be compared.</summary>
+    /// <summary>True if each node can be read individually, so that replicas can be compared.</summary>
     public virtual bool ReadsSingleNodes => false;
 
-    /// <summary>False: nodes dial each other directly, unless their connections are redirected.</summary>
+    /// <summary>
+    /// True if nodes connect to peers through the link proxy. Otherwise they connect directly unless redirected.
+    /// </summary>
     public virtual bool PeersUseProxy => true;
 
-    /// <summary>Nodes can be added and removed, and told to lead.</summary>
+    /// <summary>True if the store supports adding and removing nodes and transferring leadership.</summary>
     public virtual bool ChangesMembers => false;
 
-    /// <summary>A node that was wiped finds its way back by itself, whatever else goes on.</summary>
+    /// <summary>True if a wiped node rejoins automatically, even during other faults.</summary>
     public virtual bool CanRejoin => false;
 
-    /// <summary>Nodes inject disk and clock faults into themselves when they are told to.</summary>
+    /// <summary>True if nodes can inject disk and clock faults in-process on request.</summary>
     public virtual bool HasInProcessFaults => false;
 
     /// <summary>Nodes answer the status RPC: strategy, durability, build, wire version, members.</summary>
@@ -103,7 +107,9 @@ internal abstract class SystemDescription
     /// <summary>Nodes report what they store and send, and which keys they hold.</summary>
     public virtual bool HasStorageMetrics => false;
 
-    /// <summary>Nodes and clients take the certificates that the harness makes for <c>--tls</c>.</summary>
+    /// <summary>
+    /// True if nodes and clients accept the certificates that the harness generates for <c>--tls</c>.
+    /// </summary>
     public virtual bool HasManagedTls => false;
 
     /// <summary>
@@ -111,25 +117,27 @@ internal abstract class SystemDescription
     /// </summary>
     public bool UsesBundledNode => Program is null;
 
-    /// <summary>Nodes of a cluster that is LOST can be told to begin anew.</summary>
+    /// <summary>True if the nodes of a LOST cluster can be reset to an empty state.</summary>
     public virtual bool CanReset => false;
 
-    /// <summary>What the simulator knows it as; null: it cannot be simulated.</summary>
+    /// <summary>The corresponding simulator strategy, or null if the store cannot be simulated.</summary>
     public virtual SimulatedStrategy? Simulated => null;
 
-    /// <summary>The program of its nodes, found on the PATH; null: <c>testbed-node</c>.</summary>
+    /// <summary>The node program, resolved on the PATH. Null means <c>testbed-node</c>.</summary>
     public abstract string? Program { get; }
 
-    /// <summary>What has to be installed first, in one line; null: nothing.</summary>
+    /// <summary>A one-line description of a missing prerequisite, or null if nothing is missing.</summary>
     public virtual string? Missing => null;
 
-    /// <summary>Image of its nodes for containers; null: it is made from the program.</summary>
+    /// <summary>The container image for nodes. If null, an image is built from the program.</summary>
     public virtual string? Image => null;
 
-    /// <summary>A text without the secrets of its description, for all that is shown or stored.</summary>
+    /// <summary>
+    /// Removes the description's secrets from text. Apply this to everything that is displayed or saved.
+    /// </summary>
     public virtual string Redact(string text) => text;
 
-    /// <summary>Stores <see cref="SourceText"/>, readable by no more people than the original.</summary>
+    /// <summary>Saves <see cref="SourceText"/> with permissions no wider than those of the original file.</summary>
     public void SaveSource(string path)
     {
         if (SourceText is not { } text)
@@ -147,54 +155,66 @@ internal abstract class SystemDescription
         copy.Write(text);
     }
 
-    /// <summary>Takes the secrets out of the logs in a directory. Returns warnings for the summary.</summary>
+    /// <summary>Redacts secrets from the logs in a directory. Returns warnings for the summary.</summary>
     public virtual IReadOnlyList<string> RedactLogs(string directory) => [];
 
-    /// <summary>What its program says about its version, in one line; null where it is not asked.</summary>
+    /// <summary>Returns the version line that the node program prints, or null if it is not queried.</summary>
     public virtual Task<string?> VersionAsync(CancellationToken cancel) => Task.FromResult<string?>(null);
 
-    /// <summary>What the running nodes say they are, and this system under that name; null: they do not say.</summary>
-    /// <param name="printed">What their program printed as its version, for nodes that answer no probe.</param>
+    /// <summary>
+    /// Queries the running nodes for their product and version, and returns this system renamed to match. Returns null
+    /// if they do not report it.
+    /// </summary>
+    /// <param name="printed">The program's version output, used if the nodes do not respond to the probe.</param>
     public virtual Task<(SystemDescription System, string Version)?> IdentifyAsync(
         IReadOnlyList<string> addresses, string? printed, CancellationToken cancel) =>
         Task.FromResult<(SystemDescription, string)?>(null);
 
-    /// <summary>The same store with another program for its nodes; the built-in ones are told theirs.</summary>
+    /// <summary>
+    /// Returns this store with a different node program. Built-in stores get their program separately and ignore this.
+    /// </summary>
     public virtual SystemDescription WithProgram(string? other) => this;
 
     public abstract IEnumerable<string> Arguments(NodeStart node);
 
     public virtual NodeRecipe RecipeOf(NodeStart node) => new();
 
-    /// <summary>A node first starts once those of lower stages are ready.</summary>
+    /// <summary>
+    /// Returns a node's startup stage. Its first start waits until the nodes of lower stages are ready.
+    /// </summary>
     public virtual int StageOf(int node, int nodes) => 0;
 
     /// <summary>Names of the ports that each node needs besides the one for clients.</summary>
     public virtual IReadOnlyList<string> MorePorts => [];
 
-    /// <summary>Names of the ports that nodes dial at each other; first the one of <c>{reach}</c>.</summary>
+    /// <summary>
+    /// The names of the ports on which nodes connect to each other. The first is the one used by <c>{reach}</c>.
+    /// </summary>
     public virtual IReadOnlyList<string> ReachedPorts => [];
 
-    /// <summary>How nodes that run already get faults, by the names of these.</summary>
+    /// <summary>The commands that inject faults into attached nodes, by fault name.</summary>
     public virtual IReadOnlyDictionary<string, FaultSection> FaultCommands => new Dictionary<string, FaultSection>();
 
-    /// <summary>What <c>--setting</c> can give, and a hunt varies.</summary>
+    /// <summary>The settings that <c>--setting</c> accepts and that a hunt varies.</summary>
     public virtual IReadOnlyDictionary<string, SettingSection> NamedSettings =>
         new Dictionary<string, SettingSection>();
 
-    /// <summary>The requests of each action that a node can be asked for.</summary>
+    /// <summary>The requests that make up each node action, by action name.</summary>
     public virtual IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions =>
         new Dictionary<string, IReadOnlyList<ActionStep>>();
 
-    /// <summary>Paths of the programs that an image made of <see cref="Program"/> needs besides.</summary>
+    /// <summary>The paths of helper programs to include in an image built from <see cref="Program"/>.</summary>
     public virtual IEnumerable<string> Tools => [];
 
-    /// <summary>Once all nodes have started: forms the cluster, for example. Null, or why it failed.</summary>
+    /// <summary>
+    /// Runs setup steps, such as forming the cluster, after all nodes have started. Returns an error message, or null
+    /// on success.
+    /// </summary>
     public virtual Task<string?> SetUpAsync(IReadOnlyList<NodePlace> places, CancellationToken cancel) =>
         Task.FromResult<string?>(null);
 
-    /// <param name="places">Where external nodes listen; built-in ones need none.</param>
-    /// <param name="certificates">Directory with the cluster's certificate; null: no TLS.</param>
+    /// <param name="places">The addresses of external nodes. Built-in stores ignore them.</param>
+    /// <param name="certificates">The directory with the cluster's certificate, or null to disable TLS.</param>
     public abstract INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null);
 
     /// <param name="further">Addresses of all nodes at each of <see cref="MorePorts"/>.</param>
@@ -202,13 +222,13 @@ internal abstract class SystemDescription
         KvClientOptions options, SystemSettings settings,
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further = null);
 
-    /// <summary>Nodes that may lose all they hold at the same time, and no data are lost.</summary>
+    /// <summary>Returns how many nodes can be wiped at the same time without data loss.</summary>
     public virtual int Survives(int nodes, int dataElements) => (nodes - 1) / 2;
 
-    /// <summary>Nodes that may be away while reads and writes go on.</summary>
+    /// <summary>Returns how many nodes can be down while reads and writes continue.</summary>
     public virtual int Tolerates(ClusterLayout cluster) => Survives(cluster.Nodes, cluster.DataElements);
 
-    /// <summary>How messages name a cluster: <c>raft (5 nodes)</c>.</summary>
+    /// <summary>Returns a cluster's name for messages, such as <c>raft (5 nodes)</c>.</summary>
     public virtual string NameOf(ClusterLayout cluster) => cluster.Nodes == 0 ? Name + " (no nodes started)"
         : $"{Name} ({Units.Count(cluster.Nodes, "node")})";
 
@@ -218,23 +238,27 @@ internal abstract class SystemDescription
     /// </param>
     public virtual double StoredPerByte(ClusterLayout cluster, double tinyShare) => cluster.Nodes;
 
-    /// <summary>True when a node that says this votes with all it ever promised.</summary>
+    /// <summary>
+    /// Returns true if a node with this status is a voter that has all the state it ever acknowledged.
+    /// </summary>
     public virtual bool Votes(IReadOnlyDictionary<string, string> status) => true;
 
-    /// <summary>True when a node that says this does its part, so that another one may be away.</summary>
+    /// <summary>
+    /// Returns true if a node with this status is fully serving, so that another node may be taken down.
+    /// </summary>
     public virtual bool Serves(IReadOnlyDictionary<string, string> status) =>
         status.GetValueOrDefault("ready") == "1";
 
-    /// <summary>True when whoever leads, and says this, counts on the vote of a node.</summary>
+    /// <summary>Returns true if the leader, whose status is given, counts the node as a voter.</summary>
     public virtual bool Counts(IReadOnlyDictionary<string, string> leading, int node) => true;
 
-    /// <summary>How many members a node counts; 0: it does not say.</summary>
+    /// <summary>Returns the member count in a node's status, or 0 if it is not reported.</summary>
     public virtual int MembersIn(IReadOnlyDictionary<string, string> status) => 0;
 
-    /// <summary>A cluster of it in a sentence: <c>an ecc cluster</c>.</summary>
+    /// <summary>A noun phrase for messages, such as <c>an ecc cluster</c>.</summary>
     public string Cluster => $"{("aeiou".Contains(Name[0]) ? "an" : "a")} {Name} cluster";
 
-    /// <summary>What a node says for the options of its system.</summary>
+    /// <summary>Extracts the values of system-specific options from a node's status.</summary>
     public SystemSettings SettingsIn(IReadOnlyDictionary<string, string> status) =>
         Options.Aggregate(SystemSettings.None, (settings, option) =>
             settings.With(option, status.GetValueOrDefault(option.Key)));

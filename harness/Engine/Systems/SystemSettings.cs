@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace Testbed.Harness.Systems;
 
 /// <summary>
-/// What was said for the options that systems have of their own. Passed on whole by those who do not need to
-/// know any of them.
+/// The values given for system-specific options. Most code passes them along without interpreting them.
 /// </summary>
 internal sealed record SystemSettings
 {
@@ -15,17 +14,17 @@ internal sealed record SystemSettings
     public static SystemSettings None { get; } =
         new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
 
-    /// <summary>What holds for an option: what was said, or else the usual.</summary>
+    /// <summary>Gets an option's effective value: the given value or else the default.</summary>
     public string? this[SystemOption option] => Said(option) ?? option.Default;
 
-    /// <summary>What was said for an option; null: nothing.</summary>
+    /// <summary>Returns the value given for an option, or null if none was given.</summary>
     public string? Said(SystemOption option) => _said.GetValueOrDefault(option.Key);
 
-    /// <summary>The same, with this said for an option; null leaves it as it is.</summary>
+    /// <summary>Returns a copy with the option set. A null value leaves it unchanged.</summary>
     public SystemSettings With(SystemOption option, string? value) =>
         value is null ? this : new SystemSettings(_said.SetItem(option.Key, value));
 
-    /// <summary>The same, but for what others say.</summary>
+    /// <summary>Returns a copy in which the values in <c>others</c> take precedence.</summary>
     public SystemSettings With(SystemSettings others) => new(_said.SetItems(others._said));
 
     public bool Equals(SystemSettings? other) => other is not null && _said.SequenceEqual(other._said);

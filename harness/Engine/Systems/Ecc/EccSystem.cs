@@ -6,7 +6,10 @@ using Testbed.Simulator;
 
 namespace Testbed.Harness.Systems.Ecc;
 
-/// <summary>ECC: an element of each value on each node, any k of which restore it; nobody leads.</summary>
+/// <summary>
+/// Describes the leaderless ECC store. Each node holds one coded element of every value, and any k elements reconstruct
+/// the value.
+/// </summary>
 internal sealed class EccSystem : OwnNodeSystem
 {
     private const string FixedWidth = "fixed";
@@ -22,7 +25,7 @@ internal sealed class EccSystem : OwnNodeSystem
         OnAttach = AttachRule.Chosen,
     };
 
-    /// <summary>How fast nodes rebuild what they lost.</summary>
+    /// <summary>The option that limits how fast nodes rebuild lost data.</summary>
     public static SystemOption RebuildRate { get; } = new()
     {
         Name = "--rebuild-rate",
@@ -54,11 +57,11 @@ internal sealed class EccSystem : OwnNodeSystem
         IReadOnlyDictionary<string, IReadOnlyList<string>>? further = null) =>
         base.Connect(options with { FixedWidth = IsFixed(settings) }, settings);
 
-    /// <summary>f = min(n - k, minority).</summary>
+    /// <summary>Returns f = min(n - k, (n - 1) / 2).</summary>
     public override int Survives(int nodes, int dataElements) =>
         Math.Min(nodes - dataElements, base.Survives(nodes, dataElements));
 
-    /// <summary>Where every put needs f + k nodes, no more than the rest may be away.</summary>
+    /// <summary>Returns how many nodes may be down. With a fixed width, every put needs f + k live nodes.</summary>
     public override int Tolerates(ClusterLayout cluster) => IsFixed(cluster.Settings)
         ? cluster.Nodes - (base.Tolerates(cluster) + cluster.DataElements)
         : base.Tolerates(cluster);
@@ -67,7 +70,8 @@ internal sealed class EccSystem : OwnNodeSystem
         $"{Name} ({cluster.Nodes},{cluster.DataElements}){(IsFixed(cluster.Settings) ? " of fixed width" : "")}");
 
     /// <summary>
-    /// An element of each value on each node; of tiny values copies, unless the width is fixed.
+    /// Returns the storage overhead: n/k for coded values, and n for tiny values, which are replicated unless the width
+    /// is fixed.
     /// </summary>
     public override double StoredPerByte(ClusterLayout cluster, double tinyShare)
     {

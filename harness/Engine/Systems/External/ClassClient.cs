@@ -6,10 +6,12 @@ using Testbed.Operations;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Runs operations through a user's <see cref="IStoreClient"/>, whatever that throws or blocks.</summary>
+/// <summary>
+/// Runs operations through a user's <see cref="IStoreClient"/>, tolerating calls that throw or block.
+/// </summary>
 internal sealed class ClassClient : ExternalClient
 {
-    // Reasons are counted; a client that makes up a new one for each error must not fill the memory.
+    // Each distinct reason gets a counter, so limit them in case every error has a unique message.
     private const int MaxReasons = 100;
     private const int MaxReasonLength = 200;
 
@@ -32,7 +34,7 @@ internal sealed class ClassClient : ExternalClient
         }
     }
 
-    /// <summary>The kind of the clients that a function makes from the addresses of the nodes.</summary>
+    /// <summary>Returns a client kind that creates its clients with the given factory.</summary>
     public static ClientKind KindOf(Func<ExternalClientOptions, IStoreClient> connect) =>
         new("class", options => new ClassClient(options, connect)) { IsInProcess = true };
 
@@ -59,7 +61,7 @@ internal sealed class ClassClient : ExternalClient
 
     private async Task CarryOutAsync(KvOperation operation)
     {
-        // Copies: the client may keep them, or still work on them when the operation is used again.
+        // Copy the data, because the client may still hold it when the operation object is reused.
         var (kind, key) = (operation.Kind, Encoding.UTF8.GetString(operation.Key.Span));
         var value = kind is RequestKind.Put or RequestKind.CompareAndSet ? operation.Value.ToArray() : [];
         var expected = operation.ExpectsValue ? operation.Expected.ToArray() : null;
@@ -70,7 +72,7 @@ internal sealed class ClassClient : ExternalClient
         ClientAnswer answer;
         try
         {
-            // On the pool: a client that blocks must not hold up the schedule of the load.
+            // Call on the thread pool, so that a blocking client cannot delay the load schedule.
             answer = await Task.Run(() => CallAsync(kind, key, value, expected, isLocal, cancel), cancel)
                 .WaitAsync(timeout, _stop.Token).ConfigureAwait(false);
         }

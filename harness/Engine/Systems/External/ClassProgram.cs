@@ -7,8 +7,8 @@ using Testbed.Clients.Exec;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// A client program around a user's class. Calls begin one after another on one thread, so a class whose methods
-/// return finished tasks needs no lock.
+/// Exposes a user's class through the exec protocol. Calls start sequentially on one thread, so a class whose methods
+/// complete synchronously needs no locking.
 /// </summary>
 internal sealed class ClassProgram(IStoreClient store, Stream output)
 {
@@ -16,7 +16,7 @@ internal sealed class ClassProgram(IStoreClient store, Stream output)
     private readonly Lock _writing = new();
     private bool _isClosed;
 
-    /// <summary>Serves until the input ends or SIGTERM comes, and disposes the store then.</summary>
+    /// <summary>Serves requests until the end of input or SIGTERM, then disposes the store.</summary>
     public void Serve(Stream input)
     {
         using var stopping = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => Close());
@@ -43,7 +43,7 @@ internal sealed class ClassProgram(IStoreClient store, Stream output)
             {
                 _isClosed = true;
 
-                // The process ends when the handler of the signal returns, so the handler has to wait.
+                // The process exits when the signal handler returns, so wait synchronously.
                 ClassClient.DisposeStoreAsync(store).GetAwaiter().GetResult();
             }
         }

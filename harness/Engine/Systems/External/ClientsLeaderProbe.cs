@@ -11,7 +11,8 @@ internal sealed class ClientsLeaderProbe : ILeaderProbe
     private readonly NodePlace[] _places;
     private readonly INodeProbe _probe;
 
-    /// <param name="further">The cluster's further addresses, which are all that a load generator knows of it.</param>
+    /// <param name="further">The cluster's additional addresses by name. A load generator has no other information
+    /// about the cluster.</param>
     public ClientsLeaderProbe(
         ExternalSystem system, IReadOnlyList<string> nodes, IReadOnlyDictionary<string, IReadOnlyList<string>>? further)
     {

@@ -4,16 +4,19 @@ using System.Text.Json.Nodes;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Makes a node of a user's class. The node is the user's own application, started again so that it finds the same
-/// packages and native libraries. A startup hook takes it over before its Main.
+/// Runs a user's class as a node. The node is a second instance of the user's application, so that it resolves the same
+/// packages and native libraries. A startup hook takes control before its Main runs.
 /// </summary>
 internal static class EmbeddedClass
 {
     private const string HookVariable = "DOTNET_STARTUP_HOOKS";
     private const string DependenciesEnding = ".deps.json";
 
-    /// <summary>Throws <see cref="UsageException"/> for a class that no other process can make.</summary>
-    /// <param name="dotnet">The command of .NET.</param>
+    /// <summary>
+    /// Creates the description for a store class. Throws <see cref="UsageException"/> if the class cannot be
+    /// instantiated in another process.
+    /// </summary>
+    /// <param name="dotnet">The dotnet executable.</param>
     public static ExternalSystem Describe(Type store, string dotnet)
     {
         UsageException.ThrowIf(store.IsAbstract || store.GetConstructor([typeof(string)]) is null,
@@ -37,10 +40,12 @@ internal static class EmbeddedClass
         return new ExternalSystem(SystemFile.Read(store.Name + ".json", description.ToJsonString()));
     }
 
-    /// <summary>In the node: opens the store and serves it. Returns the exit code.</summary>
+    /// <summary>
+    /// The entry point of the node process. Opens the store, serves requests and returns the exit code.
+    /// </summary>
     public static int RunNode()
     {
-        // Programs that the store starts are no nodes, and what it prints is no answer.
+        // The store's child processes must not run the hook, and its console output must not mix with the protocol.
         Environment.SetEnvironmentVariable(HookVariable, null);
         Console.SetOut(Console.Error);
 
@@ -61,7 +66,10 @@ internal static class EmbeddedClass
         return 0;
     }
 
-    /// <summary>Not the entry assembly: under VSTest that is the test host, run with the tests' dependencies.</summary>
+    /// <summary>
+    /// Returns the path of the application's assembly. The entry assembly is unsuitable: under VSTest it is the test
+    /// host, which runs with the tests' dependencies.
+    /// </summary>
     private static string? ApplicationFile()
     {
         var dependencies = (AppContext.GetData("APP_CONTEXT_DEPS_FILES") as string ?? "").Split(';')[0];

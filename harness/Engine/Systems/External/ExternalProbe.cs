@@ -3,11 +3,13 @@ using Testbed.Clients;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Probes external nodes as their description says, and answers as a built-in node would.</summary>
-/// <param name="ready">Whether a node serves and has caught up.</param>
-/// <param name="leader">Whether it leads; null: nobody does, or nobody can tell.</param>
+/// <summary>
+/// Runs the probes of an external store's description, and reports status in the form used by built-in nodes.
+/// </summary>
+/// <param name="ready">The probe that checks whether a node is serving and has caught up.</param>
+/// <param name="leader">The leader probe, or null if the store has no leader or it cannot be identified.</param>
 /// <param name="nodes">The values of each node's placeholders, by its address.</param>
-/// <param name="security">The client's TLS; null where the harness does not know it.</param>
+/// <param name="security">The client's TLS configuration, or null if the harness does not know it.</param>
 internal sealed class ExternalProbe(
     Probe ready, LeaderProbe? leader, IReadOnlyDictionary<string, NodeValues> nodes,
     ClientSecurity? security) : INodeProbe, IDisposable
@@ -19,7 +21,9 @@ internal sealed class ExternalProbe(
     private readonly ConcurrentDictionary<string, ProbeFailure?> _leaderFailures = new();
     private volatile bool _hasAnswered;
 
-    /// <summary>Why a node is not ready, where the probe's own failure would mislead.</summary>
+    /// <summary>
+    /// Overrides the reason why a node is not ready, for cases in which the probe's own error would mislead.
+    /// </summary>
     public ProbeFailure? NotReady { get; init; }
 
     public ProbeFailure? FailureAt(string address) => NotReady ?? _failures.GetValueOrDefault(address);
@@ -29,11 +33,11 @@ internal sealed class ExternalProbe(
 
     public async Task<bool> IsServingAsync(string address, CancellationToken cancel)
     {
-        // Waiting mends no TLS mismatch. The client meets the same one, and names it.
+        // Treat a TLS mismatch as ready, since waiting cannot fix it. The client hits the same mismatch and reports it.
         async Task<bool> MismatchesAsync(bool usesTls) => !_hasAnswered && security?.UsesTls == usesTls
             && await security.TlsMismatchAsync(address, cancel).ConfigureAwait(false) is not null;
 
-        // A probe with TLS would wait for ever for a server without; the other way round it fails at once.
+        // Check first, because a TLS probe would hang on a plaintext server. The opposite mismatch fails immediately.
         if (await MismatchesAsync(usesTls: true).ConfigureAwait(false))
         {
             return true;
@@ -76,7 +80,10 @@ internal sealed class ExternalProbe(
 
     public void Dispose() => _transport.Dispose();
 
-    /// <summary>Followers refuse the leader probe. But a command also fails for a node that is down.</summary>
+    /// <summary>
+    /// Returns true if the node itself responded. A probe command fails both for a follower and for a node that is
+    /// down, so a connection attempt distinguishes them.
+    /// </summary>
     private async Task<bool> HasAnsweredAsync(ProbeResult result, string address, CancellationToken cancel)
     {
         if (result.Refusal is null)

@@ -10,9 +10,9 @@ using Testbed.Workloads;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>An external store: a file describes it.</summary>
+/// <summary>An external store, defined by a description file.</summary>
 /// <param name="file">The description.</param>
-/// <param name="program">Program of its nodes in place of the one described.</param>
+/// <param name="program">Overrides the node program named in the description.</param>
 internal sealed class ExternalSystem(SystemFile file, string? program = null) : SystemDescription
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
@@ -87,7 +87,9 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             .Prepend(MorePorts.Contains(NodePlace.PeerPort) ? NodePlace.PeerPort : NodePlace.ClientPort).Distinct(),
     ];
 
-    /// <summary>A restart is a stop that is undone at once, unless it has commands of its own.</summary>
+    /// <summary>
+    /// The fault commands by name. Unless restart has its own, it is a stop that is undone immediately.
+    /// </summary>
     public override IReadOnlyDictionary<string, FaultSection> FaultCommands => file.Faults.UnionBy(
         file.Faults.Where(each => each.Key == FaultKinds.Stop.Name)
             .Select(stop => KeyValuePair.Create(FaultKinds.Restart.Name, stop.Value)),
@@ -97,7 +99,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override IReadOnlyDictionary<string, IReadOnlyList<ActionStep>> Actions => file.Actions;
 
-    /// <summary>Any word of a line of shell may name one, and xargs runs echo.</summary>
+    /// <summary>
+    /// The helper programs that nodes need. Any word of the shell command may name one. Echo is included because xargs
+    /// runs it.
+    /// </summary>
     public override IEnumerable<string> Tools =>
         Start.Sidecars.Values.Concat(Start.Sections.SelectMany(each => each.Prepare)).Select(command => command[0])
             .Concat(Start.Shell is { } line ? Regex.Split("sh echo " + line, @"[^\w.-]+") : [])
@@ -183,7 +188,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             Sidecars = Start.Sidecars.ToDictionary(each => each.Key, each => values.Command(each.Value)),
         };
 
-        // What a role says comes before what is said of all nodes.
+        // A role's entries override those common to all nodes.
         Dictionary<string, string?> Merged(Func<NodeSection, IReadOnlyDictionary<string, string?>> entries) =>
             Enumerable.Reverse(sections).SelectMany(entries).DistinctBy(entry => entry.Key)
                 .ToDictionary(entry => entry.Key, entry => entry.Value is null ? null : values.Expand(entry.Value));
@@ -205,7 +210,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             }
         }
 
-        // Samples would ask it again and again, and nobody would learn why there is no leader.
+        // Report a broken leader probe now. Otherwise it would fail in every sample, with no explanation of why there
+        // is no leader.
         var asked = file.Leader is not { } leader || !Values(places).Covers(leader.Texts) ? null
             : await TimeProvider.System.WithinAsync(
                 ProbeTimeout, token => leader.AskAsync(transport, Values(places), token), cancel).ConfigureAwait(false);
@@ -214,7 +220,7 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null)
     {
-        // Attached nodes have no further ports. A run can do without a leader, but not without readiness.
+        // Attached nodes have no extra ports. Throw if the readiness probe needs one; the leader probe is optional.
         _ = places.Count > 0 ? Values(places).Expand(Start.Ready.Texts) : null;
         return new ExternalProbe(
             Start.Ready, Values(places).Covers(file.Leader?.Texts ?? []) ? file.Leader : null,
@@ -253,7 +259,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         }));
     }
 
-    /// <summary>The TLS of the client, which probes use, too; null where its kind has no settings for it.</summary>
+    /// <summary>
+    /// Returns the client's TLS configuration, which probes also use. Returns null if the client kind has no TLS
+    /// settings.
+    /// </summary>
     public ClientSecurity? Security() =>
         ClientSecurity.Settings.Except(file.Client.Kind.Settings).Any() ? null
         : AsUsage(() => new ClientSecurity(new ExternalClientOptions
@@ -286,7 +295,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
         }
     }
 
-    /// <summary>Why a program cannot be started; null: it can, or only a node knows which one is meant.</summary>
+    /// <summary>
+    /// Explains why a program cannot be started. Returns null if it can, or if its name depends on per-node
+    /// placeholders.
+    /// </summary>
     private string? Lack(string needed, string advice)
     {
         needed = needed.Replace("{here}", file.Here, StringComparison.Ordinal);
@@ -302,14 +314,16 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
             : $"there is no program '{needed}' {(isPath ? "that can be started" : "on the PATH")}{advice}";
     }
 
-    /// <summary>Null once it succeeds.</summary>
+    /// <summary>
+    /// Retries a probe until it succeeds or times out. Returns null on success, otherwise the last failure.
+    /// </summary>
     private async Task<ProbeFailure?> AskUntilAsync(
         Probe probe, ProbeTransport transport, NodeValues node, CancellationToken cancel)
     {
         var (time, last) = (TimeProvider.System, ProbeFailure.Late);
         for (var begun = time.GetTimestamp(); !last.IsFinal && time.GetElapsedTime(begun) < StartTimeout;)
         {
-            // A command that is cut short may leave the cluster half formed.
+            // Give commands the full timeout, because interrupting one may leave the cluster half configured.
             var answer = await time.WithinAsync(
                 probe.Command.Count > 0 ? StartTimeout : ProbeTimeout, token => probe.AskAsync(transport, node, token),
                 cancel).ConfigureAwait(false);

@@ -3,7 +3,7 @@ using Testbed.Clients;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Makes external stores. The built-in descriptions are the JSON files of this directory.
+/// Loads descriptions of external stores. The built-in descriptions are the JSON files in this directory.
 /// </summary>
 internal static class ExternalSystems
 {
@@ -19,24 +19,26 @@ internal static class ExternalSystems
     /// <summary>Files of <c>docs/examples</c>: small stores and clients, with their descriptions.</summary>
     public static IReadOnlyList<string> Examples { get; } = [.. NamesBehind(ExamplePrefix)];
 
-    /// <summary>The one of a name; null when there is none.</summary>
+    /// <summary>Returns the built-in description with this name, or null if there is none.</summary>
     public static ExternalSystem? Find(string name) => Known.GetValueOrDefault(name)?.Value;
 
-    /// <summary>The one that a file describes; throws <see cref="UsageException"/> with one line.</summary>
-    /// <param name="connect">Makes a client from the addresses of the nodes; null: the file names one.</param>
+    /// <summary>Loads a description file. Throws <see cref="UsageException"/> if it is invalid.</summary>
+    /// <param name="connect">A client factory, or null to use the client specified in the file.</param>
     public static ExternalSystem Load(
         string path, Func<ExternalClientOptions, IStoreClient>? connect = null) =>
         new(SystemFile.Load(path, connect is null ? null : ClassClient.KindOf(connect)));
 
-    /// <summary>The one that a file described when it had this text.</summary>
+    /// <summary>Restores a description from a saved copy of its text.</summary>
     public static ExternalSystem Restore(string path, string text) =>
         new(SystemFile.Read(Path.GetFileName(path), text) with { Path = path });
 
-    /// <summary>A store without nodes to start: its client is all there is, or reaches it by itself.</summary>
+    /// <summary>
+    /// Describes a store for which no nodes are started. The client either contains the store or connects on its own.
+    /// </summary>
     public static ExternalSystem OfClient(string name, Func<ExternalClientOptions, IStoreClient> connect) =>
         new(SystemFile.Read(name + ".json", """{ "promises": "linearizable" }""", ClassClient.KindOf(connect)));
 
-    /// <summary>The file of a name; null when there is none.</summary>
+    /// <summary>Returns the text of a built-in description, or null if there is none with this name.</summary>
     public static string? TextOf(string name) => Read(Prefix + name);
 
     /// <summary>The text of an example; null when there is none.</summary>

@@ -5,9 +5,8 @@ using System.Text.Json;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// A value in a JSON file that people write, with the line where it stands. Comments and trailing commas are
-/// fine; names count whatever their capitals, <c>-</c> and <c>_</c>, and those that begin with <c>$</c> or
-/// <c>//</c> are remarks.
+/// A value in a hand-written JSON file, with its line number. Comments and trailing commas are allowed. Key matching
+/// ignores case, <c>-</c> and <c>_</c>. Keys that start with <c>$</c> or <c>//</c> are treated as comments.
 /// </summary>
 internal sealed class JsonPart
 {
@@ -20,7 +19,7 @@ internal sealed class JsonPart
     private readonly int _line;
     private readonly List<(string Name, JsonPart Value)> _members = [];
 
-    // The file from the beginning of an object or a list on; empty for other values.
+    // The file's bytes from the start of this object or array. Empty for scalars.
     private ReadOnlyMemory<byte> _source;
 
     private JsonPart(string file, int line, string path, JsonValueKind kind, string text = "")
@@ -28,28 +27,28 @@ internal sealed class JsonPart
         (_file, _line, Path, Kind, Text) = (file, line, path, kind, text);
     }
 
-    /// <summary>Names that lead to it, such as <c>start.ready</c>; empty for the whole.</summary>
+    /// <summary>The dotted path of this value, such as <c>start.ready</c>. Empty for the root.</summary>
     public string Path { get; }
 
     public JsonValueKind Kind { get; }
 
-    /// <summary>Text, number or truth as text; empty for others.</summary>
+    /// <summary>The text of a string, number or Boolean. Empty for other values.</summary>
     public string Text { get; }
 
     public List<JsonPart> Items { get; } = [];
 
-    /// <summary>Names and values, in the order of the file.</summary>
+    /// <summary>The object's members, in file order.</summary>
     public IReadOnlyList<(string Name, JsonPart Value)> Members => _members;
 
     public IEnumerable<JsonPart> All =>
         Items.Concat(_members.Select(member => member.Value)).SelectMany(part => part.All).Prepend(this);
 
-    /// <summary>The value of a name; null when it is not there.</summary>
+    /// <summary>Gets a member's value, or null if it is missing or is JSON null.</summary>
     public JsonPart? this[string name] =>
         _members.Find(member => Plain(member.Name) == Plain(name)).Value
             is { Kind: not JsonValueKind.Null } value ? value : null;
 
-    /// <summary>Reads a text; throws <see cref="UsageException"/> with one line that says where.</summary>
+    /// <summary>Parses a JSON object. Throws <see cref="UsageException"/> with the location of any error.</summary>
     public static JsonPart Parse(string file, string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -75,7 +74,7 @@ internal sealed class JsonPart
 
     public string Place => FormattableString.Invariant($"{_file}:{_line}");
 
-    /// <summary>What is wrong with it, in one line that begins with file and line.</summary>
+    /// <summary>Creates an error about this value, prefixed with its file, line and path.</summary>
     public UsageException Wrong(string why) =>
         new($"{Place}: {(Path.Length == 0 ? "the file" : Path)} {why}");
 
@@ -87,7 +86,7 @@ internal sealed class JsonPart
         }
     }
 
-    /// <summary>Refuses other keys than these.</summary>
+    /// <summary>Throws unless this is an object with only the given keys.</summary>
     public JsonPart Allowing(params string[] names)
     {
         Refuse(Kind != JsonValueKind.Object, "must be an object with " + string.Join(", ", names));
@@ -104,7 +103,7 @@ internal sealed class JsonPart
         return this;
     }
 
-    /// <summary>Gives a key that is there under a former name its present one.</summary>
+    /// <summary>Renames a key from its former name to its current one, if present.</summary>
     public void Rename(string former, string name)
     {
         if (_members.FindIndex(member => Plain(member.Name) == former) is >= 0 and var at)
@@ -115,31 +114,31 @@ internal sealed class JsonPart
         }
     }
 
-    /// <summary>A text, or a number as text.</summary>
+    /// <summary>Returns a string, number or Boolean as text. Throws for other values.</summary>
     public string AsText() => Kind is JsonValueKind.String or JsonValueKind.Number
         or JsonValueKind.True or JsonValueKind.False ? Text : throw Wrong("must be a string");
 
-    /// <summary>A text that may stand in several lines, as a list.</summary>
+    /// <summary>Returns text that is given either as a string or as an array of lines.</summary>
     public string AsLines() => Kind == JsonValueKind.Array
         ? string.Concat(Items.Select(item => item.AsText() + "\n")) : AsText();
 
-    /// <summary>A text, or an object or list as JSON without comments.</summary>
+    /// <summary>Returns a scalar as text, or an object or array as JSON without comments.</summary>
     public string AsJson()
     {
         var reader = new Utf8JsonReader(_source.Span, Reading);
         return _source.IsEmpty ? AsText() : JsonSerializer.Serialize(JsonElement.ParseValue(ref reader));
     }
 
-    /// <summary>Words of a command line: a list, or one text with spaces between them.</summary>
+    /// <summary>Returns command-line arguments, given either as an array or as one space-separated string.</summary>
     public IReadOnlyList<string> AsWords() => Kind == JsonValueKind.Array
         ? [.. Items.Select(item => item.AsText())] : [.. CommandLineParser.SplitCommandLine(AsText())];
 
-    /// <summary>Values in a list; one alone may do without.</summary>
+    /// <summary>Returns the items of an array. Any other value is treated as a one-item array.</summary>
     public IReadOnlyList<JsonPart> AsList() => Kind == JsonValueKind.Array ? Items : [this];
 
     /// <summary>
-    /// This part, with what it leaves out taken from another. Inherited keys keep their order, and the first stays
-    /// first: it is the default level, or the role of the first node.
+    /// Merges this value over an inherited one. Inherited keys keep their order. The first stays first, because it is
+    /// the default durability level or the first node's role.
     /// </summary>
     public JsonPart Over(JsonPart other)
     {
@@ -151,7 +150,7 @@ internal sealed class JsonPart
         var both = new JsonPart(_file, _line, Path, Kind);
         both._members.AddRange(other._members);
 
-        // A new key goes before the next inherited one that the file names, which may refer to it.
+        // Insert a new key before the next overridden key in the file, because that key may refer to it.
         List<(string Name, JsonPart Value)> added = [];
         foreach (var (name, value) in _members)
         {

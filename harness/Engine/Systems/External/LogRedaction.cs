@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Takes the secrets out of the logs in a directory, once nobody writes them any more.</summary>
+/// <summary>Redacts secrets from the logs in a directory. All writers must have stopped.</summary>
 internal static class LogRedaction
 {
     /// <summary>Returns a warning for each log that could not be redacted, as on a full disk.</summary>
@@ -32,7 +32,7 @@ internal static class LogRedaction
 
     private static void Rewrite(Redactor redactor, string log, string copy)
     {
-        // Most logs have no secret, and need no room for a copy.
+        // Scan first: most logs contain no secrets, so they need no disk space for a copy.
         if (!CopyTo(TextWriter.Null))
         {
             return;

@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>The values of the placeholders for one node; without places, those that are the same for all.</summary>
+/// <summary>
+/// The placeholder values for one node. If no node addresses are given, only the values common to all nodes are set.
+/// </summary>
 internal sealed class NodeValues
 {
     private readonly SystemFile _file;
@@ -38,7 +40,7 @@ internal sealed class NodeValues
             _values["cluster"] = "testbed-" + all[0]["port"];
         }
 
-        // A peer may be written with a further port, which clients and attached nodes do not have.
+        // The peer format may use an extra port, which is unknown for clients and attached nodes.
         var peers = file.Start.Peers;
         if (all.TrueForAll(peer => Placeholders.Names(peers.Each + peers.Self).All(peer.ContainsKey)))
         {
@@ -53,8 +55,8 @@ internal sealed class NodeValues
     }
 
     /// <summary>
-    /// What the commands of probes do not inherit. A variable that would mislead a node, such as PGDATABASE, would
-    /// mislead the store's tools, too. For an attached node the user may have set it on purpose.
+    /// The environment variables to unset for probe commands. A variable that would misconfigure a node, such as
+    /// PGDATABASE, would also affect the store's tools. Empty for attached nodes, where it may be set on purpose.
     /// </summary>
     public IReadOnlyList<string> UnsetVariables { get; } = [];
 
@@ -74,7 +76,7 @@ internal sealed class NodeValues
     /// <summary>Throws <see cref="UsageException"/> for a placeholder without a value.</summary>
     public string Expand(string text) => Placeholders.Expand(text, _values);
 
-    /// <summary>The values of a pattern's placeholders match literally.</summary>
+    /// <summary>Expands the placeholders in a pattern, escaping their values so that they match literally.</summary>
     public Regex Expand(Regex pattern)
     {
         var parts = Placeholders.Parts(pattern.ToString())
@@ -83,7 +85,9 @@ internal sealed class NodeValues
         return text == pattern.ToString() ? pattern : new Regex(text, pattern.Options, pattern.MatchTimeout);
     }
 
-    /// <summary>A word with <c>{nodes...}</c>, or another list, is repeated for each entry.</summary>
+    /// <summary>
+    /// Expands arguments. An argument with a list placeholder, such as <c>{nodes...}</c>, is repeated for each entry.
+    /// </summary>
     public IReadOnlyList<string> Expand(IEnumerable<string> words) =>
     [
         .. words.SelectMany(word => Placeholders.Spread(word) is { } list && _lists.TryGetValue(list, out var entries)
@@ -91,7 +95,7 @@ internal sealed class NodeValues
             : [Expand(word)]),
     ];
 
-    /// <summary>The same with the whole path of the program, where there is one.</summary>
+    /// <summary>Expands a command and resolves its program to a full path if possible.</summary>
     public IReadOnlyList<string> Command(IEnumerable<string> words) =>
         Expand(words) is [var name, ..] all ? [_file.Find(name, this["program"]) ?? name, .. all.Skip(1)] : [];
 

@@ -4,30 +4,32 @@ using Testbed.Clients.Http;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Placeholders such as <c>{port}</c> and <c>{env:PASSWORD}</c>, which are expanded for each node. Text that
-/// shall keep its braces has them twice: <c>{{port}}</c>.
+/// Expands placeholders such as <c>{port}</c> and <c>{env:PASSWORD}</c> for each node. Double braces, as in
+/// <c>{{port}}</c>, produce literal braces.
 /// </summary>
 internal static partial class Placeholders
 {
-    /// <summary>Before a name: the first node's value.</summary>
+    /// <summary>The prefix that selects the first node's value.</summary>
     public const string First = "first_";
 
-    /// <summary>Before a name, in <see cref="MembersSection"/>: the value of the node that comes or goes.</summary>
+    /// <summary>
+    /// The prefix that selects the value of the node being added or removed, in <see cref="MembersSection"/>.
+    /// </summary>
     public const string Member = "member_";
 
-    /// <summary>There, too: that node's id in the store.</summary>
+    /// <summary>The placeholder for text captured by an earlier step, such as a member's ID in the store.</summary>
     public const string Found = "found";
 
-    /// <summary>In <see cref="SettingSection"/>: the value that the setting gets.</summary>
+    /// <summary>The placeholder for a setting's value in <see cref="SettingSection"/>.</summary>
     public const string Value = "value";
 
-    /// <summary>Before the name of a further port: the addresses of all nodes there.</summary>
+    /// <summary>The prefix that selects the addresses of all nodes on a named extra port.</summary>
     public const string All = "all_";
 
-    /// <summary>Before the name of an environment variable.</summary>
+    /// <summary>The prefix that selects an environment variable.</summary>
     public const string Variable = "env:";
 
-    /// <summary>Before the number of a secret that was taken out of a copy.</summary>
+    /// <summary>The prefix of the numbered placeholders that replace secrets in a saved description.</summary>
     public const string Secret = Variable + "TESTBED_SECRET_";
 
     private const string PortEnding = "_port";
@@ -41,8 +43,8 @@ internal static partial class Placeholders
     ];
 
     /// <summary>
-    /// Throws <see cref="UsageException"/> for a placeholder without a value, which would otherwise be taken
-    /// for a host name or a path.
+    /// Expands placeholders. Throws <see cref="UsageException"/> if one has no value, since it would otherwise be
+    /// mistaken for a host name or path.
     /// </summary>
     public static string Expand(string text, IReadOnlyDictionary<string, string> values) =>
         Pattern().Replace(text, found => found.Groups["text"] is { Success: true } plain ? $"{{{plain.Value}}}"
@@ -51,7 +53,7 @@ internal static partial class Placeholders
                     ? "extra ports, for example, are known only for nodes that the harness starts. Use a literal value"
                     : "the dots work only in an argument, and only for one list. Remove the dots")));
 
-    /// <summary>Splits a text whose placeholders get their values later, for each request.</summary>
+    /// <summary>Splits a template into literals and placeholders, to be filled in for each request.</summary>
     public static IEnumerable<TemplatePart> Parts(string text)
     {
         var end = 0;
@@ -65,18 +67,20 @@ internal static partial class Placeholders
         yield return new TemplatePart(text[end..], IsPlaceholder: false);
     }
 
-    /// <summary>The list for whose entries a word is repeated: <c>nodes</c> where it has {nodes...}.</summary>
+    /// <summary>
+    /// Returns the list over which an argument is repeated, such as <c>nodes</c> for {nodes...}, or null if none.
+    /// </summary>
     public static string? Spread(string word) => Names(word).FirstOrDefault(name => name.EndsWith('.'))?.TrimEnd('.');
 
     /// <summary>
-    /// The environment variables that a description uses, by the names of their placeholders. Throws
-    /// <see cref="UsageException"/> for one that is not set, and for a placeholder that is unknown.
+    /// Returns the environment variables that a description uses, keyed by placeholder name. Throws
+    /// <see cref="UsageException"/> for an unset variable or an unknown placeholder.
     /// </summary>
     public static Dictionary<string, string> Variables(JsonPart description)
     {
         var variables = new Dictionary<string, string>();
 
-        // Settings and the requests of an http client have placeholders of their own, and check them.
+        // Settings and HTTP requests have their own placeholders, which they validate themselves.
         var checkedElsewhere = JsonSection.KeysOf(typeof(HttpSection))
             .SelectMany(key => description["client"]?[key.Name]?.All ?? [])
             .Concat(description["settings"]?.All ?? []).ToHashSet();
@@ -107,7 +111,9 @@ internal static partial class Placeholders
         return variables;
     }
 
-    /// <summary>The names of further ports in some texts: <c>peer</c> where one says {peer_port}.</summary>
+    /// <summary>
+    /// Returns the names of the extra ports that the templates use, such as <c>peer</c> for {peer_port}.
+    /// </summary>
     public static IReadOnlyList<string> Ports(IEnumerable<string> texts) =>
     [
         .. texts.SelectMany(Names).Where(name => name.EndsWith(PortEnding, StringComparison.Ordinal)
@@ -116,21 +122,23 @@ internal static partial class Placeholders
             .Select(name => name[..^PortEnding.Length]).Distinct(),
     ];
 
-    /// <summary>The names of the ports that are dialled: <c>bus</c> for {reach_bus} and {reach_bus_port}.</summary>
+    /// <summary>
+    /// Returns the names of the ports that peers connect to, such as <c>bus</c> for {reach_bus} or {reach_bus_port}.
+    /// </summary>
     public static IEnumerable<string> Reached(IEnumerable<string> texts) =>
         texts.SelectMany(Names).Select(PortReachedBy).OfType<string>();
 
-    /// <summary>The values of those placeholders.</summary>
+    /// <summary>Returns a node's values for {reach_NAME} and {reach_NAME_port}.</summary>
     public static IEnumerable<KeyValuePair<string, string>> ReachValues(NodePlace place) =>
         from port in place.Doors.UnionBy(place.Listeners, port => port.Key)
         from value in new[] { (Ending: "", Text: port.Value), (Ending: PortEnding, Text: NodePlace.PortOf(port.Value)) }
         select KeyValuePair.Create($"{Reach}_{port.Key}{value.Ending}", value.Text);
 
-    /// <summary>True when a text says how another node is reached.</summary>
+    /// <summary>Returns true if the text contains a placeholder that starts with <c>reach</c>.</summary>
     public static bool SaysReach(string text) =>
         Names(text).Any(name => name.StartsWith(Reach, StringComparison.Ordinal));
 
-    /// <summary>The placeholders of a text, without <see cref="First"/>.</summary>
+    /// <summary>Returns the placeholder names in the text, with the <see cref="First"/> prefix removed.</summary>
     public static IEnumerable<string> Names(string text) => Pattern().Matches(text)
         .Select(found => found.Groups["name"]).Where(name => name.Success)
         .Select(name => name.Value.StartsWith(First, StringComparison.Ordinal)

@@ -10,24 +10,24 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>What a node said.</summary>
-/// <param name="Text">Its answer; null when there was none, or one that says it failed.</param>
-/// <param name="Match">What was looked for in it; null when it is not there.</param>
-/// <param name="Failure">Why it is not there.</param>
+/// <summary>The result of probing a node.</summary>
+/// <param name="Text">The response, or null if there was none or it indicated an error.</param>
+/// <param name="Match">The match of the probe's pattern, or null if it did not match.</param>
+/// <param name="Failure">The reason why the probe failed, or null on success.</param>
 internal sealed record ProbeResult(string? Text, Match? Match, ProbeFailure? Failure)
 {
     public bool IsYes => Match is not null;
 
-    /// <summary>The answer that came with a status or an exit code of failure; null when no such answer came.</summary>
+    /// <summary>The output that came with an error status or nonzero exit code. Null in all other cases.</summary>
     public string? Refusal { get; init; }
 
-    /// <summary>Nothing listens at the node's port.</summary>
+    /// <summary>True if the connection was refused.</summary>
     public bool IsPortClosed { get; init; }
 }
 
 /// <summary>
-/// A probe of a description: an HTTP request, a text over TCP, or a command. Without any of them it asks
-/// whether the node takes connections.
+/// A probe defined in a description: an HTTP request, text sent over TCP, or a command. If none is given, it checks
+/// that the node accepts connections.
 /// </summary>
 internal record Probe : JsonSection
 {
@@ -49,7 +49,8 @@ internal record Probe : JsonSection
     public Regex Matches { get; init; } = new("");
 
     /// <summary>
-    /// It follows a redirect to another node. A question must not, or the leader would answer for its followers.
+    /// True if the probe may follow a redirect to another node. Status probes must not, or the leader would respond on
+    /// behalf of its followers.
     /// </summary>
     protected virtual bool MayAskAnyNode => false;
 
@@ -59,7 +60,10 @@ internal record Probe : JsonSection
         new[] { Http is not null, Send is not null, Command.Count > 0 }.Count(way => way) > 1,
         "combines several probes; keep only one of http, send and command");
 
-    /// <summary>Asks a node. Throws only <see cref="OperationCanceledException"/>, when nothing comes in time.</summary>
+    /// <summary>
+    /// Probes a node. Errors are returned in the result, except that a timeout throws
+    /// <see cref="OperationCanceledException"/>.
+    /// </summary>
     public async Task<ProbeResult> AskAsync(ProbeTransport transport, NodeValues node, CancellationToken cancel)
     {
         try
@@ -108,12 +112,12 @@ internal record Probe : JsonSection
 
         ProbeResult Failed(string why, bool isFinal = false) => new(null, null, new(node.Redact(why), isFinal));
 
-        // Before it is cut: half a secret is not recognised.
+        // Redact before truncating, because a partial secret would not be recognized.
         string Quote(string text) => node.Redact(text.Trim()).ReplaceLineEndings(" ") is var line && line.Length <= 200
             ? $"'{TableLayout.Printable(line)}'" : $"'{TableLayout.Printable($"{line[..100]} ... {line[^100..]}")}'";
     }
 
-    /// <summary>What a command prints; null when it fails.</summary>
+    /// <summary>Runs a command and returns its output, or null if it fails.</summary>
     public static async Task<string?> RunAsync(IReadOnlyList<string> command, CancellationToken cancel)
     {
         try
@@ -164,12 +168,15 @@ internal record Probe : JsonSection
         }
         catch (Exception e) when (e is InvalidOperationException or NotSupportedException)
         {
-            // .NET knows few charsets, and not "utf8". Nearly all others agree with UTF-8 on ASCII.
+            // .NET rejects many charset names, including "utf8". Fall back to UTF-8, as nearly all are
+            // ASCII-compatible.
             return Encoding.UTF8.GetString(await content.ReadAsByteArrayAsync(cancel).ConfigureAwait(false));
         }
     }
 
-    /// <summary>What comes back for a line, until what is looked for is there or the node closes.</summary>
+    /// <summary>
+    /// Sends the text over TCP, then reads until the pattern matches or the node closes the connection.
+    /// </summary>
     private async Task<(string Text, string? Failure)> LineAsync(
         ClientSecurity? security, NodeValues node, CancellationToken cancel)
     {
@@ -191,7 +198,7 @@ internal record Probe : JsonSection
         await stream.WriteAsync(Encoding.UTF8.GetBytes(node.Expand(Send)), cancel).ConfigureAwait(false);
         var pattern = node.Expand(Matches);
 
-        // Nodes are probed all through a run, and new arrays of this size cause full collections.
+        // Rent the buffer: probes run continually, and allocating arrays of this size triggers full collections.
         var answer = ArrayPool<byte>.Shared.Rent(MaxBytes);
         var filled = 0;
         var text = "";
@@ -206,7 +213,7 @@ internal record Probe : JsonSection
         }
         catch (OperationCanceledException) when (filled > 0)
         {
-            // The node has answered, and keeps the connection open.
+            // The node responded but keeps the connection open, so use the text received so far.
         }
         finally
         {

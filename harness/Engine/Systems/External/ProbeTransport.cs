@@ -4,7 +4,7 @@ using Testbed.Clients;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>How probes reach nodes: with the TLS of the store's client, if it has any.</summary>
+/// <summary>Connects probes to nodes, using the same TLS configuration as the store's client.</summary>
 internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
 {
     private const int MaxRedirects = 5;
@@ -20,8 +20,10 @@ internal sealed class ProbeTransport(ClientSecurity? security) : IDisposable
 
     public ClientSecurity? Security => security is { UsesTls: true } ? security : null;
 
-    /// <summary>A GET, or a POST of JSON. It follows redirects only within its server and to the given ones.</summary>
-    /// <param name="others">Each as host:port.</param>
+    /// <summary>
+    /// Sends a GET, or a POST if JSON is given. Follows redirects only to the same server or to those listed.
+    /// </summary>
+    /// <param name="others">The additional servers allowed as redirect targets, as host:port.</param>
     public async Task<HttpResponseMessage> SendAsync(
         Uri url, string? json, IReadOnlyList<string> others, CancellationToken cancel)
     {

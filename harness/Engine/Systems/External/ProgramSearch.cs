@@ -2,17 +2,18 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Finds programs as a shell would, and where packages put those of servers.</summary>
+/// <summary>Finds programs on the PATH and in the directories where packages usually install servers.</summary>
 internal static class ProgramSearch
 {
     private static readonly string[] Further =
         OperatingSystem.IsWindows() ? [] : ["/usr/local/sbin", "/usr/sbin", "/usr/local/bin", "/usr/bin"];
 
-    /// <summary>The whole path of a program; null when there is none.</summary>
+    /// <summary>Returns the full path of a program, or null if it is not found.</summary>
     /// <param name="program">A name, or a path.</param>
-    /// <param name="directory">Where relative paths begin.</param>
-    /// <param name="server">A program whose directory comes first, unless it is a usual one.</param>
-    /// <param name="more">Directories that come last; they may have a <c>*</c>.</param>
+    /// <param name="directory">The base directory for relative paths.</param>
+    /// <param name="server">A program whose directory is searched first, unless it is already a standard search
+    /// directory.</param>
+    /// <param name="more">Directories to search last. They may contain a <c>*</c> wildcard.</param>
     public static string? Find(string program, string directory, string server = "", IEnumerable<string>? more = null)
     {
         if (program.Contains('/', StringComparison.Ordinal) || Path.IsPathRooted(program))
@@ -31,7 +32,7 @@ internal static class ProgramSearch
             .FirstOrDefault(found => found is not null);
     }
 
-    /// <summary>The highest version first: 16 before 9.6.</summary>
+    /// <summary>Expands wildcards in a directory path, highest version first (16 before 9.6).</summary>
     private static IEnumerable<string> Matching(string pattern) => !pattern.Contains('*', StringComparison.Ordinal)
         ? [pattern]
         : Matching(Path.GetDirectoryName(pattern)!).Where(Directory.Exists).SelectMany(parent => Directory

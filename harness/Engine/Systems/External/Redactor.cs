@@ -5,24 +5,24 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Replaces secrets by placeholders, also where they are escaped for a URL, JSON or a shell.</summary>
+/// <summary>Replaces secrets with placeholders, even if they are escaped for a URL, JSON or a shell.</summary>
 internal sealed class Redactor
 {
     /// <summary>A log is redacted in pieces of about this length, however long its lines are.</summary>
     public const int PieceLength = 32 * 1024;
 
-    // Shorter secrets count as whole words only, and nothing counts inside a placeholder: a password may be "data".
+    // Shorter secrets match only as whole words. No secret matches inside a placeholder: a password may be "data".
     private const int MinLengthWithinWords = 8;
     private const string Placeholder = @"\{(?:env:)?\w+\}";
 
-    // A word also begins after an escape of URLs or JSON, or a colour code, which end with a letter or digit.
+    // A word also starts after a URL escape, JSON escape or ANSI color code, although these end in a letter or digit.
     private const string WordStart = @"(?:(?<![^\W_])|(?<=%[0-9A-Fa-f]{2}|\\[nrt]|\\u[0-9A-Fa-f]{4}|\e\[[\d;]{0,20}m))";
     private const string WordEnd = @"(?![^\W_])";
 
     // Three bytes of UTF-8, percent-encoded.
     private const int MaxEscapedLength = 9;
 
-    // What the pattern may look at before and after a secret.
+    // The number of characters that the pattern may examine before and after a secret.
     private const int ContextLength = 256;
 
     private readonly string[] _placeholders;
@@ -43,7 +43,7 @@ internal sealed class Redactor
 
     public string Redact(string text) => IsEmpty ? text : _pattern.Replace(text, ReplacementOf);
 
-    /// <summary>Copies a text of any length without its secrets. Returns whether it had any.</summary>
+    /// <summary>Copies text of any length, redacting secrets. Returns true if any were found.</summary>
     public bool Copy(TextReader source, TextWriter target)
     {
         var piece = new char[PieceLength + _overlap];
@@ -89,7 +89,9 @@ internal sealed class Redactor
         return secret.Length < MinLengthWithinWords ? WordStart + group + WordEnd : group;
     }
 
-    /// <summary>Encoders disagree on which characters they escape, so each may stand in any of its forms.</summary>
+    /// <summary>
+    /// Returns a pattern for every encoding of a character, since encoders differ in which characters they escape.
+    /// </summary>
     private static string FormsOf(Rune character)
     {
         var plain = character.ToString();

@@ -7,23 +7,24 @@ using Testbed.Clients;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// What a description knows and its run must not tell: the values of its environment variables, and what
-/// stands in it under a name such as "password". Each is replaced by a placeholder, so that the copy of the
-/// description still works for whoever sets that variable.
+/// Finds the secrets in a description, which must not appear in a run's output: the values of its environment
+/// variables, and values under names such as "password". Each is replaced with an environment placeholder, so the saved
+/// description still works once that variable is set.
 /// </summary>
 internal sealed partial class Secrets
 {
     private const string Name =
         "(?:(?<!by)pass|password|passwd|passphrase|[-_]pwd?|secret|token|masterauth|(?:api|access|secret)[-_]?key)";
 
-    // A shorter value is a count or a switch, and hiding each "3" would garble messages and logs.
+    // Shorter values are probably counts or flags, and redacting every "3" would garble messages and logs.
     private const int MinSecretLength = 4;
 
-    // A shorter value of a variable with a harmless name is likely a word that the store's own files know.
+    // Unless its name suggests a secret, a variable with a shorter value is probably an ordinary word that also occurs
+    // in the store's files.
     private const int MinTokenLength = 16;
 
     /// <summary>
-    /// Keys whose values are not expanded, or must stay what they are for the file to be read.
+    /// Keys that are never redacted, because their values do not support placeholders or are needed to parse the file.
     /// </summary>
     private static readonly string[] Verbatim =
     [
@@ -72,18 +73,21 @@ internal sealed partial class Secrets
         _likely = new Redactor(_placeholders.IntersectBy(likely, each => each.Key));
     }
 
-    /// <summary>There is something to hide.</summary>
+    /// <summary>True if the description has any secrets.</summary>
     public bool Exist => !_all.IsEmpty;
 
-    /// <summary>A message or a line of a log without them.</summary>
+    /// <summary>Redacts secrets from a message or log line.</summary>
     public string Redact(string text) => _all.Redact(text);
 
     public IReadOnlyList<string> RedactLogs(string directory) => LogRedaction.Apply(_all, directory);
 
-    /// <summary>True where a file of the user's, which redacting might break, cannot be handed on.</summary>
+    /// <summary>
+    /// Returns true if the text probably contains a secret. Such a user file cannot be shared, because redaction might
+    /// break it.
+    /// </summary>
     public bool AreIn(string text) => _likely.Redact(text) != text;
 
-    /// <summary>The text of the description without them, and otherwise as it was written.</summary>
+    /// <summary>Redacts secrets from the description's JSON, preserving its formatting.</summary>
     public string RedactJson(string json)
     {
         var bytes = Encoding.UTF8.GetBytes(json);
@@ -120,7 +124,9 @@ internal sealed partial class Secrets
 
     private void Hide(string value, string name) => _placeholders.TryAdd(value, $"{{{name}}}");
 
-    /// <summary>The client's password as HTTP's basic authentication sends it; null where there is none.</summary>
+    /// <summary>
+    /// Returns the client's credentials encoded for HTTP Basic authentication, or null if there are none.
+    /// </summary>
     private static string? BasicLogin(JsonPart? settings, IReadOnlyDictionary<string, string> variables)
     {
         var user = settings?["user"]?.Text ?? "";
@@ -141,7 +147,7 @@ internal sealed partial class Secrets
             In(i > 0 && part.Items[i - 1].Text is ['-', ..] option ? option : "", item)),
         not (JsonValueKind.String or JsonValueKind.Number) => [],
 
-        // Behind a switch comes the next option, and a shell's variable names a secret without being one.
+        // Skip values that are not secrets: the next option after a flag, or a reference to a shell variable.
         _ when EndsWithName().IsMatch(key) => key[0] == '-' && part.Text is ['-', '-', ..] ? [] : [part.Text],
         _ when Verbatim.Contains(JsonPart.Plain(key)) => [],
         _ => Within().Matches(part.Text).Select(found => found.Groups["value"].Value)
@@ -151,8 +157,8 @@ internal sealed partial class Secrets
     [GeneratedRegex(Name + "$|^authorization$|^cookie$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex EndsWithName();
 
-    // A whole argument --password=...; Redis's AUTH and auth-pass, whose last word is the secret; password=... or
-    // requirepass ... within a text; user:password@ of a URL.
+    // Matches a whole --password=... argument, the last word of Redis's AUTH and auth-pass commands, password=... or
+    // requirepass ... within a string, and user:password@ in a URL.
     [GeneratedRegex(
         @"^-\S*" + Name + @"=(?<value>(?:(?! -).)+)$"
         + @"|(?:(?-i:\bAUTH)|\bauth-pass) +(?:\S+ +)?(?<value>[^\s""']+)(?=\r|\n|$)|" + Name

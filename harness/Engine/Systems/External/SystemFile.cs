@@ -7,8 +7,8 @@ using Testbed.Reports;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// An external store, as a JSON file describes it (docs/reference/description.md). Those that come with this
-/// program are such files, too.
+/// The JSON description of an external store (docs/reference/description.md). The built-in descriptions use the same
+/// format.
 /// </summary>
 internal sealed record SystemFile : JsonSection
 {
@@ -88,40 +88,40 @@ internal sealed record SystemFile : JsonSection
     [Key("A built-in description to inherit from. This file overrides only the keys that it sets.")]
     public string? Like { get; init; }
 
-    /// <summary>The whole text, without its secrets.</summary>
+    /// <summary>The text of the file, with secrets redacted.</summary>
     public string Text { get; private init; } = "";
 
-    /// <summary>The environment variables that it uses, by the names of their placeholders.</summary>
+    /// <summary>The environment variables that the description uses, keyed by placeholder name.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; private init; } = null!;
 
-    /// <summary>Somewhere it uses an address that can lead through the link proxy.</summary>
+    /// <summary>True if the description uses an address that can be routed through the link proxy.</summary>
     public bool UsesReach { get; private init; }
 
     public Secrets Secrets { get; private init; } = null!;
 
-    /// <summary>Null: it comes with this program.</summary>
+    /// <summary>The path of the file, or null for a built-in description.</summary>
     public string? Path { get; init; }
 
-    /// <summary>Where its relative paths begin, and what {here} stands for.</summary>
+    /// <summary>The base directory for relative paths, and the value of {here}.</summary>
     public string Here => System.IO.Path.GetDirectoryName(Path) ?? Environment.CurrentDirectory;
 
-    /// <summary>All texts with placeholders that say how nodes start.</summary>
+    /// <summary>All templates that are used to start nodes.</summary>
     public IEnumerable<string> Texts =>
     [
         .. Start.Sections.SelectMany(section => section.Texts), Start.Shell ?? "", .. Members.Arguments,
         .. Start.Sidecars.Values.Concat(Levels.Values).SelectMany(words => words), Start.Peers.Each, Start.Peers.Self,
     ];
 
-    /// <summary>Throws <see cref="UsageException"/> with one line.</summary>
+    /// <summary>Loads a description. Throws <see cref="UsageException"/> if it is invalid.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="client">Takes the place of the file's client.</param>
+    /// <param name="client">Overrides the client specified in the file.</param>
     public static SystemFile Load(string path, ClientKind? client = null)
     {
         var (name, whole) = (System.IO.Path.GetFileName(path), System.IO.Path.GetFullPath(path));
         return Read(name, TypedFile.Read(whole, name, MaxKibibytes), client) with { Path = whole };
     }
 
-    /// <summary>The same of a text, which messages call <paramref name="file"/>.</summary>
+    /// <summary>Parses a description from text. <paramref name="file"/> is the name used in error messages.</summary>
     public static SystemFile Read(string file, string text, ClientKind? client = null)
     {
         var whole = JsonPart.Parse(file, text);
@@ -178,15 +178,19 @@ internal sealed record SystemFile : JsonSection
         }
     }
 
-    /// <summary>A program's whole path; a name that is nowhere on the PATH may lie beside the file.</summary>
+    /// <summary>
+    /// Returns a program's full path. A name that is not on the PATH is also looked up next to the description.
+    /// </summary>
     /// <param name="program">A name or a path.</param>
-    /// <param name="server">The program of the nodes, where this may be a tool of the same build.</param>
+    /// <param name="server">The node program. Its directory is preferred, to find tools from the same build.</param>
     public string? Find(string program, string server = "") =>
         ProgramSearch.Find(program, Here, server, Start.Path
             .Select(directory => Placeholders.Expand(directory, new Dictionary<string, string>(Variables) { ["here"] = Here }))
             .Concat(Path is null ? [] : [Here]));
 
-    /// <summary>The names of settings and actions stand in options, beside those of faults.</summary>
+    /// <summary>
+    /// Validates the names of settings and actions, which appear in command-line options alongside fault names.
+    /// </summary>
     private void CheckNames(JsonPart whole)
     {
         foreach (var name in Settings.Keys)
@@ -204,7 +208,9 @@ internal sealed record SystemFile : JsonSection
         }
     }
 
-    /// <summary>An embedded store has one node, and is held to durability unless it names its levels.</summary>
+    /// <summary>
+    /// Applies the rules for an embedded store: it has one node, and its durability is fsync unless levels are listed.
+    /// </summary>
     private SystemFile AsEmbedded(JsonPart whole)
     {
         whole.Refuse(whole["start"] is null, "needs start, with the program that opens the embedded store in {data}");
@@ -218,7 +224,7 @@ internal sealed record SystemFile : JsonSection
         : whole.Over(Inheriting(JsonPart.Parse(like.AsText(), ExternalSystems.TextOf(like.Text)
             ?? throw like.Wrong($"'{like.Text}' is not a built-in description; see: harness systems"))));
 
-    /// <summary>A name that can stand in directories and commands.</summary>
+    /// <summary>Converts text to a name that is safe in paths and commands.</summary>
     private static string NameOf(string text)
     {
         var name = string.Concat(text.ToLowerInvariant()

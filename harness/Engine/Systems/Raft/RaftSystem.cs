@@ -4,7 +4,9 @@ using Testbed.Simulator;
 
 namespace Testbed.Harness.Systems.Raft;
 
-/// <summary>Raft: a copy on each node, all writes through a leader's log.</summary>
+/// <summary>
+/// Describes the Raft store. Every node holds a full copy, and all writes go through the leader's log.
+/// </summary>
 internal sealed class RaftSystem : OwnNodeSystem
 {
     public static SystemOption Reads { get; } = new()
@@ -35,8 +37,8 @@ internal sealed class RaftSystem : OwnNodeSystem
     public override SimulatedStrategy? Simulated => SimulatedStrategy.Raft;
 
     /// <summary>
-    /// While a life is replaced, the voters that are to go still need the vote of the one that is over: the
-    /// new life has none among them.
+    /// Returns true if the node votes in every active configuration. While an incarnation is being replaced, the
+    /// outgoing configuration still contains the old incarnation, so the new one has no vote there.
     /// </summary>
     public override bool Votes(IReadOnlyDictionary<string, string> status) =>
         status.GetValueOrDefault("part") == "voter"
@@ -44,7 +46,8 @@ internal sealed class RaftSystem : OwnNodeSystem
             $"{status.GetValueOrDefault("node")}.{status.GetValueOrDefault("incarnation")}"));
 
     /// <summary>
-    /// A voter that lags would have to be waited for. While members change none says that it has caught up.
+    /// Returns true for a ready voter that has caught up; a lagging voter would delay commits. No node reports being
+    /// caught up during a membership change, so that condition is then waived.
     /// </summary>
     public override bool Serves(IReadOnlyDictionary<string, string> status) =>
         base.Serves(status) && Votes(status)

@@ -21,7 +21,7 @@ internal sealed record ActionStep : ClusterStep
         }
         catch (Exception e) when (e is RegexMatchTimeoutException or UsageException)
         {
-            // A pattern that does not work excuses nothing, so the refusal is reported.
+            // Treat a broken pattern as no match, so that the node's error is reported.
             return false;
         }
     }

@@ -29,7 +29,9 @@ internal sealed record ClientSection : HttpSection
         .FirstOrDefault(said => JsonPart.Plain(said.Key) == JsonPart.Plain(ExternalClientOptions.ReplicaReadsSetting))
         .Value;
 
-    /// <summary>The settings by the names that the client reads, however the file spells them.</summary>
+    /// <summary>
+    /// Returns the expanded settings under their canonical names, regardless of their spelling in the file.
+    /// </summary>
     public Dictionary<string, string> Expand(NodeValues values, string beginning = "") => (
         from name in Kind.Settings
         join said in Settings on JsonPart.Plain(name) equals JsonPart.Plain(said.Key)

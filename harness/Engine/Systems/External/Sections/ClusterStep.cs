@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>A probe that does something to the cluster: a step of its setup, an action or a member change.</summary>
+/// <summary>A probe that changes the cluster: a setup step, an action or a membership change.</summary>
 internal record ClusterStep : Probe
 {
     protected override bool MayAskAnyNode => true;

@@ -6,12 +6,12 @@ using Testbed.Clients;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>The JSON Schema of descriptions, made from the declarations of their keys.</summary>
+/// <summary>Generates the JSON Schema for description files from their key declarations.</summary>
 internal static class DescriptionSchema
 {
     public const string Name = "schema";
 
-    /// <summary>Sections that many keys have, and that are therefore defined once.</summary>
+    /// <summary>Section types that many keys use, and that the schema therefore defines only once.</summary>
     private static readonly Type[] Shared = [typeof(RequestSection), typeof(AnswerSection)];
 
     public static string Text()
@@ -23,7 +23,7 @@ internal static class DescriptionSchema
         // Visual Studio Code reads these two.
         (schema["allowComments"], schema["allowTrailingCommas"]) = (true, true);
 
-        // No other key is required: it may come from the description that this one is like.
+        // No other key is required, because it may be inherited through "like".
         schema["anyOf"] = JsonNode.Parse("""[{ "required": ["promises", "client"] }, { "required": ["like"] }]""");
         schema["properties"]!["like"]!["examples"] = List(ExternalSystems.Names);
         schema["properties"]!["client"]!["anyOf"]![0]!["properties"]!["settings"]!["properties"] = new JsonObject(
@@ -36,11 +36,11 @@ internal static class DescriptionSchema
             WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         });
 
-        // Lists of words on one line.
+        // Collapse arrays of scalars onto one line.
         return Regex.Replace(text, @"\[\n[^\[\]{}]*\]", list => Regex.Replace(list.Value, @"(?<=,)\n *(?= )|\n *", "")) + "\n";
     }
 
-    /// <summary>Any value may be null, which takes away what another description says.</summary>
+    /// <summary>Returns the schema for a type. Null is always allowed, because it removes an inherited value.</summary>
     private static JsonObject Of(Type type, KeyAttribute key) => type switch
     {
         _ when Nullable.GetUnderlyingType(type) is { } inner => Of(inner, key),

@@ -3,7 +3,7 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>A fault of a cluster that runs already, as commands do it to one node.</summary>
+/// <summary>The commands that inject and undo a fault on one node of an attached cluster.</summary>
 internal sealed partial record FaultSection : JsonSection
 {
     private static readonly FaultKind[] OnProcess =
@@ -32,7 +32,7 @@ internal sealed partial record FaultSection : JsonSection
     public static void CheckName(string name, JsonPart part) =>
         part.Refuse(!Name().IsMatch(name), "needs a name of lowercase letters, digits and hyphens");
 
-    /// <summary>Throws for one that cannot be used under its name.</summary>
+    /// <summary>Throws if this section is not valid for a fault with the given name.</summary>
     public void CheckAs(string name, JsonPart part)
     {
         var known = FaultKinds.Find(name);

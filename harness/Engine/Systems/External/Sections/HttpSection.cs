@@ -2,7 +2,7 @@ using Testbed.Clients.Http;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>The keys of a client that only the kind http has.</summary>
+/// <summary>The description keys that apply only to HTTP clients.</summary>
 internal abstract record HttpSection : JsonSection
 {
     [Key("For http: the request that reads {key}.")]
@@ -38,8 +38,8 @@ internal abstract record HttpSection : JsonSection
     [Key("For http: the encoding of binary values in requests and responses. Default: base64url.")]
     public ByteEncoding ValueEncoding { get; init; } = ByteEncoding.Base64url;
 
-    /// <summary>Null for other kinds of clients.</summary>
-    /// <param name="variables">The values of the environment's placeholders.</param>
+    /// <summary>Builds the HTTP API definition. Returns null for other kinds of client.</summary>
+    /// <param name="variables">The values of the {env:NAME} placeholders.</param>
     public HttpApi? ToApi(IReadOnlyDictionary<string, string> variables)
     {
         return Read is null ? null : new HttpApi

@@ -9,27 +9,27 @@ using Testbed.Clients;
 namespace Testbed.Harness.Systems.External;
 
 /// <summary>
-/// Declares a key of a description. Its name is that of the property in snake case; the property's type says
-/// how it is written, and <c>required</c> that it must be there.
+/// Declares a property as a description key. The key's name is the property name in snake case, its syntax follows from
+/// the property's type, and the <c>required</c> modifier makes it mandatory.
 /// </summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class KeyAttribute(string help) : Attribute
 {
     public string Help => help;
 
-    /// <summary>Its name in an earlier release.</summary>
+    /// <summary>The key's name in an earlier release.</summary>
     public string? Former { get; init; }
 
-    /// <summary>Its value alone may stand for the whole section.</summary>
+    /// <summary>True if this key's value can be written in place of the whole section.</summary>
     public bool IsShorthand { get; init; }
 
-    /// <summary>A text may be a list of lines.</summary>
+    /// <summary>True if the string may be written as an array of lines.</summary>
     public bool TakesLines { get; init; }
 
-    /// <summary>A text may be an object or a list, which stands for its own JSON.</summary>
+    /// <summary>True if the string may be written as an object or array, which is then serialized as JSON.</summary>
     public bool TakesJson { get; init; }
 
-    /// <summary>An entry that is null means something; elsewhere it is as good as left out.</summary>
+    /// <summary>True if null entries are kept. Otherwise they are treated as missing.</summary>
     public bool KeepsNull { get; init; }
 
     public int Min { get; init; }
@@ -40,12 +40,12 @@ internal sealed class KeyAttribute(string help) : Attribute
 /// <summary>An object in a description, whose properties with a <see cref="KeyAttribute"/> are its keys.</summary>
 internal abstract record JsonSection
 {
-    /// <summary>Throws for keys that do not go together, once all are read.</summary>
+    /// <summary>Validates the section after all keys are read, and throws if they are inconsistent.</summary>
     public virtual void Check(JsonPart part)
     {
     }
 
-    /// <summary>Throws <see cref="UsageException"/> with one line that says where.</summary>
+    /// <summary>Reads a section. Throws <see cref="UsageException"/> with the location of any error.</summary>
     public static T Read<T>(JsonPart part)
         where T : JsonSection => (T)ReadSection(typeof(T), part);
 
@@ -55,14 +55,14 @@ internal abstract record JsonSection
         where key is not null
         select (JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name), property, key);
 
-    /// <summary>The values of a type by their words; null where it has no such list.</summary>
+    /// <summary>Returns the allowed values of a type by name, or null if the type has no fixed set of values.</summary>
     public static Dictionary<string, object>? ChoicesOf(Type type) =>
         type == typeof(ClientKind) ? ClientKind.BuiltIn.ToDictionary(kind => kind.Name, object (kind) => kind)
         : !type.IsEnum ? null
         : Enum.GetValues(type).Cast<object>()
             .ToDictionary(value => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()!));
 
-    /// <summary>For a key that is missing.</summary>
+    /// <summary>Creates the error for a missing key.</summary>
     public static UsageException Lacks(JsonPart part, string name, Type type) =>
         part.Wrong($"needs {name}" + (ChoicesOf(type) is { } choices ? $", which is {OneOf(choices.Keys)}" : ""));
 
@@ -108,7 +108,7 @@ internal abstract record JsonSection
 
     private static Array ReadList(Type item, JsonPart part, KeyAttribute key)
     {
-        // A list of texts where commands belong is one command.
+        // Where a list of commands is expected, a flat array of strings is a single command.
         var isOne = item == typeof(IReadOnlyList<string>) && part.Items is [{ Kind: not JsonValueKind.Array }, ..];
         object[] items = [.. (isOne ? [part] : part.AsList()).Select(each => Read(item, each, key))];
         var list = Array.CreateInstance(item, items.Length);

@@ -1,6 +1,9 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Each probe goes to a node that runs; {member_name} and the like are of the one that it is about.</summary>
+/// <summary>
+/// The steps for membership changes. Each is sent to a running node. Placeholders such as {member_name} refer to the
+/// member being changed.
+/// </summary>
 internal sealed record MembersSection : JsonSection
 {
     [Key("Looks up the member on another node. The group (?<found>...) in matches becomes {found}. No match means it is not a member.")]

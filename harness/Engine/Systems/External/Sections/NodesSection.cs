@@ -27,7 +27,9 @@ internal sealed record ToleranceSection : JsonSection
     [Key("The minimum cluster size to which this rule applies.", Min = 1, Max = NodesSection.Limit)]
     public int MinNodes { get; init; }
 
-    /// <summary>Null: <see cref="Failures"/> means nothing.</summary>
+    /// <summary>
+    /// Returns the failures tolerated at a cluster size, or null if <see cref="Failures"/> is invalid.
+    /// </summary>
     public int? Of(int nodes) => JsonPart.Plain(Failures) switch
     {
         "minority" => (nodes - 1) / 2,

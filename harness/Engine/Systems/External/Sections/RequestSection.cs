@@ -3,7 +3,7 @@ using Testbed.Clients.Http;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>One request of a client of kind http.</summary>
+/// <summary>Describes one request of an HTTP client.</summary>
 internal sealed partial record RequestSection : JsonSection
 {
     private const string ContentType = "Content-Type";
@@ -48,19 +48,21 @@ internal sealed partial record RequestSection : JsonSection
             value.Refuse(!HeaderName().IsMatch(name) || value.Text.AsSpan().ContainsAnyExceptInRange(' ', '~'),
                 "is not a valid header: use a name without spaces or colons, and a single-line ASCII value");
 
-            // With Expect, .NET sends the headers ahead, and may send them again.
+            // With an Expect header, .NET sends the headers before the body and may resend them.
             value.Refuse(name.ToLowerInvariant() is "expect" or "content-length" or "transfer-encoding",
                 "is controlled by the client; remove it");
         }
     }
 
-    /// <summary>The request with the headers that all requests have, unless it has its own of that name.</summary>
+    /// <summary>Returns a copy with the common headers added. The request's own headers take precedence.</summary>
     public RequestSection With(IReadOnlyDictionary<string, string> common) => this with
     {
         Headers = Headers.UnionBy(common, header => header.Key, StringComparer.OrdinalIgnoreCase).ToDictionary(),
     };
 
-    /// <summary>Refuses what does not fit the purpose: such a mistake would look like a bug of the store.</summary>
+    /// <summary>
+    /// Validates the request for its purpose. A mistake here would otherwise look like a bug in the store.
+    /// </summary>
     public void CheckAs(RequestPurpose purpose, JsonPart part)
     {
         string[] needed = purpose switch

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>What is said of all nodes, and what a role adds to that.</summary>
+/// <summary>Startup keys that can be set for all nodes or for one role.</summary>
 internal abstract record NodeSection : JsonSection
 {
     [Key("Arguments for the program. A role's arguments come after the common ones.")]

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>A setting of a store that <c>--setting</c> can give, and that a hunt varies.</summary>
+/// <summary>A store setting that can be set with <c>--setting</c> and that a hunt varies.</summary>
 internal sealed record SettingSection : JsonSection
 {
     [Key("Extra arguments for each node, with {value} for the value.")]

@@ -36,15 +36,17 @@ internal sealed record StartSection : NodeSection
     [Key("The timeout in seconds for a node to become ready, and for each prepare and setup step.", Min = 1, Max = 3600)]
     public int Timeout { get; init; } = 30;
 
-    /// <summary>This and its roles.</summary>
+    /// <summary>This section, followed by the sections of its roles.</summary>
     public IEnumerable<NodeSection> Sections => Roles.Values.Prepend<NodeSection>(this);
 
-    /// <summary>Empty where the node has none.</summary>
+    /// <summary>Returns a node's role, or an empty string if it has none.</summary>
     public string RoleOf(int node, int nodes) => Roles
         .Where(role => nodes >= role.Value.MinNodes && nodes <= role.Value.MaxNodes)
         .SelectMany(role => Enumerable.Repeat(role.Key, role.Value.Count)).ElementAtOrDefault(node) ?? "";
 
-    /// <summary>How many roles start before this one.</summary>
+    /// <summary>
+    /// Returns a role's startup stage, which is the length of its chain of <c>after</c> dependencies.
+    /// </summary>
     public int StageOf(string role) => Roles.GetValueOrDefault(role)?.After is { } before ? StageOf(before) + 1 : 0;
 
     public override void Check(JsonPart part)

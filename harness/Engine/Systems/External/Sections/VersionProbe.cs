@@ -2,13 +2,18 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Harness.Systems.External;
 
-/// <summary>Asks a running node what it is: a description may be used for a fork, or for attached nodes.</summary>
+/// <summary>
+/// Queries a running node for its product and version, since a description may be used with a fork or with attached
+/// nodes.
+/// </summary>
 internal sealed record VersionProbe : Probe
 {
     [Key("The store name used in the title. It is replaced if the group (?<store>...) captures a different name.")]
     public string? Expects { get; init; }
 
-    /// <summary>The description with the name of the store that answered, and that name with its version.</summary>
+    /// <summary>
+    /// Returns the description renamed after the store that responded, and that store's name and version.
+    /// </summary>
     public (SystemFile File, string Version) Apply(SystemFile file, Match answer)
     {
         var said = answer.Groups["store"].Value;
