@@ -1,6 +1,6 @@
-// Lets one look into the charts: values under the pointer, a part of the time in all panels at once, series on
-// and off. It reads the numbers that stand beside each chart and moves what is drawn already, so that page and
-// picture agree. Without it the page says the same.
+// Makes the charts interactive: tooltips, time zoom across all panels, and series toggles. It reads the JSON data
+// next to each chart and transforms the existing SVG instead of redrawing it, so that the page matches the PNG.
+// The page is complete without this script.
 'use strict';
 (() => {
 const WIDTH = 10000;
@@ -15,7 +15,7 @@ function element(parent, tag, cls, text) {
   return made;
 }
 
-// Panels that can be looked into, with their numbers.
+// The interactive panels and their data.
 const panels = all(document, 'figure').flatMap(figure => {
   const block = figure.querySelector('script');
   if (!block) return [];
@@ -49,7 +49,7 @@ function prepare(panel, figure, block, places) {
   });
 }
 
-// Numbers as the rest of the page writes them.
+// Formats numbers like the rest of the page.
 function number(value) {
   const size = Math.abs(value);
   const digits = size >= 99.95 ? 0 : size >= 9.995 ? 1 : size >= 0.9995 ? 2 : 3;
@@ -73,7 +73,7 @@ const place = {
   percentile: x => Number((100 - 100 * 10 ** -x).toFixed(Math.max(1, Math.ceil(x) - 1))) + ' %',
 };
 
-// What a series has at a place; null where it has nothing.
+// Looks up a series' value at an X position. The value is null where the series has no data.
 function nearest(places, x) {
   let low = 0;
   let high = places.length - 1;
@@ -89,7 +89,7 @@ function valueAt({places, v, w}, x, axis) {
     const bar = places.findIndex(p => p <= x + 1e-3 && x + 1e-3 < p + w);
     return bar < 0 ? 0 : v[bar];
   }
-  // Beyond its last percentile nothing is known of a spectrum.
+  // A percentile curve has no data beyond its last point.
   if (axis === 'percentile' && x > places.at(-1) + 1e-3) return null;
   const i = nearest(places, x);
   const step = (places.at(-1) - places[0]) / Math.max(1, places.length - 1);
@@ -98,13 +98,13 @@ function valueAt({places, v, w}, x, axis) {
 
 const share = (panel, x) => (x - panel.from) / (panel.to - panel.from);
 
-// A name may have another colour in each panel; some figures have one legend for all.
+// A series may have a different colour in each panel, and some figures share one legend across panels.
 function keyOf(panel, series) {
   const key = `.key[data-k="${series.k}"]`;
   return panel.block.querySelector(key) || panel.figure.querySelector(key);
 }
 
-// The pointer: one line through all panels over time, and the values of the panel it is in.
+// Hover: a cursor line across all time panels, and a tooltip for the panel under the pointer.
 const tip = element(document.body, 'div', 'tip gone');
 let current = null;
 const currentOn = axis => current?.panel.x === axis ? current.x : null;
@@ -120,7 +120,7 @@ function look(panel, wanted, event) {
     for (const end of ['x1', 'x2']) p.cursor.setAttribute(end, share(p, x) * 100 + '%');
   }
   const lane = panels.find(p => p.figure === panel.figure && !p.series.length);
-  // Ends of names are rounded to a hundredth of a per cent.
+  // Allow for label positions being rounded to 0.01 %.
   const at = x + (panel.max - panel.min) * 5e-5;
   const names = (lane ? lane.names : []).filter(n => n.from <= at && at < n.to).map(n => n.text.textContent);
   tip.textContent = '';
@@ -150,7 +150,7 @@ function leave() {
   panels.forEach(p => p.cursor.classList.add('gone'));
 }
 
-// A part of the time, in all panels at once.
+// Zoom: selects a time range in all panels at once.
 const bar = document.createElement('div');
 bar.className = 'span';
 element(bar, 'span', '', 'Time shown:');
@@ -210,8 +210,8 @@ function drawTicks(panel, scale, height) {
   panel.grid.setAttribute('d', lines);
 }
 
-// Names stay in sight as long as what they name. Of those above a panel one joins the one before where there is
-// no room between them.
+// Keeps each label visible while its interval is in view. A label above a panel is merged into the previous one
+// if they would overlap.
 function placeNames(panel) {
   const width = panel.plot.getBoundingClientRect().width;
   let before = null;
@@ -276,7 +276,7 @@ for (const panel of panels) {
   });
   plot.addEventListener('pointercancel', endDrag);
   plot.addEventListener('pointerleave', event => {
-    // What a finger has touched stays the place that the buttons look closer at.
+    // Keep the touched position as the centre for the zoom buttons.
     if (event.pointerType === 'touch') return;
     current = null;
     leave();
@@ -287,10 +287,10 @@ for (const panel of panels) {
   plot.setAttribute('role', 'slider');
   plot.setAttribute('aria-valuemin', panel.min);
   plot.setAttribute('aria-valuemax', panel.max);
-  // A tap on another chart has shown its values before this one loses the focus.
+  // A tap on another chart shows that chart's tooltip before this one loses focus.
   plot.addEventListener('blur', () => current?.panel === panel && leave());
   plot.addEventListener('keydown', event => {
-    // The browser's own: the size of the page, the page before.
+    // Leave browser shortcuts, such as page zoom and back, to the browser.
     if (event.ctrlKey || event.metaKey || event.altKey) return;
     const {places} = panel.series[0];
     const now = nearest(places, currentOn(panel.x) ?? (panel.from + panel.to) / 2);
@@ -315,7 +315,7 @@ addEventListener('keydown', event => {
 });
 document.addEventListener('pointerdown', event => event.target.closest('.plot') || leave());
 
-// Legends: a click switches a series, with Ctrl or Cmd all others.
+// Legends: a click toggles a series, and Ctrl-click or Cmd-click toggles all the others.
 for (const figure of all(document, '.live')) {
   const keys = all(figure, '.key').filter(key => figure.querySelector(`svg [data-k="${key.dataset.k}"]`));
   const turn = (k, isOn) => {
@@ -349,7 +349,7 @@ for (const figure of all(document, '.live')) {
   }
 }
 
-// What is folded away on a screen is on paper.
+// Sections are collapsed on screen and expanded for printing.
 all(document, '.fold').forEach(fold => fold.open = false);
 let closed = [];
 addEventListener('beforeprint', () => {
