@@ -176,14 +176,14 @@ internal sealed record CompareOptions
     {
         var hasPrograms = spec.Has(CompareFlags.Programs);
         ThrowIf(sides.Count < 2 && variations.Count == 0, spec.Has(CompareFlags.Sides)
-            ? "--side is one side; give another, or --vary"
+            ? "only one --side was given; add another, or --vary"
             : $"--strategies: '{sides[0].Spec.Get(Flags.Strategy).Name}' is not two systems such as raft,ecc; see: "
                 + "harness systems", CompareFlags.Systems, CompareFlags.Sides);
         var hasFaults = Flags.Schedule.Any(flag => spec.IsSaid(flag) || sides.Exists(side => side.Spec.IsSaid(flag)));
         var wouldMissFaults = spec.Get(CompareFlags.FailOn)
             .Any(rule => rule.Metric is SoakChecks.Stall or SoakChecks.Failed);
         ThrowIf(hasFaults && wouldMissFaults,
-            "--fail-on: stall and failed are judged without faults; beside faults, use write_stall_us or not_ok_share",
+            "--fail-on: stall and failed are judged without faults; with faults, use write_stall_us or not_ok_share",
             CompareFlags.FailOn);
         foreach (var ofRounds in new[] { CompareFlags.Budget, CompareFlags.Soak })
         {
@@ -194,10 +194,10 @@ internal sealed record CompareOptions
         ThrowIf(variations.Count > 2,
             "at most two options can vary, a list of --value-size included", CompareFlags.Vary);
         ThrowIf(variations.Count > 0 && spec.Has(CompareFlags.FailOn), spec.Has(CompareFlags.Vary)
-            ? "--fail-on is for two sides without --vary" : "--fail-on is for runs of one --value-size",
+            ? "--fail-on cannot be combined with --vary" : "--fail-on needs a single --value-size",
             CompareFlags.FailOn, CompareFlags.Sizes);
         ThrowIf(sides.Count > 2 && (spec.Has(CompareFlags.FailOn) || hasPrograms),
-            "--fail-on and --node-programs are for two sides", CompareFlags.FailOn, CompareFlags.Programs);
+            "--fail-on and --node-programs need exactly two sides", CompareFlags.FailOn, CompareFlags.Programs);
         ThrowIf(hasPrograms && spec.Has(Flags.NodeProgram),
             "--node-programs names both builds; leave out --node-program", Flags.NodeProgram);
 
@@ -245,8 +245,8 @@ internal sealed record CompareOptions
             var levels = Array.FindAll(
                 Enum.GetValues<Durability>(),
                 level => all.All(each => each.DurabilityLevels.Contains(level)));
-            ThrowIf(levels.Length == 0, "there is no level of durability that all of them know: "
-                + string.Join("; ", all.Select(each => $"{each.Name} knows {RunRules.LevelsOf(each)}").Distinct()));
+            ThrowIf(levels.Length == 0, "the stores have no durability level in common: "
+                + string.Join("; ", all.Select(each => $"{each.Name} supports {RunRules.LevelsOf(each)}").Distinct()));
             spec = levels[0] == system.DefaultDurability ? spec : spec.With(Flags.Level, levels[0]);
         }
 

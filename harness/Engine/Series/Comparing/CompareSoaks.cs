@@ -20,15 +20,15 @@ internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundS
         {
             if (_disagreement is not null)
             {
-                yield return $"caution: {_disagreement}. Real time decides, so all figures are of whole runs.";
+                yield return $"caution: {_disagreement}. The real-time result takes precedence, so all figures come from whole runs.";
             }
             else if (_suspected.Count > 0)
             {
-                yield return $"caution: {_suspected.Values.First()}; that was not repeated.";
+                yield return $"caution: {_suspected.Values.First()}; this was not confirmed by a second round.";
             }
             else if (AreSlicesUnchecked)
             {
-                yield return "caution: no round in real time has checked the slices, which can hide a backlog.";
+                yield return "caution: time slices can hide a backlog, and no real-time round has verified them.";
             }
         }
     }

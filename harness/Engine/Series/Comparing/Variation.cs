@@ -21,9 +21,9 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
         var flag = Flags.Find("--" + name.ToLowerInvariant()) ?? Flags.Find("-" + name) ?? throw new FormatException(
             $"a run has no option '{name}'"
             + (Suggestions.Hint(name, Flags.All.Select(each => each.Name[2..])) is { Length: > 0 } hint
-                ? hint : $"; a property of the workload is p.{name}"));
+                ? hint : $"; for a workload property, write p.{name}"));
         return flag.Section == Flags.OfOutput || flag == Flags.Results
-            ? throw new FormatException($"{flag.Name} is the same for all runs of a comparison")
+            ? throw new FormatException($"{flag.Name} must be the same for all runs of a comparison")
             : new VariedOption(flag);
     }
 }
@@ -66,7 +66,7 @@ internal sealed partial record Variant(
             return settings.Where(setting => !setting.Option.Flag.Form.IsRepeatable).CountBy(setting => setting.Option)
                 .All(option => option.Value == 1)
                 ? new Variant(text.Trim(), settings, spec, Array.Find(further, pair => pair[0] == "as")?[1])
-                : throw Forms.Wrong(text, "says an option twice");
+                : throw Forms.Wrong(text, "sets an option twice");
         }
         catch (UsageException e)
         {
@@ -133,7 +133,7 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
         catch (FormatException e) when (separator == ',' && list.Contains(','))
         {
             throw new FormatException(
-                e.Message.Split('\n')[0] + "; values that hold commas have ; between them, as in \"code=5,3;5,1\"", e);
+                e.Message.Split('\n')[0] + "; separate values that contain commas with semicolons, as in \"code=5,3;5,1\"", e);
         }
 
         var count = read.Values.Count;

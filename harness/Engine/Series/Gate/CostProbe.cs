@@ -37,12 +37,12 @@ internal static class CostProbe
         // Programs of earlier versions refuse the option as a mistake of usage.
         if (result.ExitCode == ExitCodes.Usage)
         {
-            return new CostAnswer(null, $"{build.Name} is of a version that does not count them");
+            return new CostAnswer(null, $"{build.Name} is too old to report counters");
         }
 
         if (result.ExitCode != ExitCodes.Ok)
         {
-            return Failure($"ended with exit code {result.ExitCode} when asked for --costs: {result.LastLine}");
+            return Failure($"failed with exit code {result.ExitCode} when asked for --costs: {result.LastLine}");
         }
 
         return CostSheet.Read(result.Output) is { } sheet ? new CostAnswer(sheet)

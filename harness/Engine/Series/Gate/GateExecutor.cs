@@ -54,8 +54,8 @@ internal static class GateExecutor
     private static GateFindings Same(GateOptions options, string baseline, string candidate) =>
         Begin(options, new GateBuild(baseline, "", ""), new GateBuild(candidate, "", "")) with
         {
-            Reason = "nothing that nodes are built from has changed, and a changed harness meets both sides alike",
-            NotCounted = "for nothing was built",
+            Reason = "the nodes' source files are unchanged, and harness changes affect both sides equally",
+            NotCounted = "nothing was built",
         };
 
     private static GateFindings Begin(GateOptions options, GateBuild baseline, GateBuild candidate) => new()
@@ -96,7 +96,7 @@ internal static class GateExecutor
     /// <summary>Compares the counters of both builds. The verdict stays Passed if the runs are to decide.</summary>
     private static async Task<GateFindings> CountAsync(GateFindings findings, GateOptions options, RunSeries series)
     {
-        series.View.Note("counting what operations cost");
+        series.View.Note("measuring per-operation costs");
         var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Cancel).ConfigureAwait(false);
         var candidate = await CostProbe.CountAsync(findings.Candidate, options.TestCandidate, series.Cancel)
             .ConfigureAwait(false);

@@ -77,7 +77,7 @@ internal sealed record GateOptions
         if (system is ExternalSystem store)
         {
             UsageException.ThrowIf(store.MaxNodes == 0,
-                $"gate compares two programs of nodes, and the description of {store.Name} has no start", Flags.Strategy);
+                $"gate compares two node programs, but the description of {store.Name} has no start command", Flags.Strategy);
             CheckSide(store, baseline, GateFlags.Baseline, context);
             CheckSide(store, spec.Get(GateFlags.Candidate), GateFlags.Candidate, context);
             var counter = spec.Get(GateFlags.Allow).Select(rise => rise.Name)
@@ -152,14 +152,14 @@ internal static class GateFlags
         "Node program to compare against, or a commit to build; an external store needs \"build\" in its description.");
 
     public static readonly Flag<string?> Candidate =
-        new("--candidate", Baseline.Typed, "Node program to judge.") { DefaultText = "the work tree, built" };
+        new("--candidate", Baseline.Typed, "Node program to test.") { DefaultText = "built from the work tree" };
 
     public static readonly Flag<bool> Force =
-        new("--force", Forms.Switch, "Compares builds of a built-in store that were not compiled alike.");
+        new("--force", Forms.Switch, "Compares builds of a built-in store even if they were compiled differently.");
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),
-        "Time limit, which a soak round may overrun; a regression shows within about four minutes, and a noisy store needs all of it to pass.")
+        "Time limit, which a soak round may overrun. A regression shows within about four minutes; a noisy store needs the full budget to pass.")
     { Default = 600_000_000_000 };
 
     public static readonly Flag<long> Soak = new(
@@ -170,7 +170,7 @@ internal static class GateFlags
     public static readonly Flag<IReadOnlyList<(string Name, double Percent)>> Allow = new(
         "--allow", Forms.Of("NAME=N%", Rise, Text).Many(),
         "Tolerated change, such as runs=10% for the metrics of the short rounds (the default), memory=50% "
-        + $"or messages=5%. Checks, which NAME={Off} switches off, are {string.Join(", ", SoakChecks.Names)}. "
+        + $"or messages=5%. The checks (NAME={Off} disables one) are {string.Join(", ", SoakChecks.Names)}. "
         + $"Counters of the built-in stores are {string.Join(", ", CostComparison.Names)}. Repeatable.")
     { AddsUp = true, Default = [] };
 
@@ -191,7 +191,7 @@ internal static class GateFlags
         string[] names = [Runs, .. CostComparison.Names, .. SoakChecks.Names];
         if (!names.Contains(name))
         {
-            throw Forms.Wrong(name, $"is not {string.Join(", ", names)}");
+            throw Forms.Wrong(name, $"is not one of {string.Join(", ", names)}");
         }
 
         if (SoakChecks.Names.Contains(name) && share.Equals(Off, StringComparison.OrdinalIgnoreCase))
@@ -200,6 +200,6 @@ internal static class GateFlags
         }
 
         return ShareText.Percent(share) is { } percent and <= 10_000 ? (name, percent)
-            : throw Forms.Wrong(text, $"is not a share such as {name}=10%{ShareText.Doubt(share)}");
+            : throw Forms.Wrong(text, $"is not a percentage such as {name}=10%{ShareText.Doubt(share)}");
     }
 }

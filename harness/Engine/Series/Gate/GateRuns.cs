@@ -82,8 +82,8 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         {
             Verdict = GateVerdict.Undecided,
             Reason = gate.Series.Pairs >= SeriesRule.MinPairs ? null
-                : $"the time was over after {Units.Count(gate.Series.Pairs, "pair")} of runs, and it takes "
-                    + $"{SeriesRule.MinPairs}; give more with --budget",
+                : $"time ran out after {Units.Count(gate.Series.Pairs, "pair")} of runs, and a verdict needs "
+                    + $"{SeriesRule.MinPairs}; increase --budget",
         };
     }
 

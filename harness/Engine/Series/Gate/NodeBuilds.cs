@@ -101,7 +101,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
                     throw new UsageException($"{name} cannot be built: {why}");
                 }
 
-                note($"{name} cannot be built with Native AOT, so neither is: {why}");
+                note($"{name} cannot be built with Native AOT, so both sides use the JIT: {why}");
                 return null;
             }
 

@@ -27,7 +27,7 @@ internal sealed class SourceTree
         await RootAsync(directory, cancel).ConfigureAwait(false) is { } root
         && File.Exists(Path.Combine(root, "nodes", "Node", "Testbed.Node.csproj")) ? new SourceTree(root, OfNodes)
             : throw new UsageException(
-                $"{directory} lies in no repository of Testbed, so nothing can be built; name two node programs "
+                $"{directory} is not in a Testbed repository, so nothing can be built; name two node programs "
                 + "with --baseline and --candidate, or your own store with --system");
 
     /// <summary>The first repository around some directories. A store is built from all of it but results.</summary>
@@ -41,7 +41,7 @@ internal sealed class SourceTree
             }
         }
 
-        throw new UsageException($"{directories[0]} lies in no git repository, so nothing can be built from commits");
+        throw new UsageException($"{directories[0]} is not in a git repository, so nothing can be built from commits");
     }
 
     /// <summary>The path of a file from the top, whatever links lead to it.</summary>
@@ -175,7 +175,7 @@ internal sealed class SourceTree
         var top = await ProgramRun.RunAsync(["git", "rev-parse", "--show-toplevel"], directory, null, cancel)
             .ConfigureAwait(false);
         UsageException.ThrowIf(top.Errors.Contains("dubious ownership", StringComparison.Ordinal),
-            $"git does not trust {directory}, which is another user's; see: {top.LastLine}");
+            $"git does not trust {directory}, which belongs to another user; see: {top.LastLine}");
         return top.ExitCode == 0 ? top.Output.Trim() : null;
     }
 

@@ -75,7 +75,7 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
         {
             if (ProgramSearch.Find(words[0], checkout) is not { } program)
             {
-                return $"there is no program '{words[0]}' that can be started";
+                return $"cannot find an executable '{words[0]}'";
             }
 
             var result = await ProgramRun.RunAsync([program, .. words.Skip(1)], checkout, null, cancel)
@@ -87,11 +87,11 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
             {
                 var cause = (result.Errors + "\n" + result.Output).Split('\n')
                     .FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase));
-                return $"{words[0]} ended with exit code {result.ExitCode}: {cause?.Trim() ?? result.LastLine}; see {log}";
+                return $"{words[0]} failed with exit code {result.ExitCode}: {cause?.Trim() ?? result.LastLine}; see {log}";
             }
         }
 
         return File.Exists(Path.Combine(checkout, build.Program)) ? null
-            : $"there is no {build.Program} afterwards; build.program begins at the top of the repository";
+            : $"the build did not produce {build.Program}; build.program is relative to the repository root";
     }
 }

@@ -134,7 +134,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         {
             _plan = _plan with { Soak = _plan.Soak with { IsSideBySide = false } };
             MinSoaks = Soaks + 1;
-            NoteChange("soak: the baseline stalled beside the candidate, so later soak rounds run one side after the other.");
+            NoteChange("soak: the baseline stalled while running alongside the candidate, so later soak rounds run one side after the other.");
         }
     }
 
@@ -189,9 +189,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
     private string Counts()
     {
         var counts = _runs.GroupBy(run => run.Kind).Select(same =>
-            Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} a side"));
-        return $"rounds: {string.Join(", ", counts)}. Each is one pair on fresh clusters."
-            + (_plan.HasKillRounds ? " Rows that name no kill or state are of the rounds without faults." : "");
+            Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
+        return $"rounds: {string.Join(", ", counts)}. Each is one pair of runs on fresh clusters."
+            + (_plan.HasKillRounds ? " Rows that mention no kill or state come from the rounds without faults." : "");
     }
 
     private static string Lengths(IEnumerable<long> nanos) =>
@@ -205,6 +205,6 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         var sentence = $"slices: the sides took turns of {Units.Nanos((long?)meanNanos)} on average.";
         var idle = _trial.Select(run => run.Slices?.IdleCpus).OfType<double>().Select(NoiseText.Cpus).ToList();
         return idle.Count < _trial.Count ? sentence
-            : $"{sentence} Waiting nodes use {string.Join(" and ", idle)} CPUs, which their CPU time includes.";
+            : $"{sentence} Idle nodes use {string.Join(" and ", idle)} CPUs, which is included in their CPU time.";
     }
 }

@@ -26,7 +26,7 @@ internal static class SliceRules
         {
             if (LacksRoom(run))
             {
-                return $"side by side, the run of {name} was {RunSeries.Describe(run)}";
+                return $"with all clusters running at once, the run of {name} was {RunSeries.Describe(run)}";
             }
 
             if (run.Slices?.IdleCpus is { } idle && idle * (trial.Count - 1) > MaxIdleShare * cpus)
@@ -57,13 +57,13 @@ internal static class SliceRules
         { Kind: ClusterKind.Kubernetes } => "the nodes run on Kubernetes",
         { Generators: > 0 } => "the load comes from --generators",
         { BasePort: > 0 } => "--base-port gives all clusters the same ports",
-        { NodeCpus: not null } => "a node would save up its --node-cpus while it waits",
-        { Nodes: 0 } => $"{run.Strategy} has no nodes whose work could be told from that of the other side",
+        { NodeCpus: not null } => "an idle node would accumulate unused --node-cpus quota",
+        { Nodes: 0 } => $"{run.Strategy} has no nodes, so its work cannot be separated from the other side's",
         { OperationCount: not null } => "operationcount ends the runs",
         { Promises.MaxStalenessNanos: not null } => "a bound on staleness must be judged in real time",
         _ when run.CompilePlan().Faults.Any(f => f.Trigger is not null) => "a fault waits for an event",
         _ when run.CompilePlan().Faults.Any(f => f.Kind != FaultKinds.Kill || f.Phase != FaultPhase.Measured) =>
-            "only kills in the measured time can be sliced, and there are other faults",
+            "time slicing supports only kills during the measurement, and there are other faults",
         _ => null,
     };
 

@@ -30,7 +30,7 @@ internal static class FindRateExecutor
             if (runs.Count == MaxRuns)
             {
                 exitCode = ExitCodes.Undecided;
-                ended = $"{MaxRuns} runs disagree, as on a machine whose speed drifts";
+                ended = $"{MaxRuns} runs disagree; the machine's speed may be drifting";
                 break;
             }
 

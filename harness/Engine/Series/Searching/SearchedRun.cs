@@ -26,14 +26,14 @@ internal static class SearchedRun
 
         var options = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context);
         UsageException.ThrowIf(options.RatePerSecond is null,
-            "find-rate offers operations by a schedule; --rate says where to begin", Flags.Rate);
+            "find-rate needs a starting rate; set --rate to a number", Flags.Rate);
         UsageException.ThrowIf(options.OperationCount is not null,
-            "find-rate measures for a time; -p operationcount=0 leaves out the number of operations");
+            "find-rate runs for a fixed time; remove the operation count with -p operationcount=0");
         UsageException.ThrowIf(
             options.Thresholds.IsEmpty, "find-rate needs a threshold, such as --limit \"read.p99 < 10ms\"");
         var goodput = options.Thresholds.All.FirstOrDefault(threshold => threshold.Metric.Unit == ThresholdUnit.Rate);
         return goodput is null ? options
-            : throw new UsageException($"find-rate looks for the goodput itself; leave out {goodput.Text}");
+            : throw new UsageException($"find-rate determines the goodput itself; leave out {goodput.Text}");
     }
 
     /// <summary>

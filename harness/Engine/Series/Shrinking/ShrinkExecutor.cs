@@ -51,14 +51,14 @@ internal static class ShrinkExecutor
         if (whole.IsAbandoned)
         {
             series.View.Done(
-                Invariant($"{symptom}: neither seen nor ruled out, since {series.Uncounted.Count} runs like ")
-                    + $"{options.RunId} proved nothing; the last was {series.Uncounted[^1].Verdict}",
+                Invariant($"{symptom}: neither seen nor ruled out, since {series.Uncounted.Count} repeats of ")
+                    + $"{options.RunId} were inconclusive; the last was {series.Uncounted[^1].Verdict}",
                 series.DirectoryPath);
             return ExitCodes.Void;
         }
 
-        var advice = whole.Runs < options.Tries ? "give more time with --budget" : "give more of them with --tries";
-        series.View.Done(Invariant($"{symptom}: not seen again in {whole.Runs} runs like {options.RunId}; {advice}"), null);
+        var advice = whole.Runs < options.Tries ? "increase --budget" : "increase --tries";
+        series.View.Done(Invariant($"{symptom}: not seen again in {whole.Runs} repeats of {options.RunId}; {advice}"), null);
         return ExitCodes.Undecided;
     }
 
@@ -72,12 +72,12 @@ internal static class ShrinkExecutor
 
         if (shrinker.WasStopped)
         {
-            yield return "the time was over before fewer were tried; give more with --budget";
+            yield return "time ran out before all smaller sets were tried; increase --budget";
         }
 
         if (shrinker.HasUntestedPlans)
         {
-            yield return $"fewer may do: some runs with fewer faults proved nothing, see {RunSeries.VoidDirectory}/";
+            yield return $"this may not be minimal: some runs with fewer faults were inconclusive, see {RunSeries.VoidDirectory}/";
         }
 
         var path = ShellWord.Quote(shown.DirectoryPath);

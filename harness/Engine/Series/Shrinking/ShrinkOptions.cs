@@ -8,7 +8,7 @@ internal sealed record ShrinkOptions
 {
     public static readonly Flag<int> TriesFlag = new(
         "--tries", Forms.Number(1, 100),
-        "Runs with one set of faults before it counts as not reproducing the failure.")
+        "Attempts to reproduce the failure with a set of faults before that set is ruled out.")
     { Default = 3 };
 
     public static readonly Flag<long> BudgetFlag = new(
@@ -34,12 +34,12 @@ internal sealed record ShrinkOptions
     public static ShrinkOptions Of(RunDirectory directory, RunOptions run)
     {
         var summary = directory.ReadSummary()
-            ?? throw new UsageException($"{directory.RunId} was cut off before it summed up what it found");
+            ?? throw new UsageException($"{directory.RunId} was cut off before it wrote its summary");
         var symptom = Symptom.Of(summary) ?? throw new UsageException(
-            $"{directory.RunId} showed nothing that faults could be to blame for: {Standing.Of(summary).Word}, "
+            $"{directory.RunId} has no failure that faults could have caused: {Standing.Of(summary).Word}, "
                 + summary.VerdictReason);
         return run.CompilePlan().Faults.Count == 0
-            ? throw new UsageException($"{directory.RunId} had no faults that could be left out")
+            ? throw new UsageException($"{directory.RunId} had no faults, so there is nothing to shrink")
             : new ShrinkOptions { RunId = directory.RunId, Run = run, Symptom = symptom };
     }
 }
