@@ -201,7 +201,7 @@ internal sealed record CompareOptions
         ThrowIf(hasPrograms && spec.Has(Flags.NodeProgram),
             "--node-programs names both builds; leave out --node-program", Flags.NodeProgram);
 
-        // Of two that set an option one would win in silence, and the labels would lie.
+        // Reject an option that is set twice: one value would silently win, and the labels would be wrong.
         var hasSides = spec.Has(CompareFlags.Systems) || spec.Has(CompareFlags.Sides);
         IEnumerable<VariedOption> OptionsOf(IEnumerable<Variant> all) =>
             all.SelectMany(variant => variant.Settings).Select(setting => setting.Option).Distinct();
@@ -214,7 +214,7 @@ internal sealed record CompareOptions
         ThrowIf(twice is not null, $"{twice?.Name} is set in two places; keep one of them", CompareFlags.Vary);
     }
 
-    /// <summary>The shortest names that tell the sides apart.</summary>
+    /// <summary>Returns the shortest labels that distinguish the sides.</summary>
     private static string[] LabelsOf(List<Variant> sides)
     {
         string[] Labels(Func<SystemDescription, string> name) =>
@@ -225,10 +225,11 @@ internal sealed record CompareOptions
     }
 
     /// <summary>
-    /// One side: it gets the options that are its own. Where durability or size were left open, it gets what
-    /// all sides can do, or the metrics would compare something else.
+    /// Builds the spec of one side from the options that apply to it. An unspecified durability level or node count
+    /// gets a value that all sides support, so that the metrics are comparable.
     /// </summary>
-    /// <param name="stays">True for an option that can be meant for no other side, and is refused if need be.</param>
+    /// <param name="stays">Returns true for an option that can only be meant for this side. If unsupported, it is
+    /// rejected instead of dropped.</param>
     private static RunSpec SideOf(
         RunSpec spec, IReadOnlyList<SystemDescription> all, SystemDescription system, Func<Flag, bool> stays)
     {
@@ -250,7 +251,7 @@ internal sealed record CompareOptions
             spec = levels[0] == system.DefaultDurability ? spec : spec.With(Flags.Level, levels[0]);
         }
 
-        // Between external stores nothing is dropped, so that what neither has is refused.
+        // If all stores are external, drop nothing, so that an option that none of them supports is rejected.
         if (all.Any(each => each.UsesBundledNode))
         {
             Flag[] lacked = [.. Overrides.Lacked(system), .. system.UsesBundledNode ? [] : (Flag[])[Flags.NodeProgram]];

@@ -11,9 +11,9 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Comparing;
 
 /// <summary>
-/// The runs that a comparison has made, in a file of its directory that stays while it is not done. The first
-/// line is a hash of all that decides what the runs measure, and the first seed; each other one names a run.
-/// The file is locked, so no two commands go on with the same comparison.
+/// Records a comparison's completed runs in a file, so that it can be resumed. The first line holds a hash of
+/// everything that affects the measurements, and the first seed. Each further line names a run. The file is locked so
+/// that two commands cannot resume the same comparison, and is deleted when the comparison finishes.
 /// </summary>
 internal sealed partial class CompareProgress : IDisposable
 {
@@ -31,7 +31,9 @@ internal sealed partial class CompareProgress : IDisposable
 
     public int Count => _runs.Count;
 
-    /// <summary>False where nodes run from a named image: by the next time it may be another.</summary>
+    /// <summary>
+    /// Returns true if the comparison can be resumed. It cannot if it uses a named image, whose content may change.
+    /// </summary>
     public static bool CanGoOn(CompareOptions options) => !options.Cells.SelectMany(cell => cell).Any(run =>
         run.Kind == ClusterKind.Kubernetes
         || (run.Kind == ClusterKind.Docker && (run.NodeImage ?? run.System.Image) is not null));
@@ -55,18 +57,18 @@ internal sealed partial class CompareProgress : IDisposable
             return progress;
         });
 
-    /// <summary>The directory of a run that was made; null: none.</summary>
+    /// <summary>Returns the directory of a completed run, or null if that run is still missing.</summary>
     public string? Find(int cell, int side, int round) => _runs.GetValueOrDefault($"{cell},{side},{round}");
 
     public void Add(int cell, int side, int round, string directory)
     {
         _runs[$"{cell},{side},{round}"] = directory;
 
-        // The line break comes first, so that a torn line does not spoil the next.
+        // Write the newline first, so that a torn line cannot corrupt the next one.
         Write($"\n{cell},{side},{round} {Path.GetFileName(directory)}");
     }
 
-    /// <summary>Nothing is left to do: the same command makes new runs.</summary>
+    /// <summary>Deletes the progress file, so that the same command starts a new comparison.</summary>
     public void Finish()
     {
         _file.Dispose();
@@ -121,7 +123,9 @@ internal sealed partial class CompareProgress : IDisposable
         return progress;
     }
 
-    /// <summary>Options with what their files say, environment, machine and programs.</summary>
+    /// <summary>
+    /// Lists everything that affects a run's results: options, file contents, environment, machine and binaries.
+    /// </summary>
     private static IEnumerable<string> Identity(RunOptions run)
     {
         var here = Path.GetDirectoryName(run.System.SourceFile) ?? "";
@@ -147,7 +151,7 @@ internal sealed partial class CompareProgress : IDisposable
         ];
     }
 
-    /// <summary>The text of a store's description with the values of its variables, which may name files too.</summary>
+    /// <summary>Returns a store's description with its variables expanded, since their values may name files.</summary>
     private static string DescriptionOf(RunOptions run)
     {
         if (run.System is not ExternalSystem store)
@@ -158,7 +162,7 @@ internal sealed partial class CompareProgress : IDisposable
         var text = new StringBuilder(store.SourceText);
         foreach (var (name, value) in store.File.Variables)
         {
-            // A variable may also come from the description that this one is like.
+            // Also append the value, because the variable may be used only in an inherited description.
             text.Replace($"{{{name}}}", value).Append('\n').Append(value);
         }
 
@@ -167,7 +171,9 @@ internal sealed partial class CompareProgress : IDisposable
 
     private void Write(string text) => _disk.Try(() => _file.Write(Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Words of a description that may name a file, such as the script that a program runs.</summary>
+    /// <summary>
+    /// Matches the words in a description that may be file paths, such as a script passed to a program.
+    /// </summary>
     [GeneratedRegex("""(\{here\}/)?(?<path>[^\s"'{}\\]+)""", RegexOptions.ExplicitCapture)]
     private static partial Regex Paths();
 }

@@ -4,7 +4,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
 
-/// <summary>Decides when a comparison makes a soak round, and whether its slices can be trusted.</summary>
+/// <summary>Decides when a comparison runs a soak round, and whether its time-sliced results can be trusted.</summary>
 internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundSeries rounds, RunSeries series)
 {
     private IReadOnlyDictionary<string, string> _suspected = new Dictionary<string, string>();
@@ -33,12 +33,18 @@ internal sealed class CompareSoaks(SweepPlan plan, ComparisonRules rules, RoundS
         }
     }
 
-    /// <summary>Whatever the budget, a suspicion is followed up, and a rule on a check gets one round.</summary>
+    /// <summary>
+    /// True if a soak round must run regardless of the budget: to confirm a suspected disagreement, or because a rule
+    /// needs its first soak result.
+    /// </summary>
     private bool IsIndispensable => _suspected.Count > 0 || (_isRuleWaiting && rounds.Soaks == 0);
 
     private bool AreSlicesUnchecked => rounds is { IsSliced: true, Soaks: 0 };
 
-    /// <summary>Judges the soak round at the end of the runs. Removes the sliced runs if they flatter a side.</summary>
+    /// <summary>
+    /// Evaluates the latest soak round. Discards the sliced runs if two soak rounds in a row show that slicing favours
+    /// a side.
+    /// </summary>
     public void Judge(List<SweepRun> runs)
     {
         _isRuleWaiting = _isRuleWaiting && ComparisonProgress.WantsSoak(plan, runs, rules);

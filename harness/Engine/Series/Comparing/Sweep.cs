@@ -3,9 +3,8 @@ using Testbed.Harness.Runs.Specs;
 namespace Testbed.Harness.Series.Comparing;
 
 /// <summary>
-/// What the runs of a sweep over sizes of values take when nothing else is said: short, since there are many;
-/// enough records that a node's memory is mostly theirs; no more bytes per second than a small machine
-/// carries.
+/// The defaults for a sweep over value sizes. Runs are short because there are many, load enough records to dominate a
+/// node's memory, and cap the byte rate at what a small machine can handle.
 /// </summary>
 internal static class Sweep
 {

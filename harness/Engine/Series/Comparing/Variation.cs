@@ -9,7 +9,9 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
 {
     public string Name => Property ?? Flag.Name[2..];
 
-    /// <summary>Takes <c>rate</c>, <c>--rate</c>, or <c>p.recordcount</c> for a property.</summary>
+    /// <summary>
+    /// Parses an option name (<c>rate</c>, <c>--rate</c>) or a workload property (<c>p.recordcount</c>).
+    /// </summary>
     public static VariedOption Read(string text)
     {
         var name = text.Trim().TrimStart('-');
@@ -29,16 +31,16 @@ internal sealed record VariedOption(Flag Flag, string? Property = null)
 }
 
 /// <summary>
-/// A side, or a value of <c>--vary</c>: the value of one option, and behind it further options that go with
-/// it, as in <c>ecc code=5,1</c>.
+/// One <c>--side</c>, or one value of <c>--vary</c>: an option's value followed by any extra options, as in <c>ecc
+/// code=5,1</c>.
 /// </summary>
-/// <param name="Text">As it was written.</param>
-/// <param name="Settings">The first option, then the others.</param>
-/// <param name="Name">What <c>as=NAME</c> calls it.</param>
+/// <param name="Text">The original text.</param>
+/// <param name="Settings">The main option, followed by the extra options.</param>
+/// <param name="Name">The label given with <c>as=NAME</c>, if any.</param>
 internal sealed partial record Variant(
     string Text, IReadOnlyList<(VariedOption Option, string Text)> Settings, RunSpec Spec, string? Name)
 {
-    /// <summary>Stands for an option that is left out.</summary>
+    /// <summary>The value that leaves an option unset.</summary>
     private const string None = "none";
 
     public static Variant Read(VariedOption first, string text, string directory)
@@ -74,18 +76,20 @@ internal sealed partial record Variant(
         }
     }
 
-    /// <summary>One that says no more than its first value.</summary>
+    /// <summary>Creates a variant with a single value and no extra options.</summary>
     public static Variant Of<T>(Flag<T> flag, T value)
     {
         var text = flag.Typed.Write(value).Single();
         return new Variant(text, [(new VariedOption(flag), text)], RunSpec.Empty.With(flag, value, null), null);
     }
 
-    /// <summary>Its options in place of those of a spec. The store is not among them.</summary>
+    /// <summary>Overrides a spec with this variant's options, except for the store.</summary>
     public RunSpec Over(RunSpec lower) => Spec.Without(Flags.Strategy).Over(lower.Without(
         [.. Settings.Select(setting => setting.Option.Flag).Where(flag => !flag.AddsUp)]));
 
-    /// <summary>What it is called, beginning with a name for its first value.</summary>
+    /// <summary>
+    /// Returns the explicit name if there is one, or else the given text followed by the extra options.
+    /// </summary>
     public string Label(string first) => Name ?? string.Join(' ', Settings.Skip(1)
         .Select(each => each.Option.Flag == Flags.Code ? $"({each.Text})" : $"{each.Option.Name}={each.Text}")
         .Prepend(first));
@@ -94,14 +98,16 @@ internal sealed partial record Variant(
     private static partial Regex NextOption();
 }
 
-/// <summary>What one <c>--vary</c> says.</summary>
+/// <summary>One <c>--vary</c> argument: an option and its values.</summary>
 internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Values)
 {
     public const int MaxValues = 16;
 
     public bool IsOfSizes => Values.All(value => value.Spec.Has(Flags.ValueSize)) && Option.Flag == Flags.ValueSize;
 
-    /// <summary>As reports know it. A value is named alone where that tells it from the others.</summary>
+    /// <summary>
+    /// The axis for reports. A label includes the extra options only if the value alone is ambiguous.
+    /// </summary>
     public SweepAxis Axis
     {
         get
@@ -116,7 +122,9 @@ internal sealed record Variation(VariedOption Option, IReadOnlyList<Variant> Val
         }
     }
 
-    /// <summary>Values have commas between them, or semicolons where there is one.</summary>
+    /// <summary>
+    /// Parses <c>OPTION=A,B</c>. Values are split at semicolons if there are any, and otherwise at commas.
+    /// </summary>
     public static Variation Read(string text, string directory)
     {
         if (text.Split('=', 2) is not [var name, var list])

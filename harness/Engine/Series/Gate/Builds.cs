@@ -3,8 +3,8 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// Finds the programs of both sides of a gate. A side is a path, <c>git:REF</c>, or null for the work tree as
-/// it is. The programs stay until this is disposed.
+/// Finds or builds the programs for both sides of a gate. A side is a path, <c>git:REF</c>, or null for the current
+/// work tree. The programs exist until this object is disposed.
 /// </summary>
 internal abstract class Builds : IAsyncDisposable
 {
@@ -13,8 +13,8 @@ internal abstract class Builds : IAsyncDisposable
     public static bool IsToBeBuilt(string? side) => side?.StartsWith(OfGit, StringComparison.OrdinalIgnoreCase) ?? true;
 
     /// <summary>
-    /// The names of both sides where nodes are built from the same files, so that there is nothing to
-    /// compare; null where they are not, or a program was given.
+    /// Returns the names of both sides if their node sources are identical, so that there is nothing to compare.
+    /// Returns null if they differ or a side is a prebuilt program.
     /// </summary>
     public async Task<(string Baseline, string Candidate)?> FindSameAsync(
         string baseline, string? candidate, CancellationToken cancel)
@@ -59,7 +59,9 @@ internal abstract class Builds : IAsyncDisposable
 
     protected abstract GateBuild Existing(string text);
 
-    /// <summary>Builds one or both sides; <paramref name="given"/> is the other one, where it is a program.</summary>
+    /// <summary>
+    /// Builds one or both sides. <paramref name="given"/> is the other side if that is a prebuilt program.
+    /// </summary>
     protected abstract Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel);
 

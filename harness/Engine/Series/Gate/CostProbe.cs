@@ -4,17 +4,17 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>The counters of a node program, or one line that says why there are none.</summary>
-/// <param name="HasFailed">The program knows <c>--costs</c>, but crashed, hung or printed something else.</param>
+/// <param name="HasFailed">True if the program supports <c>--costs</c> but crashed, hung or printed invalid
+/// output.</param>
 internal sealed record CostAnswer(CostSheet? Sheet, string? Problem = null, bool HasFailed = false);
 
-/// <summary>Asks node programs what operations cost them.</summary>
+/// <summary>Runs a node program with <c>--costs</c> to get its per-operation counters.</summary>
 internal static class CostProbe
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Code that is compiled once and for all allocates the same in every run; that of programs built with
-    /// Native AOT is like that anyway.
+    /// Disables tiered compilation so that allocations are the same in every run, as they are with Native AOT.
     /// </summary>
     private static readonly Dictionary<string, string> Steady = new()
     {
@@ -34,7 +34,7 @@ internal static class CostProbe
             return Failure("did not answer --costs within a minute");
         }
 
-        // Programs of earlier versions refuse the option as a mistake of usage.
+        // Older versions reject the option with a usage error.
         if (result.ExitCode == ExitCodes.Usage)
         {
             return new CostAnswer(null, $"{build.Name} is too old to report counters");

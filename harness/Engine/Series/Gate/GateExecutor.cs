@@ -6,18 +6,18 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// Carries out <c>harness gate</c>: counters first, then runs of both builds in turns until they say enough
-/// or the time is over.
+/// Implements <c>harness gate</c>. Compares the cost counters first, then alternates runs of both builds until the
+/// result is conclusive or the budget is spent.
 /// </summary>
 internal static class GateExecutor
 {
     /// <summary>
-    /// In at most one of a hundred gates of a build against itself a metric is called worse: half of what
-    /// looks like a change is one for the better.
+    /// The two-sided significance level. Half of all false positives are improvements, so at most 1 % of gates that
+    /// compare a build with itself report a regression.
     /// </summary>
     private const double Level = 0.02;
 
-    /// <summary>Judges the candidate; returns the exit code.</summary>
+    /// <summary>Runs the gate and returns the exit code.</summary>
     public static Task<int> ExecuteAsync(GateOptions options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, new SeriesHost(view, cancel));
 
@@ -50,7 +50,10 @@ internal static class GateExecutor
         };
     }
 
-    /// <summary>Both sides are driven by this harness: where their nodes are the same, all is.</summary>
+    /// <summary>
+    /// Returns a passing result for identical node sources. Both sides use the same harness, so nothing else can
+    /// differ.
+    /// </summary>
     private static GateFindings Same(GateOptions options, string baseline, string candidate) =>
         Begin(options, new GateBuild(baseline, "", ""), new GateBuild(candidate, "", "")) with
         {
@@ -93,7 +96,9 @@ internal static class GateExecutor
         return findings with { Seconds = series.Elapsed.TotalSeconds, VoidRuns = series.Uncounted.Count };
     }
 
-    /// <summary>Compares the counters of both builds. The verdict stays Passed if the runs are to decide.</summary>
+    /// <summary>
+    /// Compares the counters of both builds. A verdict of Passed means that the gate continues with the runs.
+    /// </summary>
     private static async Task<GateFindings> CountAsync(GateFindings findings, GateOptions options, RunSeries series)
     {
         series.View.Note("measuring per-operation costs");

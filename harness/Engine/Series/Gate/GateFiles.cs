@@ -7,7 +7,7 @@ using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Gate;
 
-/// <summary>What <c>harness gate init</c> writes.</summary>
+/// <summary>Generates the files of <c>harness gate init</c>.</summary>
 internal static class GateFiles
 {
     public const string Options = "testbed.gate.json";
@@ -31,12 +31,12 @@ internal static class GateFiles
     private static readonly JsonSerializerOptions s_form = new() { WriteIndented = true, NewLine = "\n" };
 
     /// <summary>
-    /// Writes the files of a gate and says what it did. Throws <see cref="UsageException"/> rather than replace
-    /// one.
+    /// Writes the gate's files and returns a message that lists them. Throws <see cref="UsageException"/> if a file
+    /// exists and <c>--force</c> is not set.
     /// </summary>
     public static async Task<string> WriteAsync(RunSpec spec, string directory, CancellationToken cancel)
     {
-        // What GitHub checks out for a pull request is its merge into the base, whose first parent the base is.
+        // For a pull request, GitHub checks out a merge commit whose first parent is the base.
         var options = new Dictionary<string, string> { ["baseline"] = "git:HEAD^1", ["budget"] = "10m", ["allow"] = "runs=10%" };
         var (url, store) = (spec.Get(Harness), spec.Get(Flags.Strategy) as ExternalSystem);
         if (store is null)
@@ -87,9 +87,11 @@ internal static class GateFiles
 
     private static string Json(Dictionary<string, string> options) => JsonSerializer.Serialize(options, s_form) + "\n";
 
-    /// <summary>Adds the step that comments, if that is asked for. The token of a fork may not write.</summary>
-    /// <param name="results">The results directory, as a word of the shell.</param>
-    /// <param name="name">Tells this job's comment from those of other jobs.</param>
+    /// <summary>
+    /// Adds the step that comments on the pull request, if requested. The step skips forks, whose token is read-only.
+    /// </summary>
+    /// <param name="results">The results directory, quoted for the shell.</param>
+    /// <param name="name">Distinguishes this job's comment from those of other jobs.</param>
     private static string WithComment(string workflow, RunSpec spec, string results, string name)
     {
         if (!spec.Get(Comment))

@@ -11,50 +11,49 @@ namespace Testbed.Harness.Series.Gate;
 
 internal sealed record GateOptions
 {
-    /// <summary>Nodes are left alone for a moment only before the final read, since nothing is measured then.</summary>
+    /// <summary>The idle time before the final read. It is short because nothing is measured then.</summary>
     private const long QuietNanos = 200_000_000;
 
     /// <summary>Path of a node program, or <c>git:REF</c>.</summary>
     public required string Baseline { get; init; }
 
-    /// <summary>The same; null: the work tree as it is.</summary>
+    /// <summary>Path of a node program, <c>git:REF</c>, or null for the current work tree.</summary>
     public string? Candidate { get; init; }
 
     /// <summary>Time for counters and runs, builds not included.</summary>
     public long BudgetNanos { get; init; }
 
-    /// <summary>Change of the runs' metrics that matters, as a share.</summary>
+    /// <summary>The tolerated change in the runs' metrics, as a fraction.</summary>
     public double Allowed => AllowedCosts.GetValueOrDefault(GateFlags.Runs, 0.1);
 
     public IReadOnlyDictionary<string, double> AllowedCosts { get; init; } = new Dictionary<string, double>();
 
-    /// <summary>Null: the gate makes no soak round.</summary>
+    /// <summary>The plan for soak rounds, or null if they are disabled.</summary>
     public SoakPlan? Soak { get; init; }
 
-    /// <summary>Compares builds of two kinds.</summary>
+    /// <summary>Whether to allow builds that were compiled differently, such as AOT and JIT.</summary>
     public bool Force { get; init; }
 
-    /// <summary>Each run; program, seed and directory are the gate's business.</summary>
+    /// <summary>The template for each run. The gate sets the program, seed and directory.</summary>
     public required RunOptions Run { get; init; }
 
-    /// <summary>A file to which the result is added as Markdown; null: none.</summary>
+    /// <summary>An optional file to which the result is appended as Markdown.</summary>
     public string? SummaryFile { get; init; }
 
-    /// <summary>Test-only: further arguments of the candidate's nodes.</summary>
+    /// <summary>Extra arguments for the candidate's nodes. Used only by tests.</summary>
     public IReadOnlyList<string> TestCandidate { get; init; } = [];
 
     /// <summary>
-    /// True where runs say something even of two builds that are the same: of limits, or of a candidate that
-    /// a test harms.
+    /// True if runs are needed even for identical builds: to check thresholds, or because a test degrades the
+    /// candidate.
     /// </summary>
     public bool AsksForRuns => !Run.Thresholds.IsEmpty || TestCandidate.Count > 0;
 
     /// <summary>
-    /// What a gate's runs take when nothing else is said: short, because their number tells more than their
-    /// length; reads and writes alike; no more load than two CPUs carry with ease, for what waits for a
-    /// CPU says little of a build; and a kill that takes no leader, whose loss some runs would feel in
-    /// their p99 and others not. A run whose generator was late by more than usual met a busy machine, and is
-    /// made again.
+    /// The defaults for a gate's runs. Runs are short, because more runs are more informative than longer ones. The
+    /// workload has equal reads and writes, at a rate that two CPUs handle easily, since CPU contention says little
+    /// about a build. The kill targets a follower, because losing the leader would affect the p99 of only some runs. A
+    /// run with unusually high generator lag indicates a busy machine and is retried.
     /// </summary>
     public static RunSpec Defaults { get; } = RunSpec.Empty
         .With(Flags.Workload, "a")
@@ -67,7 +66,7 @@ internal sealed record GateOptions
         .With(Flags.MaxLag, 25_000_000);
 
     /// <summary>
-    /// Checks a spec that has <see cref="GateFlags"/>; throws <see cref="UsageException"/>.
+    /// Validates a spec with <see cref="GateFlags"/> and creates the options. Throws <see cref="UsageException"/>.
     /// </summary>
     public static GateOptions Of(RunSpec spec, RunContext context)
     {
@@ -87,7 +86,7 @@ internal sealed record GateOptions
             UsageException.ThrowIf(spec.Has(GateFlags.Slow) || spec.Has(GateFlags.Chatter),
                 "--test-slow and --test-chatter are for the built-in stores");
 
-            // The program of the description need not exist: each run gets that of its side.
+            // The program named in the description need not exist, because each run uses its side's build.
             spec = spec.Derive(Flags.NodeProgram, "{baseline or candidate}");
         }
 

@@ -6,7 +6,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Gate;
 
-/// <summary>The runs of a gate: round after round, until they say enough.</summary>
+/// <summary>Runs a gate's rounds until the result is conclusive or the budget is spent.</summary>
 internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries series)
 {
     private static readonly string[] Sides = ["baseline", "candidate"];
@@ -49,8 +49,8 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     }
 
     /// <summary>
-    /// Short rounds find most regressions sooner, so the first soak round waits until they are enough for a pass. No
-    /// gate passes without it, so it is made even if the budget is spent.
+    /// Chooses the next kind of round. Short rounds find most regressions sooner, so the first soak round waits until
+    /// there are enough of them for a pass. A pass requires the soak round, so it runs even if the budget is spent.
     /// </summary>
     private RoundKind? Next(RoundSeries rounds)
     {
@@ -87,7 +87,9 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         };
     }
 
-    /// <summary>Takes note of the versions that ran. Returns the end of the gate if a run does not count.</summary>
+    /// <summary>
+    /// Records the versions that ran. Returns the gate's final result if a run is unusable, and null otherwise.
+    /// </summary>
     private GateFindings? Take(IReadOnlyList<FinishedRun> round)
     {
         series.Cancel.ThrowIfCancellationRequested();
@@ -106,7 +108,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         return null;
     }
 
-    /// <summary>Null: the run counts.</summary>
+    /// <summary>Returns the verdict with which an unusable run ends the gate, or null if the run is usable.</summary>
     private static GateVerdict? VerdictOf(Summary summary) => summary.ExitCode switch
     {
         ExitCodes.Missed when summary.Verdict == VerdictKind.Unknown => GateVerdict.Undecided,

@@ -5,12 +5,17 @@ using System.Text;
 
 namespace Testbed.Harness.Series.Gate;
 
-/// <summary>This harness for Linux, laid out as the archives of <c>pack.sh</c>: <c>harness</c> starts it.</summary>
+/// <summary>
+/// Packs this harness for Linux in the same layout as <c>pack.sh</c>, with a <c>harness</c> launcher script.
+/// </summary>
 internal static class HarnessArchive
 {
     private const UnixFileMode Runnable = (UnixFileMode)0b111_101_101;
 
-    /// <summary>A harness on Linux may hold programs for its CPU alone; the others are for any.</summary>
+    /// <summary>
+    /// True if the archive targets arm64. A harness on Linux may contain binaries for its own architecture only; on
+    /// other systems it is portable.
+    /// </summary>
     public static bool IsForArm =>
         OperatingSystem.IsLinux() && RuntimeInformation.ProcessArchitecture == Architecture.Arm64;
 
@@ -32,7 +37,7 @@ internal static class HarnessArchive
             }
         }
 
-        // Without times, the same harness is the same file to git.
+        // Use a fixed timestamp, so that packing the same harness again produces no change in git.
         void Add(string name, Stream data)
         {
             using (data)

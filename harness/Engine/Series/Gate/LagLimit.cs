@@ -5,16 +5,15 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// How late a run's load may be before the run is made again. Where that happens over and over the machine is
-/// always that busy, and more is allowed: late runs are noisier, and the verdict counts with their noise. A
-/// limit that was asked for stays.
+/// The schedule lag above which a run is retried. Repeated lag means that the machine is always busy, so the limit is
+/// raised; lagging runs are noisier, but the statistics account for that. A limit set by the user never changes.
 /// </summary>
 internal sealed class LagLimit(RunOptions run)
 {
-    /// <summary>So many attempts of a step take the default limit to its maximum, and try that twice.</summary>
+    /// <summary>The number of attempts needed to raise the default limit to its maximum and try that twice.</summary>
     public const int Attempts = 3 * LateAttemptsPerDoubling;
 
-    /// <summary>Beyond this, latencies say nothing of the nodes any more.</summary>
+    /// <summary>The highest limit. With more lag, latencies no longer reflect the nodes.</summary>
     private const long MaxNanos = 100_000_000;
 
     private const int LateAttemptsPerDoubling = 2;
@@ -24,7 +23,7 @@ internal sealed class LagLimit(RunOptions run)
 
     public long Nanos { get; private set; } = run.MaxLagNanos;
 
-    /// <summary>Takes note of an attempt that is made again.</summary>
+    /// <summary>Records an attempt that is about to be retried.</summary>
     public void Add(IReadOnlyList<FinishedRun> attempt)
     {
         var isLate = attempt.SelectMany(each => each.Summary.Causes).Any(cause => cause.Kind == CauseKind.LoadLate);

@@ -5,19 +5,19 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// Builds of the built-in stores. That of a commit is kept; both sides are built alike, with Native AOT where
-/// the machine can.
+/// Builds the built-in stores and caches the builds by commit. Both sides are compiled the same way, with Native AOT if
+/// the machine supports it.
 /// </summary>
 internal sealed class NodeBuilds(string directory, string cache, Action<string> note) : Builds
 {
     private const string ProgramName = "testbed-node";
     private const int KeptBuilds = 8;
 
-    /// <summary>No gate takes longer.</summary>
+    /// <summary>An upper bound on a gate's duration. Builds used more recently are not evicted.</summary>
     private static readonly TimeSpan LongestGate = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// The first error of a build, without its directory and the project that follows in brackets.
+    /// Returns the first error of a build, without the source directory and the trailing project name.
     /// </summary>
     internal static string CauseOf(ProgramResult result, string source)
     {
@@ -34,7 +34,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
     protected override async Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)
     {
-        // Where nothing differs one build serves both.
+        // If the sources are identical, both sides share one build.
         var isSame = await tree.HasSameNodesAsync(sources[0].Commit, sources[^1].Commit, cancel).ConfigureAwait(false);
         var kind = given?.Kind ?? ProgramBuild.Aot;
         List<GateBuild> built = [];
@@ -58,7 +58,9 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
                 $"there is no node program {path}; give its path, or git:REF to build a commit");
     }
 
-    /// <summary>The program of a commit; null when it could not be built and need not be.</summary>
+    /// <summary>
+    /// Builds a commit or takes it from the cache. Returns null if Native AOT failed and a fallback is allowed.
+    /// </summary>
     private async Task<GateBuild?> BuildAsync(
         SourceTree tree, string name, string commit, string kind, bool mustWork, CancellationToken cancel)
     {
@@ -83,7 +85,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
                 "dotnet", "publish", Path.Combine("nodes", "Node"), "-c", "Release", "-o", output,
                 "-p:CompileInAdvance=false", "--nologo", "--disable-build-servers",
 
-                // An old commit must build with today's SDK, and in spite of today's advisories.
+                // An old commit must still build with the current SDK and despite newer security advisories.
                 "-p:RestoreLockedMode=false", "-p:NuGetAudit=false",
                 .. kind switch
                 {
@@ -105,7 +107,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
                 return null;
             }
 
-            // Another gate may have been faster.
+            // A concurrent gate may already have cached this build.
             if (!Directory.Exists(kept))
             {
                 Directory.Move(output, kept);

@@ -1,6 +1,6 @@
 namespace Testbed.Harness.Series.Gate;
 
-/// <summary>The repository that a directory lies in.</summary>
+/// <summary>A git repository from which a gate builds its programs.</summary>
 internal sealed class SourceTree
 {
     private const string HeadTree = "HEAD^{tree}";
@@ -8,10 +8,10 @@ internal sealed class SourceTree
 
     private static readonly string[] OfNodes = ["nodes", "Directory.*", "global.json"];
 
-    // Runs and gates are known by the time in their names, wherever --results has put them.
+    // Exclude result directories by the timestamp in their names, since --results can put them anywhere.
     private static readonly string[] OfStore = [".", ":(exclude,glob)**/*[0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z*/**"];
 
-    // Pathspecs of what nodes are built from.
+    // The pathspecs of the nodes' source files.
     private readonly string[] _sources;
 
     private SourceTree(string root, string[] sources) => (Root, _sources) = (root, sources);
@@ -21,7 +21,8 @@ internal sealed class SourceTree
     private bool IsCheckedOut => Path.Exists(Path.Combine(Root, ".git"));
 
     /// <summary>
-    /// The repository around a directory; throws <see cref="UsageException"/> where it is none of this project.
+    /// Returns the repository that contains a directory. Throws <see cref="UsageException"/> if it is not a Testbed
+    /// repository.
     /// </summary>
     public static async Task<SourceTree> AroundAsync(string directory, CancellationToken cancel) =>
         await RootAsync(directory, cancel).ConfigureAwait(false) is { } root
@@ -30,7 +31,10 @@ internal sealed class SourceTree
                 $"{directory} is not in a Testbed repository, so nothing can be built; name two node programs "
                 + "with --baseline and --candidate, or your own store with --system");
 
-    /// <summary>The first repository around some directories. A store is built from all of it but results.</summary>
+    /// <summary>
+    /// Returns the first repository that contains one of the directories. All its files except results count as
+    /// sources.
+    /// </summary>
     public static async Task<SourceTree> OfStoreAsync(string[] directories, CancellationToken cancel)
     {
         foreach (var directory in directories)
@@ -44,12 +48,14 @@ internal sealed class SourceTree
         throw new UsageException($"{directories[0]} is not in a git repository, so nothing can be built from commits");
     }
 
-    /// <summary>The path of a file from the top, whatever links lead to it.</summary>
+    /// <summary>
+    /// Returns a file's path relative to the repository root, even if it is reached through symlinks.
+    /// </summary>
     public static async Task<string> PathOfAsync(string file, CancellationToken cancel) => (await ProgramRun
         .RunAsync(["git", "rev-parse", "--show-prefix"], Path.GetDirectoryName(file), null, cancel)
         .ConfigureAwait(false)).Output.TrimEnd('\n') + Path.GetFileName(file);
 
-    /// <summary>The commit of a name; throws <see cref="UsageException"/> when there is none.</summary>
+    /// <summary>Resolves a revision to a commit. Throws <see cref="UsageException"/> if it does not exist.</summary>
     public async Task<string> CommitAsync(string name, CancellationToken cancel)
     {
         var found = await GitAsync(null, cancel, "rev-parse", "--verify", "--quiet", "--end-of-options",
@@ -59,9 +65,9 @@ internal sealed class SourceTree
     }
 
     /// <summary>
-    /// A commit of what nodes are built from as it is in the work tree, files included that git does not know
-    /// yet, and so for each submodule; HEAD where nothing has changed. Neither branch nor index notice, and the same
-    /// content is the same commit.
+    /// Creates a commit of the sources in the work tree, including untracked files and submodules. Returns HEAD if
+    /// nothing has changed. Does not modify any branch or the index, and the same content always yields the same
+    /// commit.
     /// </summary>
     public async Task<string> SnapshotAsync(CancellationToken cancel)
     {
@@ -108,14 +114,14 @@ internal sealed class SourceTree
         return difference.ExitCode == 0;
     }
 
-    /// <summary>Puts the files of a commit into a directory of their own.</summary>
+    /// <summary>Checks out a commit into a separate work tree.</summary>
     public async Task CheckOutAsync(string commit, string directory, CancellationToken cancel) =>
         await MustAsync(null, cancel, "worktree", "add", "--detach", "--force", directory, commit)
             .ConfigureAwait(false);
 
     /// <summary>
-    /// Fills the submodules of a checkout at their recorded commits: from the work tree's own, or else from their
-    /// remotes. One that cannot be fetched stays empty if it is empty in the work tree too, and is an error if not.
+    /// Populates a checkout's submodules at their recorded commits, from the user's local copies or else from their
+    /// remotes. A failed fetch is an error unless the submodule is also empty in the user's work tree.
     /// </summary>
     public async Task FillSubmodulesAsync(string directory, Action<string> note, CancellationToken cancel)
     {
@@ -187,7 +193,7 @@ internal sealed class SourceTree
             : throw new UsageException($"git {words[0]} in {Root}: {result.LastLine}");
     }
 
-    // No hook of the repository runs over a directory that exists for a build.
+    // Disable hooks, which should not run on temporary build checkouts.
     private Task<ProgramResult> GitAsync(
         Dictionary<string, string>? variables, CancellationToken cancel, params string[] words) =>
         ProgramRun.RunAsync(["git", "-c", "core.hooksPath=/dev/null", .. words], Root, variables, cancel);

@@ -4,18 +4,18 @@ using Testbed.Reports;
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>
-/// Builds of an external store, as its description says. None is kept for a later gate: nobody knows what
-/// else it depends on, and a baseline of another compiler would look like a change of the store.
+/// Builds an external store as its description specifies. Builds are never cached, because their other inputs are
+/// unknown: a baseline built with a different compiler would look like a change in the store.
 /// </summary>
 /// <param name="system">The store.</param>
-/// <param name="directory">Where relative paths begin.</param>
-/// <param name="gate">Directory of the gate, which gets the output of the builds.</param>
-/// <param name="note">Is told what goes on.</param>
+/// <param name="directory">The base directory for relative paths.</param>
+/// <param name="gate">The gate's directory, where the build logs are written.</param>
+/// <param name="note">Receives progress messages.</param>
 internal sealed class StoreBuilds(ExternalSystem system, string directory, string gate, Action<string> note) : Builds
 {
     private readonly List<(SourceTree Tree, string Path)> _checkouts = [];
 
-    /// <summary>The program of a side that is a path: itself, or the one in that directory.</summary>
+    /// <summary>Resolves a side given as a path, which is either the program or a directory that contains it.</summary>
     public static string ProgramAt(ExternalSystem system, string text, string directory)
     {
         var path = Path.GetFullPath(text, directory);
@@ -49,7 +49,7 @@ internal sealed class StoreBuilds(ExternalSystem system, string directory, strin
         {
             note($"building {name}");
 
-            // Not in the user's cache, which the user of the nodes may not enter.
+            // Avoid the user's cache directory: the nodes may run as another user who cannot access it.
             var checkout = Path.Combine(Path.GetTempPath(), $"testbed-build-{Guid.NewGuid():N}");
             _checkouts.Add((tree, checkout));
             await tree.CheckOutAsync(commit, checkout, cancel).ConfigureAwait(false);

@@ -4,18 +4,21 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>
-/// Recognises nodes that are still warming up. Their just-in-time compiler would take a large and varying part of the
-/// CPU time of a short round, which dilutes a change and widens its interval.
+/// Detects nodes that are still warming up. Their JIT compiler would use a large and variable share of a short round's
+/// CPU time, which dilutes a change and widens its confidence interval.
 /// </summary>
 internal static class ColdStart
 {
-    /// <summary>Native stores are about as busy in a warm-up of 2 s as later, and Garnet 1.7 times as busy.</summary>
+    /// <summary>
+    /// The ratio of warm-up to steady CPU use above which nodes are cold. With a 2 s warm-up it is about 1 for native
+    /// stores and 1.7 for Garnet.
+    /// </summary>
     private const double ColdRatio = 1.3;
 
     public static bool ShowsIn(RunData run) =>
         BusyCpus(run, PhaseNames.WarmUp) > ColdRatio * BusyCpus(run, PhaseNames.Steady);
 
-    /// <summary>Null where the run has no such phase.</summary>
+    /// <summary>Returns the nodes' average CPU use in a phase, or null if the run has no such phase.</summary>
     private static double? BusyCpus(RunData run, string phase)
     {
         if (run.Summary.Phases.FirstOrDefault(each => each.Name == phase) is not { } span)
@@ -27,7 +30,9 @@ internal static class ColdStart
         return cpuSeconds / ((span.EndNs - span.StartNs) / 1e9);
     }
 
-    /// <summary>The nodes are sampled close to the start and the end of both phases.</summary>
+    /// <summary>
+    /// Sums the nodes' CPU time from the nearest samples, which are taken close to the phase boundaries.
+    /// </summary>
     private static double? CpuSecondsAt(RunData run, long nanos) => run.Nodes
         .GroupBy(row => row.Node)
         .Sum(rows => rows.MinBy(row => Math.Abs(row.TNs - nanos))!.CpuSeconds);

@@ -4,9 +4,11 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>The kills of one round, in waves. A wave kills as many nodes as <c>--kill</c> says. Pure.</summary>
-/// <param name="DownNanos">From a kill to its restart.</param>
-/// <param name="PauseNanos">From the last restart of a wave to the next wave, or to the end of the round.</param>
+/// <summary>
+/// Schedules the kills of one round in waves. Each wave kills the number of nodes given by <c>--kill</c>.
+/// </summary>
+/// <param name="DownNanos">The time from a kill to the restart.</param>
+/// <param name="PauseNanos">The time from a wave's last restart to the next wave or the end of the round.</param>
 internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
 {
     private const long Milli = 1_000_000;
@@ -14,11 +16,14 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     private const long BetweenKillsNanos = 50 * Milli;
     private const long RepeatedNanos = 5_000 * Milli;
 
-    /// <summary>The built-in Raft sees its leader's connections close, and needs no election timeout.</summary>
+    /// <summary>
+    /// The time allowed for an election. The built-in Raft detects closed connections to the leader, so it does not
+    /// wait for a timeout.
+    /// </summary>
     private const long QuickElectionNanos = 200 * Milli;
 
     /// <summary>One wave that lasts long enough to show the degraded state.</summary>
-    /// <param name="isQuick">An election and a restart take a fraction of a second, not several.</param>
+    /// <param name="isQuick">True if an election and a restart take well under a second.</param>
     public static KillWaves Single(int kills, bool isQuick)
     {
         var degradedNanos = (isQuick ? 700 : 6_000) * Milli;
@@ -26,7 +31,10 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         return new KillWaves(1, downNanos, (isQuick ? 500 : 2_000) * Milli);
     }
 
-    /// <summary>As many short waves as fit a round, each on a cluster that has recovered; null: no two do.</summary>
+    /// <summary>
+    /// Plans as many short waves as fit in a round, with time to recover between them. Returns null if fewer than two
+    /// fit.
+    /// </summary>
     public static KillWaves? Repeated(int kills, long recoveryNanos)
     {
         var pauseNanos = ((recoveryNanos * 5 / 4 / Milli) + 100) * Milli;
@@ -35,7 +43,10 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         return count > 1 ? waves with { Count = count } : null;
     }
 
-    /// <summary>The longest time from a restart until its node had caught up; null: one was not seen to.</summary>
+    /// <summary>
+    /// Returns the longest time that a restarted node took to catch up. Returns null if any node was not seen to catch
+    /// up.
+    /// </summary>
     public static long? RecoveryNanos(IEnumerable<FinishedRun> round)
     {
         List<long?> times =
@@ -48,7 +59,10 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         return times.Contains(null) ? null : times.Max();
     }
 
-    /// <summary>The leader goes last, since followers can be found only while there is one.</summary>
+    /// <summary>
+    /// Adds the kills to a spec. The leader is killed last, because followers can be identified only while there is a
+    /// leader.
+    /// </summary>
     public RunSpec AddTo(RunSpec healthy, RunOptions run, bool killsLeader)
     {
         var kills = run.Faults.Kill;

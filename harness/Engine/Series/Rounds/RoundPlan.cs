@@ -6,11 +6,11 @@ using Testbed.Results;
 namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>
-/// Which kinds of rounds a comparison or gate makes, and how each changes the run that the user described. Every
-/// launch of a cluster has its own speed, so many short rounds tell more than a few long ones.
+/// Defines the kinds of rounds in a comparison or gate, and how each modifies the user's run. Performance varies
+/// between launches of a cluster, so many short rounds are more informative than a few long ones.
 /// </summary>
-/// <param name="Sides">A run of each side as the user described it, the baseline first.</param>
-/// <param name="Names">What the sides are called.</param>
+/// <param name="Sides">The run of each side as the user specified it, baseline first.</param>
+/// <param name="Names">The names of the sides.</param>
 internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<string> Names)
 {
     public const long ShortWarmupNanos = 300 * Milli;
@@ -22,31 +22,37 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     private const long SaturatedNanos = 700 * Milli;
     private const long QuietNanos = 200 * Milli;
 
-    /// <summary>A third of them spare the leader.</summary>
+    /// <summary>The number of kill rounds for the built-in stores. A third of them do not kill the leader.</summary>
     private const int QuickKillRounds = 9;
 
-    /// <summary>A gate also measures at saturation, and spares the leader.</summary>
+    /// <summary>True for a gate, which also measures at saturation and kills only followers.</summary>
     public bool IsGate { get; init; }
 
-    /// <summary>Rules of <c>--fail-on</c> speak of the whole run, with its kills.</summary>
+    /// <summary>
+    /// True if there are <c>--fail-on</c> rules. They apply to the whole run, so kills stay in the main rounds.
+    /// </summary>
     public bool HasFailRules { get; init; }
 
     /// <summary>The warm-up of sliced rounds, unless the user gives one.</summary>
     public long WarmupNanos { get; init; } = ShortWarmupNanos;
 
-    /// <summary>Why the sides run one after the other; null: they take turns in slices.</summary>
+    /// <summary>The reason the sides run one after the other. Null if they alternate in time slices.</summary>
     public string? WhyWhole { get; init; } = SliceRules.WhyNot(Sides, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    /// <summary>The measured time of a main round of whole runs, unless the user gives one.</summary>
+    /// <summary>The default measured time of a main round that is not time-sliced.</summary>
     public long WholeRunNanos { get; init; } = WholeNanos;
 
-    /// <summary>Null: there are no soak rounds. They have no share of the budget; the command asks for each.</summary>
+    /// <summary>
+    /// The plan for soak rounds, or null if disabled. They have no share of the budget; the command requests each one.
+    /// </summary>
     public SoakPlan? Soak { get; init; }
 
-    /// <summary>How long the slower side took to recover in the last round with kills; null: not known.</summary>
+    /// <summary>The slower side's recovery time in the last kill round, or null if unknown.</summary>
     public long? RecoveryNanos { get; init; }
 
-    /// <summary>A plain <c>--kill N</c> gets rounds of its own, and the main rounds are healthy.</summary>
+    /// <summary>
+    /// True if a plain <c>--kill N</c> is moved to separate rounds, leaving the main rounds without faults.
+    /// </summary>
     public bool HasKillRounds => IsLengthFree && !HasFailRules && Sides.All(side =>
         side is { Faults.Kill: > 0, AllowOutage: false } && !Flags.Schedule.Except([Flags.Kill]).Any(side.Spec.IsSaid));
 
@@ -70,28 +76,33 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         }
     }
 
-    /// <summary>Neither options nor workload say how long a run lasts, and no threshold relies on it.</summary>
+    /// <summary>
+    /// True if neither the options nor the workload fix the run's length, and no threshold depends on it.
+    /// </summary>
     private bool IsLengthFree => Sides.All(side => side is { OperationCount: null, Thresholds.IsEmpty: true }
         && side.Spec.OriginOf(Flags.Duration) is null or { Kind: OriginKind.Default });
 
-    /// <summary>False: a main round is the run that the user described.</summary>
+    /// <summary>True if main rounds are shortened. Otherwise they run exactly as the user specified.</summary>
     private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.IsEmpty));
 
-    /// <summary>Some rounds with kills then kill the leader.</summary>
+    /// <summary>True if some kill rounds kill the leader.</summary>
     private bool HitsLeader => !IsGate && Sides.Any(side => side.System.Facts.HasLeader);
 
-    /// <summary>The built-in stores elect and restart within a fraction of a second; others may take several.</summary>
+    /// <summary>
+    /// True if a round can have several waves of kills. The built-in stores elect and restart in under a second; others
+    /// may take several seconds.
+    /// </summary>
     private bool RepeatsKills => HitsLeader && Sides.All(side => side.System.UsesBundledNode);
 
     /// <summary>The kinds of rounds that give samples.</summary>
     public IEnumerable<RoundKind> Kinds =>
         Shares.Select(share => share.Kind).Concat(Soak is null ? [] : [RoundKind.Soak]);
 
-    /// <summary>The rounds have the short warm-up, and the user did not choose it.</summary>
+    /// <summary>True if the rounds use the short default warm-up, which can still be extended.</summary>
     public bool CanWarmUpLonger =>
         HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsSaid(Flags.Warmup);
 
-    /// <summary>The run of one side in a round.</summary>
+    /// <summary>Adapts one side's run to a kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunOptions Shape(RunOptions run, RoundKind kind, int index)
     {
@@ -105,7 +116,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
         var healthy = run.Spec.Without([.. Flags.Schedule, .. Flags.In(Flags.OfThresholds)]);
         if (!run.Spec.IsSaid(Flags.Warmup))
         {
-            // A gate's trial round finds out with the long warm-up whether the short one would do.
+            // A gate's trial round uses the long warm-up to find out whether the short one is enough.
             var isLong = !isSliced || (IsGate && kind == RoundKind.Trial);
             healthy = healthy.With(Flags.Warmup, isLong ? LongWarmupNanos : WarmupNanos);
         }
@@ -132,7 +143,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
             return KillWaves.Single(kills, isQuick: !HitsLeader).AddTo(healthy, run, HitsLeader && index % 2 == 0);
         }
 
-        // The rounds that spare the leader give the degraded state, and show how soon a kill can be repeated.
+        // Rounds that kill only followers measure the degraded state, and show how soon a kill can be repeated.
         var killsLeader = index is not (0 or 2 or 4);
         var repeated = killsLeader && RecoveryNanos is { } recovery ? KillWaves.Repeated(kills, recovery) : null;
         return (repeated ?? KillWaves.Single(kills, isQuick: true)).AddTo(healthy, run, killsLeader);

@@ -7,10 +7,10 @@ using static System.FormattableString;
 namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>
-/// Makes the rounds of a comparison or gate. A round is one run of every side on a fresh cluster, under one seed, and
-/// is one sample. The command decides when it has enough.
+/// Runs the rounds of a comparison or gate. A round runs every side once, on a fresh cluster and with the same seed,
+/// and yields one sample. The command decides when to stop.
 /// </summary>
-/// <param name="runOf">The run of a side in the round with a number from 0, as the user described it.</param>
+/// <param name="runOf">Returns the run as the user specified it, for a side and a zero-based round number.</param>
 internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> runOf, RunSeries series)
 {
     private readonly RoundSchedule _schedule = new([.. plan.Shares]);
@@ -23,22 +23,22 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
 
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 
-    /// <summary>The kind of the next round; null: the budget has no room for one.</summary>
+    /// <summary>The kind of the next round, or null if none fits in the budget.</summary>
     public RoundKind? Next => NextExcept([]);
 
     public bool HasNeededRounds => _schedule.HasNeededRounds;
 
     public bool IsSliced => _plan.WhyWhole is null;
 
-    /// <summary>The plan has soak rounds, and a main round has shown how to make them.</summary>
+    /// <summary>True if soak rounds are enabled and a main round has run, which is needed to calibrate them.</summary>
     public bool CanSoak => _plan.Soak is not null && _schedule.CountOf(RoundKind.Main) > 0;
 
     public int Soaks => _schedule.CountOf(RoundKind.Soak);
 
-    /// <summary>No gate passes with fewer soak rounds.</summary>
+    /// <summary>The minimum number of soak rounds that a gate needs to pass.</summary>
     public int MinSoaks { get; private set; } = 1;
 
-    /// <summary>How the rounds were made, in sentences for the report.</summary>
+    /// <summary>Sentences that describe the method, for the report.</summary>
     public IReadOnlyList<string> Method =>
         [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), .. _changes];
 
@@ -46,15 +46,15 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         series.Cancel.IsCancellationRequested ? null : _schedule.Next(series.HasTimeFor, kinds);
 
     /// <summary>
-    /// Finds out whether the sides can take turns in slices, and how long a gate must warm them up. The trial round is
-    /// no sample, since the harness is still compiling itself. Returns its runs by side if one has failed, which ends
-    /// the series; otherwise none.
+    /// Runs a trial round to determine whether the sides can be time-sliced and how much warm-up a gate needs. It is
+    /// not used as a sample, because the harness is still being JIT-compiled. If a run fails, which ends the series,
+    /// returns the runs by side. Otherwise returns an empty list.
     /// </summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeTrialAsync()
     {
         IReadOnlyList<FinishedRun> runs = [];
 
-        // Whole runs of a comparison warm the harness up by themselves, and their clusters may be slow to start.
+        // An unsliced comparison skips the trial: its runs warm up the harness, and its clusters may be slow to start.
         if (_plan.WhyWhole is null || _plan.IsGate)
         {
             runs = await MakeAsync("a trial round, which does not count", RoundKind.Trial).ConfigureAwait(false);
@@ -82,7 +82,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         return [];
     }
 
-    /// <summary>Begins anew with whole runs as long as a soak round. The sliced rounds no longer count.</summary>
+    /// <summary>
+    /// Discards the sliced rounds and starts over with unsliced runs of the same length as a soak round.
+    /// </summary>
     public void StopSlicing(string why)
     {
         _plan = _plan with { WhyWhole = why, WholeRunNanos = _plan.Soak!.Nanos };
@@ -91,7 +93,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunOptions> run
         series.View.Note(WholeRuns(why));
     }
 
-    /// <summary>Returns the runs by side; none if they did not count and the budget is spent.</summary>
+    /// <summary>
+    /// Runs one round and returns its runs by side. Returns an empty list if it needs a retry and the budget is spent.
+    /// </summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind)
     {
         if (kind == RoundKind.Soak && Soaks == 0)

@@ -3,7 +3,7 @@ using Testbed.Harness.Runs.Planning;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>Makes the runs of a round with all their loads at the same time.</summary>
+/// <summary>Executes the runs of a round concurrently, with all sides under load at the same time.</summary>
 internal static class SideBySideRound
 {
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(

@@ -3,7 +3,10 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>A screen takes one call at a time, and shows the progress of one run.</summary>
+/// <summary>
+/// The view for one of several concurrent runs. Serializes calls to the shared view, which shows only one run's
+/// progress.
+/// </summary>
 internal sealed class SideView(IRunView view, Lock screen, bool showsProgress) : IRunView
 {
     public void RunBegins(RunDirectory directory, ulong seed) => Show(() => view.RunBegins(directory, seed));

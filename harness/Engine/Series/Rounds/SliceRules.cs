@@ -5,21 +5,25 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>Says why the sides of a comparison cannot take turns in slices, as a clause. Null: they can.</summary>
+/// <summary>Decides whether the sides of a comparison can alternate in time slices.</summary>
 internal static class SliceRules
 {
-    /// <summary>Of the machine's CPUs. Nodes that use more while they wait take them from the other side.</summary>
+    /// <summary>
+    /// The largest fraction of the machine's CPUs that idle nodes may use. More would slow down the active side.
+    /// </summary>
     private const double MaxIdleShare = 0.1;
 
-    /// <summary>A node holds a record in its store and its log, with room to spare in both.</summary>
+    /// <summary>
+    /// A node's estimated memory per byte of data: a record is in both the store and the log, each with spare capacity.
+    /// </summary>
     private const double MemoryPerStoredByte = 4;
 
-    /// <summary>What the options tell before anything is started.</summary>
+    /// <summary>Returns the reason the options rule out slicing, or null if they allow it.</summary>
     public static string? WhyNot(IReadOnlyList<RunOptions> sides, long memoryBytes) =>
         sides.Select(WhyNot).FirstOrDefault(reason => reason is not null)
         ?? (sides.Sum(MemoryOf) > memoryBytes ? "the clusters may not fit into memory together" : null);
 
-    /// <summary>What the runs of a trial round tell.</summary>
+    /// <summary>Returns the reason the trial round rules out slicing, or null if it does not.</summary>
     public static string? WhyNot(IReadOnlyList<Summary> trial, IReadOnlyList<string> names, int cpus)
     {
         foreach (var (run, name) in trial.Zip(names))
@@ -38,7 +42,7 @@ internal static class SliceRules
         return null;
     }
 
-    /// <summary>True for a run of a trial round that failed, and neither by luck nor for lack of room.</summary>
+    /// <summary>Returns true if a trial run failed for a reason other than chance or a lack of resources.</summary>
     public static bool HasFailed(Summary trial) =>
         !trial.Verdict.Counts() && !LacksRoom(trial) && !trial.HasFailedByChance();
 
@@ -48,7 +52,10 @@ internal static class SliceRules
     private static bool MayBeCrowding(Cause cause) => cause.Kind is CauseKind.ClusterDidNotStart
         or CauseKind.RecordsNotLoaded or CauseKind.NodeKilled or CauseKind.OutOfMemory or CauseKind.LoadShed;
 
-    /// <summary>A cluster without room may fall silent, but neither crash nor answer wrongly.</summary>
+    /// <summary>
+    /// Returns true if resource contention cannot explain a failure. It can make a cluster unresponsive, but not make
+    /// it crash or return wrong results.
+    /// </summary>
     private static bool IsFailureAloneToo(Cause cause) => cause.Blame == Blame.Store && !MayBeCrowding(cause)
         && cause.Kind is not (CauseKind.KeysUnanswered or CauseKind.NeverSucceeded);
 

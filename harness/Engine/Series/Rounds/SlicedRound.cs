@@ -3,7 +3,9 @@ using Testbed.Harness.Slices;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>Makes the runs of a round with all their clusters up at once, and their loads in turns.</summary>
+/// <summary>
+/// Executes a round with all clusters running at once and the load alternating between them in time slices.
+/// </summary>
 internal static class SlicedRound
 {
     public static async Task<IReadOnlyList<FinishedRun>> MakeAsync(
@@ -17,7 +19,8 @@ internal static class SlicedRound
             var clock = turns.Add();
             running.Add(MakeOneAsync(run, clock, new SideView(view, screen, showsProgress: running.Count == 0)));
 
-            // A cluster that starts beside another one takes nodes for slow, and elects and stores differently.
+            // Start the clusters one at a time. Concurrent startup makes nodes look slow, which affects elections and
+            // data placement.
             await Task.WhenAny(clock.Ready, running[^1]).ConfigureAwait(false);
         }
 

@@ -7,14 +7,16 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Rounds;
 
-/// <summary>How the soak rounds of a series are made: long, in real time, and on a store that has been used.</summary>
+/// <summary>The plan for soak rounds: long runs without time slicing, optionally on a preconditioned store.</summary>
 /// <param name="Nanos">The measured time.</param>
 internal sealed record SoakPlan(long Nanos)
 {
     public const long DefaultNanos = 30_000_000_000;
     public const long MaxPrecondition = 100_000;
 
-    /// <summary>A thousand records take less memory than an allocator's segments.</summary>
+    /// <summary>
+    /// The record count for an aged store. A thousand records would use less memory than an allocator's segments.
+    /// </summary>
     private const long MaxRecords = 10_000;
 
     /// <summary>The limits on records and operations are for values of this size, and shrink for larger ones.</summary>
@@ -23,10 +25,13 @@ internal sealed record SoakPlan(long Nanos)
     private const long WarmupNanos = 1_000_000_000;
     private const long AfterKillNanos = 500_000_000;
 
-    /// <summary>A soak takes long to make again, and its checks bear more noise than those of short rounds.</summary>
+    /// <summary>
+    /// A relaxed lag limit, because a soak is expensive to retry and its checks tolerate more noise than those of short
+    /// rounds.
+    /// </summary>
     private const long MaxLagNanos = 100_000_000;
 
-    /// <summary>Nodes are sampled about once a second, so a shorter soak would measure nothing.</summary>
+    /// <summary>Parses <c>--soak</c>. The minimum is 3 s, because nodes are sampled only about once a second.</summary>
     public static ValueForm<long> Form { get; } = Forms.Duration(zeroAllowed: true) with
     {
         Read = (text, directory) => Forms.Duration(zeroAllowed: true).Read(text, directory) switch
@@ -36,30 +41,38 @@ internal sealed record SoakPlan(long Nanos)
         },
     };
 
-    /// <summary>The store gets more records, and is preconditioned.</summary>
+    /// <summary>Whether the store is loaded with extra records and preconditioned.</summary>
     public bool Ages { get; init; }
 
-    /// <summary>A node is killed in the end, where it has data to recover.</summary>
+    /// <summary>
+    /// Whether a node is killed at the end to measure recovery, provided that the data survives the kill.
+    /// </summary>
     public bool Recovers { get; init; }
 
-    /// <summary>The loads run at the same time. That halves the time, and all sides meet the same machine.</summary>
+    /// <summary>
+    /// Whether the sides run concurrently. This halves the time and exposes all sides to the same machine conditions.
+    /// </summary>
     public bool IsSideBySide { get; init; }
 
-    /// <summary>How many operations the slower side makes in a tenth of the measured time.</summary>
+    /// <summary>The number of operations that the slower side completes in a tenth of the measured time.</summary>
     private long Affordable { get; init; } = MaxPrecondition;
 
-    /// <summary>A baseline that has stalled raises the limits, and so can hide a stall of the candidate.</summary>
+    /// <summary>
+    /// Returns true if the run stalled. A stalled baseline raises the limits, which can hide a stall in the candidate.
+    /// </summary>
     public static bool HasStalled(Summary run) =>
         run.Operations.Any(each => each is { Phase: PhaseNames.Steady, LatencyP999Us: > 50_000 });
 
-    /// <summary>Few machines stay quiet for a whole soak.</summary>
+    /// <summary>
+    /// Returns true if less than a tenth of the run was disturbed. Few machines stay quiet for a whole soak.
+    /// </summary>
     public bool WasMostlyQuiet(Summary run) =>
         (run.Disturbance?.Spans ?? []).Sum(span => span.UntilNs - span.FromNs) < Nanos / 10;
 
-    /// <summary>Fits the plan to what the rounds so far have shown, each a run of every side.</summary>
+    /// <summary>Calibrates the plan from the rounds so far. Each round has one run per side.</summary>
     public SoakPlan After(IReadOnlyList<IReadOnlyList<Summary>> rounds, IReadOnlyList<RunOptions> sides, int cpus)
     {
-        // Sides that sync share a disk's queue, where a stall of one would be a stall of all.
+        // With fsync the sides share the disk queue, so a stall in one would stall them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
             && sides.All(side => side is { RatePerSecond: not null, Level: not Durability.Fsync });
         var operations = (long)(rounds.Max(round => round.Min(Goodput)) * Nanos / 1e10);
@@ -94,7 +107,10 @@ internal sealed record SoakPlan(long Nanos)
         return Recovers && keepsData && run is { Nodes: > 0, RatePerSecond: not null } ? WithKill(spec, run) : spec;
     }
 
-    /// <summary>At a light load most CPU time goes into waking up, so only saturation shows all the room.</summary>
+    /// <summary>
+    /// Returns true if a round shows that the machine can run all sides at once. At light load most CPU time is wake-up
+    /// overhead, so only a saturation round shows the full headroom.
+    /// </summary>
     private static bool ShowsRoomForAll(IReadOnlyList<Summary> round, IReadOnlyList<RunOptions> sides, int cpus)
     {
         var shareOfCapacity = sides.Zip(round, (side, run) => side.RatePerSecond / Goodput(run)).Sum();
@@ -127,7 +143,9 @@ internal sealed record SoakPlan(long Nanos)
         return spec.With(Flags.Precondition, Math.Min(Affordable, (long)(scale * MaxPrecondition)));
     }
 
-    /// <summary>The node starts again once the load has ended, and before every key is read back.</summary>
+    /// <summary>
+    /// Adds a kill at the end of the soak. The node restarts after the load ends and before the read-back.
+    /// </summary>
     private RunSpec WithKill(RunSpec spec, RunOptions run)
     {
         var target = run.Tolerance > 0 && run.System.Facts.HasLeader ? "follower" : "any";

@@ -6,13 +6,15 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Searching;
 
-/// <summary>Carries out <c>harness find-rate</c>: runs on fresh clusters until the rate is found.</summary>
+/// <summary>Implements <c>harness find-rate</c>. Tries rates on fresh clusters until the search converges.</summary>
 internal static class FindRateExecutor
 {
-    /// <summary>A search that needs more runs follows a drifting machine, and may never end.</summary>
+    /// <summary>
+    /// The run limit. A search that needs more is tracking drift in the machine's speed and may never converge.
+    /// </summary>
     private const int MaxRuns = 40;
 
-    /// <summary>Searches; returns the exit code.</summary>
+    /// <summary>Runs the search and returns the exit code.</summary>
     public static Task<int> ExecuteAsync(RunOptions options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, new SeriesHost(view, cancel));
 
@@ -72,7 +74,7 @@ internal static class FindRateExecutor
         return exitCode.Value;
     }
 
-    /// <summary>Where the report cannot be written, the answer is said all the same.</summary>
+    /// <summary>Writes the report. Prints the result even if writing fails.</summary>
     private static void Report(RateFindings findings, string directory, IRunView view)
     {
         var headline = RateReport.Headline(findings);
@@ -84,7 +86,7 @@ internal static class FindRateExecutor
         }
         catch (ResultsException)
         {
-            // Nothing could tell it again but as many runs.
+            // Print the result before failing, since recovering it would mean repeating every run.
             view.Done(headline + "\n", null, headline);
             throw;
         }
@@ -92,7 +94,7 @@ internal static class FindRateExecutor
         view.Done(text, directory, headline);
     }
 
-    /// <summary>Null: the run says nothing about its rate.</summary>
+    /// <summary>Classifies a run. Returns null if it gives no information about its rate.</summary>
     private static RateResult? ResultOf(Summary run, List<RateRun> earlier) => run.ExitCode switch
     {
         ExitCodes.Ok => RateResult.Met,
@@ -101,7 +103,10 @@ internal static class FindRateExecutor
         _ => null,
     };
 
-    /// <summary>Overload can keep the test from its plan, but excuses no other failure, such as a crash.</summary>
+    /// <summary>
+    /// Returns true if overload explains a void run. Overload can disrupt the test itself, but does not excuse other
+    /// failures such as a crash.
+    /// </summary>
     private static bool WasOverloaded(Summary run, List<RateRun> earlier)
     {
         var overloads = run.Failures().Where(cause => IsOverload(cause, run, earlier)).ToList();
@@ -115,8 +120,8 @@ internal static class FindRateExecutor
             return cause.Kind is CauseKind.LoadLate or CauseKind.LoadShed;
         }
 
-        // An overloaded store serves an operation at lower rates, and in the warm-up until its queues are full. If
-        // the operation has not succeeded even then, the store or its client lacks it.
+        // An overloaded store still serves the operation at lower rates, and during warm-up until its queues fill. If
+        // the operation never succeeded at all, the store or its client does not support it.
         var operations = earlier.SelectMany(each => each.Summary.Operations).Concat(run.Operations);
         return operations.Any(each => each.Operation == cause.Operation && each.Ok > 0);
     }

@@ -3,26 +3,30 @@ using System.Globalization;
 namespace Testbed.Harness.Series.Searching;
 
 /// <summary>
-/// Finds the highest rate that keeps some thresholds. It doubles the rate until one is missed. Then each run
-/// halves what is still likely (<see cref="RateOdds"/>), until hardly a chance is left that the cluster could
-/// keep much more. In the end a second run confirms what was found. Pure.
+/// Finds the highest rate that meets a set of thresholds, by probabilistic bisection. The search doubles the rate until
+/// a threshold is missed. Each further run roughly halves the posterior (<see cref="RateOdds"/>), until a noticeably
+/// higher rate is very unlikely to be sustainable. Finally, a second run confirms the result. Does no I/O.
 /// </summary>
-/// <param name="first">Operations per second to begin with.</param>
+/// <param name="first">The starting rate in operations per second.</param>
 internal sealed class RateSearch(double first)
 {
     private const int Doubling = RateOdds.StepsPerDoubling;
     private const double Max = 10_000_000;
 
-    /// <summary>It ends with this chance that no rate two steps (9 %) above the best can be kept.</summary>
+    /// <summary>
+    /// The confidence needed to stop: the probability that two steps (9 %) above the best rate is not sustainable.
+    /// </summary>
     private const double Sure = 0.97;
 
-    /// <summary>Below the middle, since a run that keeps the thresholds tells more than a miss.</summary>
+    /// <summary>
+    /// The posterior quantile to try next. It is below the median because a pass is more informative than a miss.
+    /// </summary>
     private const double Aim = 0.4;
 
-    /// <summary>So often the lowest rate misses before the search says that there is none.</summary>
+    /// <summary>The number of misses at the lowest rate after which the search gives up.</summary>
     private const int MissesForNone = 3;
 
-    /// <summary>So often a rate misses before the next lower one is tried for a confirmation.</summary>
+    /// <summary>The number of misses at a rate after which confirmation moves to the next lower rate.</summary>
     private const int MissesForLower = 2;
 
     private readonly List<RateTry> _tries = [];
@@ -30,22 +34,22 @@ internal sealed class RateSearch(double first)
     private int? _next = 0;
 
     /// <summary>
-    /// The highest rate that keeps the thresholds so far; null: none. One run alone may have been lucky, so it is
-    /// the second highest of those that kept them.
+    /// The highest sustainable rate so far, or null if no run has passed. A single run may have been lucky, so this is
+    /// the rate of the second-highest passing run if there is one.
     /// </summary>
     public double? Met => RateOf(Kept.Take(2).Cast<int?>().LastOrDefault());
 
-    /// <summary>The lowest rate that missed one, above all that kept them; null: none.</summary>
+    /// <summary>The lowest failing rate above all passing rates, or null if there is none.</summary>
     public double? Missed => RateOf(_tries.Where(run => !run.IsMet && Kept.All(kept => kept < run.Step))
         .Min(run => (int?)run.Step));
 
-    /// <summary>The rate to try next; null: the search is done.</summary>
+    /// <summary>The rate to try next, or null if the search is done.</summary>
     public double? Next => RateOf(_next);
 
-    /// <summary>The step of each run that kept the thresholds, highest first.</summary>
+    /// <summary>The step of each run that met the thresholds, highest first.</summary>
     private IEnumerable<int> Kept => _tries.Where(run => run.IsMet).Select(run => run.Step).OrderDescending();
 
-    /// <summary>Takes what a run at the rate <see cref="Next"/> said.</summary>
+    /// <summary>Records the outcome of a run at the rate <see cref="Next"/>.</summary>
     public void Add(bool isMet)
     {
         _tries.Add(new RateTry(_next ?? throw new InvalidOperationException("the search is done"), isMet));
@@ -55,7 +59,7 @@ internal sealed class RateSearch(double first)
     private int? Below(int lowest) => RateOf(lowest - Doubling) >= _min ? lowest - Doubling
         : MissesAt(lowest) < MissesForNone ? lowest : null;
 
-    /// <summary>Null: nothing higher is worth a run.</summary>
+    /// <summary>Returns the next higher step to try, or null if none is worth a run.</summary>
     private int? Above(int best)
     {
         if (Missed is null)
@@ -68,7 +72,9 @@ internal sealed class RateSearch(double first)
             ? null : best + Math.Max(1, odds.StepsFor(Aim));
     }
 
-    /// <summary>Null: a second run has kept the thresholds as close to the best as one will.</summary>
+    /// <summary>
+    /// Returns the step for a confirmation run, or null if no step closer to the best can be confirmed.
+    /// </summary>
     private int? Confirming()
     {
         var best = Kept.First();
@@ -79,7 +85,9 @@ internal sealed class RateSearch(double first)
 
     private int MissesAt(int? step) => _tries.Count(run => !run.IsMet && run.Step == step);
 
-    /// <summary>Three digits: no more can be measured, and people can read them.</summary>
+    /// <summary>
+    /// Converts a step to a rate with three significant digits, which is readable and as precise as the measurement.
+    /// </summary>
     private double? RateOf(int? step) => step switch
     {
         null => null,

@@ -8,13 +8,13 @@ namespace Testbed.Harness.Series.Searching;
 
 internal static class SearchedRun
 {
-    /// <summary>So many runs a search takes, more or less.</summary>
+    /// <summary>The approximate number of runs in a search.</summary>
     public const int TypicalCount = 20;
 
     /// <summary>
-    /// The first run of a search; throws <see cref="UsageException"/>. Unless something else is said it is
-    /// long enough for a p99 of each phase, and killed nodes stay away, so that a third of the time is
-    /// healthy and most of the rest is not.
+    /// Creates the first run of a search. By default it is long enough for a p99 in each phase, and killed nodes stay
+    /// down, so that a third of the run is healthy and most of the rest is degraded. Throws
+    /// <see cref="UsageException"/>.
     /// </summary>
     public static RunOptions Of(RunSpec spec, RunContext context)
     {
@@ -37,8 +37,8 @@ internal static class SearchedRun
     }
 
     /// <summary>
-    /// The thresholds as each run is held against them. One that names no phase has to be kept while all is well
-    /// and while nodes are down; the moments of a fault between them count where a threshold names them.
+    /// Returns the thresholds applied to each run. A threshold without a phase must hold in both the steady and the
+    /// degraded phase. The transition between them is checked only if a threshold names it.
     /// </summary>
     public static IReadOnlyList<Threshold> LimitsOf(RunOptions options)
     {
@@ -53,9 +53,11 @@ internal static class SearchedRun
         ];
     }
 
-    /// <summary>The options of a run; its arguments make it alone.</summary>
+    /// <summary>
+    /// Returns the options for one run of the search. Its arguments are enough to reproduce it on its own.
+    /// </summary>
     /// <param name="rate">Operations offered per second.</param>
-    /// <param name="number">How many runs were before it.</param>
+    /// <param name="number">The zero-based index of the run.</param>
     public static RunOptions At(RunOptions options, double rate, int number, string directory)
     {
         var spec = options.Spec

@@ -2,13 +2,13 @@ using Testbed.Faults;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>What one try of a plan said about the symptom.</summary>
+/// <summary>The outcome of one attempt to reproduce a symptom with a fault plan.</summary>
 internal enum TryOutcome
 {
     Shown,
     NotShown,
 
-    /// <summary>The runs proved nothing, so the plan may or may not show it.</summary>
+    /// <summary>The runs were inconclusive, so the plan may or may not reproduce the symptom.</summary>
     Inconclusive,
 
     /// <summary>The budget is spent, or the user has interrupted the search.</summary>
@@ -18,23 +18,28 @@ internal enum TryOutcome
 /// <summary>A plan that was tried, and how many of its conclusive runs showed the symptom.</summary>
 internal sealed record TriedPlan(IReadOnlyList<PlannedFault> Faults, int Runs, int Shown)
 {
-    /// <summary>The plan was given up before all its tries were made, since its runs proved nothing.</summary>
+    /// <summary>True if the plan was dropped early because its runs were inconclusive.</summary>
     public bool IsAbandoned { get; init; }
 }
 
 /// <summary>
-/// Looks for the fewest faults that still show a symptom, by trying. Real runs are never quite alike, so a plan is
-/// ruled out only after several conclusive runs without the symptom.
+/// Minimizes a fault plan by delta debugging: removes ever smaller chunks of faults, and keeps each removal that still
+/// reproduces the symptom. Real runs are not deterministic, so a plan is ruled out only after several conclusive runs
+/// without the symptom.
 /// </summary>
 internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, Task<TryOutcome>> tryOnce)
 {
-    /// <summary>The search had to stop before everything was tried.</summary>
+    /// <summary>True if the search stopped before all plans were tried.</summary>
     public bool WasStopped { get; private set; }
 
-    /// <summary>A smaller plan was neither confirmed nor ruled out, since its runs proved nothing.</summary>
+    /// <summary>
+    /// True if a smaller plan was neither confirmed nor ruled out, because its runs were inconclusive.
+    /// </summary>
     public bool HasUntestedPlans { get; private set; }
 
-    /// <summary>The smallest plan that showed the symptom. If the whole plan does not, that comes back.</summary>
+    /// <summary>
+    /// Returns the smallest plan that reproduced the symptom. Returns the whole plan if even that did not.
+    /// </summary>
     public async Task<TriedPlan> ShrinkAsync(IReadOnlyList<PlannedFault> whole)
     {
         var first = await TryUntilShownAsync(whole).ConfigureAwait(false);
@@ -47,8 +52,8 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
         return await ConfirmAsync(smallest).ConfigureAwait(false);
     }
 
-    /// <summary>The smallest part of a plan that is known to show the symptom.</summary>
-    /// <param name="suspected">A part that is likely to show it too, and is tried first.</param>
+    /// <summary>Minimizes a plan that is known to reproduce the symptom.</summary>
+    /// <param name="suspected">A subset that is likely to reproduce it too, and is tried first.</param>
     public async Task<TriedPlan> FewerAsync(TriedPlan best, IReadOnlyList<PlannedFault>? suspected = null)
     {
         if (suspected?.Count < best.Faults.Count
@@ -57,7 +62,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
             best = part;
         }
 
-        // Delta debugging: drop all, then longer runs of faults before shorter ones.
+        // Delta debugging: first try removing all faults, then halve the chunk size on each pass.
         for (var size = best.Faults.Count; size >= 1; size /= 2)
         {
             var start = 0;
@@ -80,7 +85,7 @@ internal sealed class PlanShrinker(int tries, Func<IReadOnlyList<PlannedFault>, 
         return best;
     }
 
-    /// <summary>Makes the remaining tries of a plan, to say how often it shows the symptom.</summary>
+    /// <summary>Uses a plan's remaining tries to measure how often it reproduces the symptom.</summary>
     public async Task<TriedPlan> ConfirmAsync(TriedPlan plan)
     {
         while (HasTriesLeft(plan))

@@ -5,8 +5,8 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>Asks a series for a run again with some of its faults, and remembers the newest with a symptom.</summary>
-/// <param name="shown">A run that has shown the symptom already, and whose files stay the caller's.</param>
+/// <summary>Repeats a run with subsets of its faults, and keeps the latest run that reproduced the symptom.</summary>
+/// <param name="shown">A run that already showed the symptom. The caller keeps ownership of its files.</param>
 internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, bool> shows, FinishedRun? shown = null)
 {
     private FinishedRun? _repeat;
@@ -17,7 +17,9 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
     /// <summary>The newest run that showed the symptom. Those before it had as many faults or more.</summary>
     public FinishedRun? Shown => _repeat ?? shown;
 
-    /// <summary>The faults that took effect in <see cref="Shown"/>, while that run had the whole plan.</summary>
+    /// <summary>
+    /// The faults that took effect in <see cref="Shown"/>. Valid only while that is a run of the whole plan.
+    /// </summary>
     public IReadOnlyList<PlannedFault> Suspected =>
         Shown is null ? Whole : [.. Whole.IntersectBy(AppliedIn(Shown.Summary), fault => fault.Id)];
 
@@ -58,7 +60,7 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
         return TryOutcome.Shown;
     }
 
-    /// <summary>Lets the files of the newest repeat with the symptom go.</summary>
+    /// <summary>Marks the latest repeat that reproduced the symptom for deletion.</summary>
     public void Release()
     {
         if (_repeat is not null)
@@ -67,7 +69,10 @@ internal sealed class Repeater(RunSeries series, RunOptions run, Func<Summary, b
         }
     }
 
-    /// <summary>A fault's event may have been the work of a fault that was left out, which is needed then.</summary>
+    /// <summary>
+    /// Returns true if the run's only problem is a trigger that never fired. A removed fault may have caused the
+    /// trigger's event, in which case that fault is needed.
+    /// </summary>
     private static bool HasWaitedInVain(Summary summary, FaultPlan plan) =>
         summary.Causes.All(cause => cause.Kind == CauseKind.FaultHadNoEffect)
         && plan.Faults.ExceptBy(AppliedIn(summary), fault => fault.Id).All(fault => fault.Trigger is not null);

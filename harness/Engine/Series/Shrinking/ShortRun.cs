@@ -4,7 +4,7 @@ using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>A run with fewer faults, which needs no more time than they do.</summary>
+/// <summary>Builds a run with a subset of the faults, shortened to the time that they need.</summary>
 internal static class ShortRun
 {
     private const long CalmNanos = 3_000_000_000;
@@ -19,8 +19,8 @@ internal static class ShortRun
     }
 
     /// <summary>
-    /// The faults of the measured time, moved to its beginning, and how long that has to be: a while before
-    /// the first one and behind the last.
+    /// Shifts the faults of the measured phase towards its start. Returns them with a duration that leaves a margin
+    /// before the first fault and after the last.
     /// </summary>
     internal static (IReadOnlyList<PlannedFault> Faults, long DurationNanos) Shorten(
         IReadOnlyList<PlannedFault> faults, long durationNanos)
@@ -38,7 +38,10 @@ internal static class ShortRun
             Math.Min(end, durationNanos) - early);
     }
 
-    /// <summary>Null: it may last, or wait for its event, until the measured time ends.</summary>
+    /// <summary>
+    /// Returns the latest time a fault can end. Returns null if it can last, or wait for its trigger, until the
+    /// measurement ends.
+    /// </summary>
     private static long? LatestEndOf(PlannedFault fault) =>
         fault.Trigger is { } trigger ? fault.HealAtNanos + trigger.WithinNanos + trigger.AfterNanos : fault.HealAtNanos;
 }

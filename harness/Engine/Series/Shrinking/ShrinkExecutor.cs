@@ -7,10 +7,10 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>Carries out <c>harness shrink</c>.</summary>
+/// <summary>Implements <c>harness shrink</c>.</summary>
 internal static class ShrinkExecutor
 {
-    /// <summary>Makes runs until the fewest faults are found; returns the exit code.</summary>
+    /// <summary>Searches for a minimal set of faults and returns the exit code.</summary>
     public static Task<int> ExecuteAsync(ShrinkOptions options, IRunView view, CancellationToken cancel) =>
         ExecuteAsync(options, new SeriesHost(view, cancel));
 

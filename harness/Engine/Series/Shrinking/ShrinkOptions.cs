@@ -17,20 +17,20 @@ internal sealed record ShrinkOptions
 
     public required string RunId { get; init; }
 
-    /// <summary>The same run as it is made again, with all its faults.</summary>
+    /// <summary>The options for repeating the original run with all its faults.</summary>
     public required RunOptions Run { get; init; }
 
-    /// <summary>What it showed.</summary>
+    /// <summary>The failure to reproduce.</summary>
     public required Symptom Symptom { get; init; }
 
     /// <summary>Maximum runs of each plan.</summary>
     public int Tries => Run.Spec.Get(TriesFlag);
 
-    /// <summary>Time after which no other run begins.</summary>
+    /// <summary>The time after which no new run starts.</summary>
     public long BudgetNanos => Run.Spec.Get(BudgetFlag);
 
-    /// <summary>Throws <see cref="UsageException"/> where there is nothing to shrink.</summary>
-    /// <param name="run">The same as it is made again.</param>
+    /// <summary>Creates the options. Throws <see cref="UsageException"/> if there is nothing to shrink.</summary>
+    /// <param name="run">The options for repeating the original run.</param>
     public static ShrinkOptions Of(RunDirectory directory, RunOptions run)
     {
         var summary = directory.ReadSummary()

@@ -4,14 +4,17 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Series.Shrinking;
 
-/// <summary>A cause of a run's verdict that other runs are to show again.</summary>
-/// <param name="Text">What it is called on the screen.</param>
+/// <summary>A cause of a run's verdict that later runs try to reproduce.</summary>
+/// <param name="Text">The description shown to the user.</param>
 internal sealed record Symptom(Cause Cause, string Text)
 {
-    /// <summary>Any wrong answer shows it, so a run can stop at the first one.</summary>
+    /// <summary>True if any wrong result reproduces the symptom, so that a run can stop at the first one.</summary>
     public bool AllowsFailFast => Cause is { Kind: CauseKind.PromiseBroken, Promise: Promise.Linearizable };
 
-    /// <summary>The gravest cause that faults could bring about, the store's failures first; null: none.</summary>
+    /// <summary>
+    /// Returns the most severe cause that faults could have produced, preferring failures of the store. Returns null if
+    /// there is none.
+    /// </summary>
     public static Symptom? Of(Summary run)
     {
         foreach (var cause in run.RootCauses().OrderByDescending(IsStoresFailure))
@@ -25,7 +28,9 @@ internal sealed record Symptom(Cause Cause, string Text)
         return null;
     }
 
-    /// <summary>Nodes may differ between two runs, since each elects its own leader.</summary>
+    /// <summary>
+    /// Compares two causes. Ignores which node was affected, since each run may elect a different leader.
+    /// </summary>
     public static bool AreSame(Cause one, Cause other) =>
         KindOf(one) == KindOf(other) && one.Promise == other.Promise && one.Threshold == other.Threshold;
 
@@ -34,7 +39,9 @@ internal sealed record Symptom(Cause Cause, string Text)
     private static bool IsStoresFailure(Cause cause) =>
         cause.Blame == Blame.Store && !VerdictTable.VerdictOf(cause).Counts();
 
-    /// <summary>A crash that still happens once all faults are left out is the same crash.</summary>
+    /// <summary>
+    /// Treats an exit without faults as a crash, so that the symptom still matches after all faults are removed.
+    /// </summary>
     private static CauseKind KindOf(Cause cause) => cause.Kind == CauseKind.NodeEnded ? CauseKind.Crashed : cause.Kind;
 
     private static string? Describe(Cause cause, Summary run) => cause.Kind switch
