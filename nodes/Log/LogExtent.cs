@@ -43,7 +43,7 @@ internal readonly record struct LogExtent(ulong First, ulong Last, ulong Adopted
         if (bytes.Length < Bytes || BinaryPrimitives.ReadUInt64LittleEndian(bytes) != Magic
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]) != Crc(bytes))
         {
-            throw new LogCorruptException(FileName, 0, "it is not intact");
+            throw new LogCorruptException(FileName, 0, "invalid length, magic number or checksum");
         }
 
         var format = BinaryPrimitives.ReadUInt32LittleEndian(bytes[8..]);

@@ -118,7 +118,7 @@ internal sealed class LogRecovery(
         var last = NextSequence - 1;
         if (LastSegment == 0 && (options.MustExist || extent is not null))
         {
-            throw new LogCorruptException("the log is gone: no segment of it is left");
+            throw new LogCorruptException("the log is missing: no segment files were found");
         }
 
         // The extent file is written before any group that is flagged as maintaining it, so an empty file is corrupt. A
@@ -146,7 +146,7 @@ internal sealed class LogRecovery(
         if (FirstSequence > known.First)
         {
             throw new LogCorruptException(SegmentFormat.Name(LastSegment - files.Count - 1), 0,
-                $"the segment is missing, with records {known.First} to {FirstSequence - 1}");
+                $"the segment with records {known.First} to {FirstSequence - 1} is missing");
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed class LogRecovery(
 
         if (numbers.Count == 0 && spares.Count > 0)
         {
-            throw new LogCorruptException(spares[^1], 0, "a segment was released, but none is left");
+            throw new LogCorruptException(spares[^1], 0, "this spare file exists, but all segments are missing");
         }
 
         return numbers;
@@ -202,7 +202,7 @@ internal sealed class LogRecovery(
         else if (firstSequence != NextSequence || chain != Chain)
         {
             throw new LogCorruptException(SegmentFormat.Name(LastSegment), Position,
-                $"it ends before sequence {NextSequence}, the next segment begins with {firstSequence}");
+                $"it ends before sequence {NextSequence}, but the next segment starts at {firstSequence}");
         }
 
         _salt = SegmentFormat.Salt(header);
@@ -218,12 +218,12 @@ internal sealed class LogRecovery(
         var name = SegmentFormat.Name(numbers[place]);
         if (place < numbers.Count - 1 || (place == 0 && numbers[0] != 1))
         {
-            throw new LogCorruptException(name, 0, "its header is not intact");
+            throw new LogCorruptException(name, 0, "its header is damaged");
         }
 
         if (!SegmentFormat.MayBeTorn(reader.Read(0, SegmentFormat.HeaderBytes).Span))
         {
-            throw new LogCorruptException(name, 0, "it does not begin as a file of a log does");
+            throw new LogCorruptException(name, 0, "it does not start with a log segment header");
         }
 
         Span<byte> header = stackalloc byte[SegmentFormat.HeaderBytes];
@@ -271,7 +271,7 @@ internal sealed class LogRecovery(
             {
                 // The CRC is valid, so the bad record was written by another program or by a bug.
                 throw new LogCorruptException(SegmentFormat.Name(LastSegment), position + at,
-                    "a record leaves its group");
+                    "a record extends past the end of its group");
             }
 
             var type = group.Span[at + 4];
@@ -333,8 +333,8 @@ internal sealed class LogRecovery(
         {
             var segment = headerHolds ? LastSegment : LastSegment + 1;
             throw new LogCorruptException(SegmentFormat.Name(segment), position,
-                $"sequence {NextSequence} is not intact, but was durable before " +
-                $"sequence {header.FirstSequence}");
+                $"sequence {NextSequence} is damaged, but was durable before " +
+                $"sequence {header.FirstSequence} was written");
         }
     }
 

@@ -137,7 +137,7 @@ public sealed class MemoryLogDirectory : ILogDirectory
     {
         if (failing || --StepsLeft < 0)
         {
-            throw new IOException("the simulated disk fails");
+            throw new IOException("simulated disk failure");
         }
     }
 

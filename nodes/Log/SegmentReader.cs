@@ -34,7 +34,7 @@ internal sealed class SegmentReader(ILogFile file)
             var read = file.Read(offset + done, chunk.AsSpan(done));
             if (read <= 0)
             {
-                throw new IOException($"the file ended at byte {offset + done}, before its length {Length}");
+                throw new IOException($"unexpected end of file at byte {offset + done} of {Length}");
             }
 
             done += read;

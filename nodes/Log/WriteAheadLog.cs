@@ -190,7 +190,7 @@ public sealed class WriteAheadLog : IDisposable
         if (_durable != LastSequence)
         {
             throw new InvalidOperationException(
-                "records are released before all that was written is durable");
+                "cannot release records until all writes are durable");
         }
 
         if (_files.LastReleased(upTo) is > 0 and var last)
@@ -270,7 +270,7 @@ public sealed class WriteAheadLog : IDisposable
     {
         if (_broken)
         {
-            throw new InvalidOperationException("the log is closed or a former write or sync failed");
+            throw new InvalidOperationException("the log is closed, or an earlier write or sync failed");
         }
     }
 }

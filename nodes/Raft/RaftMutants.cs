@@ -101,5 +101,5 @@ public static class RaftPlants
     /// </summary>
     internal static RaftMutants Parse(string? name) => name is null ? RaftMutants.None
         : Names.Contains(name) ? Enum.Parse<RaftMutants>(name)
-        : throw new ArgumentException($"'{name}' is not a planted bug of raft: {string.Join(", ", Names)}");
+        : throw new ArgumentException($"unknown planted bug '{name}' for raft; use one of: {string.Join(", ", Names)}");
 }

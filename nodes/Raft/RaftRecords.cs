@@ -72,8 +72,8 @@ internal static class RaftRecords
 
     /// <summary>Creates the error for a log whose founders differ from this node's configuration.</summary>
     public static InvariantViolation Foreign(int founders) =>
-        new($"its cluster was not founded by {founders} nodes: name the nodes and --founders as they were "
-            + "then");
+        new($"its cluster was not founded by {founders} nodes: use the original node list and "
+            + "--founders value");
 
     public static void Recover(RaftProtocol raft, byte type, ReadOnlyMemory<byte> payload)
     {
@@ -104,7 +104,7 @@ internal static class RaftRecords
         else
         {
             throw new InvariantViolation(
-                $"record type {type} is not Raft's: the data directory belongs to another kind of node");
+                $"record type {type} is not a Raft record: the data directory belongs to another kind of node");
         }
     }
 }

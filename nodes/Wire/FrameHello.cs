@@ -107,8 +107,8 @@ public readonly record struct FrameHello(
 
         if (other.Target != Target)
         {
-            return $"this is node {Target}, the caller wants {other.Target}: "
-                + "is the order of the addresses right?";
+            return $"this is node {Target}, the caller expects {other.Target}: "
+                + "check the order of the addresses";
         }
 
         return other.Sender == EndpointKind.Peer

@@ -22,7 +22,7 @@ public ref struct FrameReader(ReadOnlyMemory<byte> frame)
     {
         if (frame.IsEmpty)
         {
-            return "frame without messages";
+            return "empty frame";
         }
 
         if (frame.Length > Limits.FrameBytes)
@@ -34,14 +34,14 @@ public ref struct FrameReader(ReadOnlyMemory<byte> frame)
         {
             if (frame.Length < PrefixBytes)
             {
-                return "frame ends inside a length";
+                return "frame ends inside a length prefix";
             }
 
             var length = BinaryPrimitives.ReadUInt32LittleEndian(frame);
             frame = frame[PrefixBytes..];
             if (length == 0)
             {
-                return "message without bytes";
+                return "empty message";
             }
 
             if (length > Limits.MessageBytes)

@@ -142,7 +142,7 @@ public sealed partial class RaftClientCore
         {
             Complete(slot, Outcome.Failed, it.State == SlotState.Sent
                 ? "no answer before the deadline; a read has no effect"
-                : "no leader took it before the deadline", output);
+                : "no leader accepted it before the deadline", output);
         }
     }
 

@@ -237,7 +237,7 @@ public sealed partial class RaftClientCore : IClientCore
             case KvStatus.PreconditionFailed:
                 Trust(from);
                 Complete(
-                    slot, Outcome.PreconditionFailed, "the key holds another value than expected", output);
+                    slot, Outcome.PreconditionFailed, "the key does not have the expected value", output);
                 break;
             case KvStatus.Rejected:
                 Complete(

@@ -17,7 +17,7 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
         }
 
         var (status, text) = request.Node >= Limits.Nodes
-            ? (KvStatus.Rejected, $"nodes are n0 to n{Limits.Nodes - 1}")
+            ? (KvStatus.Rejected, $"the node must be between n0 and n{Limits.Nodes - 1}")
             : Carry(request, new NodeId((byte)request.Node));
         var reply = KvReply.Plain(request.Question, status, replies.LeaderHint)
             with { Value = Encoding.UTF8.GetBytes(text) };
@@ -37,33 +37,33 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
         switch (request.Order)
         {
             case RaftAdminKind.AddLearner when isMember:
-                return (KvStatus.Rejected, $"{node} is a member");
+                return (KvStatus.Rejected, $"{node} is already a member");
             case RaftAdminKind.AddLearner:
                 return Change(default, Note(node, mayJoin: true, request.Payload),
-                    $"{node} becomes a learner as soon as its process asks");
+                    $"{node} will become a learner when it asks to join");
             case RaftAdminKind.Promote when isVoter:
-                return (KvStatus.Ok, $"{node} votes");
+                return (KvStatus.Ok, $"{node} is already a voter");
             case RaftAdminKind.Promote when !isMember:
-                return (KvStatus.Rejected, $"{node} is no learner");
+                return (KvStatus.Rejected, $"{node} is not a learner");
             case RaftAdminKind.Promote when !raft.Changes.HasCaughtUp(member):
                 return (KvStatus.Busy, $"{node} has not caught up yet");
             case RaftAdminKind.Promote:
                 return Change(
-                    new[] { new MemberChange(MemberChangeKind.Voter, member) }, null, $"{node} is to vote");
+                    new[] { new MemberChange(MemberChangeKind.Voter, member) }, null, $"promoting {node} to voter");
             case RaftAdminKind.Remove when !isMember && !raft.Book.MayJoin(node):
-                return (KvStatus.Ok, $"{node} is no member");
+                return (KvStatus.Ok, $"{node} is not a member");
             case RaftAdminKind.Remove when isVoter && raft.Roster.Configuration.Incoming.Count == 1:
                 return (KvStatus.Rejected, $"{node} is the last voter");
             case RaftAdminKind.Remove:
                 return Change(
                     Array.ConvertAll(lives, life => new MemberChange(MemberChangeKind.Remove, life)),
-                    Note(node, mayJoin: false, default), $"{node} is to leave");
+                    Note(node, mayJoin: false, default), $"removing {node}");
             case RaftAdminKind.Transfer when !isVoter:
-                return (KvStatus.Rejected, $"{node} has no vote");
+                return (KvStatus.Rejected, $"{node} is not a voter");
             case RaftAdminKind.Transfer:
                 return TryTransfer(node)
-                    ? (KvStatus.Ok, $"{node} is asked to lead")
-                    : (KvStatus.Busy, $"{node} is not heard, or another transfer is under way");
+                    ? (KvStatus.Ok, $"transferring leadership to {node}")
+                    : (KvStatus.Busy, $"{node} is not responding, or another transfer is in progress");
             default:
                 return (KvStatus.Rejected, "unknown request");
         }
@@ -89,10 +89,10 @@ internal sealed class Operators(RaftProtocol raft, ClientReads reads, Replies re
     {
         var change = new ConfigurationChange(Transition.Automatic, changes);
         return !changes.IsEmpty && !raft.Changes.WouldDecide(change)
-            ? (KvStatus.Busy, "too few of the voters that would be left are heard")
+            ? (KvStatus.Busy, "the change would leave too few reachable voters for a quorum")
             : raft.Changes.TryPropose(new MembershipEntry(change, note))
             ? (KvStatus.Ok, text)
-            : (KvStatus.Busy, "another change of the members is under way");
+            : (KvStatus.Busy, "another membership change is in progress");
     }
 
     /// <summary>
