@@ -1,15 +1,16 @@
 namespace Testbed.Erasure;
 
 /// <summary>
-/// The n x k generator of a systematic code: identity over a normalised Cauchy block. Every square part of a
-/// Cauchy matrix can be inverted, and scaling rows and columns keeps that, so any k rows of the generator
-/// can be inverted.
+/// Builds the n x k generator matrix of a systematic code: an identity matrix above a normalised Cauchy block. Every
+/// square submatrix of a Cauchy matrix is invertible, even after scaling rows and columns, so any k rows of the
+/// generator form an invertible matrix.
 /// </summary>
 internal static class CodingMatrix
 {
     /// <summary>
-    /// The parity block, (n - k) x k, row by row. Columns are scaled so that row 0 is all ones (parity 0 is
-    /// XOR), then rows so that column 0 is all ones (the first data element is never multiplied).
+    /// Returns the (n - k) x k parity block in row-major order. Columns are scaled so that row 0 is all ones, which
+    /// makes the first parity element a plain XOR. Rows are then scaled so that column 0 is all ones, so the first data
+    /// element is never multiplied.
     /// </summary>
     public static byte[] Parity(int elements, int dataElements)
     {
@@ -39,7 +40,7 @@ internal static class CodingMatrix
         return block;
     }
 
-    /// <summary>The whole generator: row e makes element e from the data elements.</summary>
+    /// <summary>Returns the full generator matrix. Row e computes element e from the data elements.</summary>
     public static CoefficientMatrix Generator(int elements, int dataElements)
     {
         var generator = new CoefficientMatrix(elements, dataElements);
@@ -58,8 +59,8 @@ internal static class CodingMatrix
     }
 
     /// <summary>
-    /// Rows that make the <paramref name="wanted"/> elements from k <paramref name="sources"/>: data =
-    /// inverse of the generator's rows of the sources * sources.
+    /// Returns the matrix that computes the <paramref name="wanted"/> elements from k <paramref name="sources"/>. It is
+    /// derived by inverting the sources' rows of the generator.
     /// </summary>
     public static CoefficientMatrix Recovery(CoefficientMatrix generator, ReadOnlySpan<byte> sources,
         ReadOnlySpan<byte> wanted)
@@ -88,10 +89,12 @@ internal static class CodingMatrix
         return rows;
     }
 
-    /// <summary>Inverts a size x size matrix in place by Gauss-Jordan; false when it is singular.</summary>
+    /// <summary>
+    /// Inverts a square matrix in place by Gauss-Jordan elimination. Returns false if it is singular.
+    /// </summary>
     public static bool TryInvert(Span<byte> matrix, int size)
     {
-        // The identity stands beside it, and becomes the inverse.
+        // Augment the matrix with the identity, which elimination turns into the inverse.
         var both = new CoefficientMatrix(size, 2 * size);
         for (var row = 0; row < size; row++)
         {

@@ -1,11 +1,11 @@
 namespace Testbed.Erasure;
 
-/// <summary>Rows of <paramref name="columns"/> coefficients, all zero at first.</summary>
+/// <summary>A row-major matrix of GF(2^8) coefficients, initially all zero.</summary>
 internal sealed class CoefficientMatrix(int rows, int columns)
 {
     private readonly byte[] _cells = new byte[rows * columns];
 
-    /// <summary>Rows: one for each sum.</summary>
+    /// <summary>The number of rows, one per output.</summary>
     public int Rows => rows;
 
     public int Columns => columns;

@@ -2,32 +2,35 @@ using System.Runtime.CompilerServices;
 
 namespace Testbed.Erasure;
 
-/// <summary>The data elements that are not among k sources, ascending, and a row that makes each from those.</summary>
+/// <summary>
+/// The indices of the missing data elements in ascending order, and the matrix that reconstructs them from k source
+/// elements.
+/// </summary>
 internal sealed record DecodePlan(byte[] Missing, MatrixProduct Product);
 
 /// <summary>
-/// The plans used last, by the set of sources (a bit for each). Bounded: the oldest plan makes room for a
-/// new one.
+/// Caches decode plans by the bit set of their source elements. When the cache is full, the oldest plan is evicted.
 /// </summary>
 internal sealed class DecodePlanCache(ReedSolomon code)
 {
     /// <summary>
-    /// Maximum plans kept. Every pattern of the geometries up to (9,6) fits; larger codes see few at a time.
+    /// The maximum number of cached plans. This covers every erasure pattern of codes up to (9,6). Larger codes use
+    /// only a few patterns at a time.
     /// </summary>
     public const int Capacity = 128;
 
     private readonly Dictionary<ulong, DecodePlan> _plans = [];
     private readonly Queue<ulong> _order = [];
 
-    // The same nodes stay away for a while, so the next pattern is mostly the last one.
+    // Failed nodes tend to stay down, so the same erasure pattern usually repeats.
     private ulong _lastSet;
     private DecodePlan? _last;
 
     public int Count => _plans.Count;
 
     /// <summary>
-    /// The plan of the k <paramref name="sources"/>, in ascending order, whose bits are set in
-    /// <paramref name="set"/>.
+    /// Returns the plan for k <paramref name="sources"/>, which must be in ascending order. <paramref name="set"/>
+    /// holds the same indices as a bit set.
     /// </summary>
     public DecodePlan Get(ulong set, ReadOnlySpan<byte> sources) =>
         _last is not null && set == _lastSet ? _last : Find(set, sources);

@@ -14,19 +14,17 @@ internal static class GaloisField
     /// <summary>The product of two elements.</summary>
     public static byte Multiply(byte a, byte b) => Products[(a << 8) | b];
 
-    /// <summary>
-    /// The element that gives 1 when multiplied with <paramref name="a"/>, which is not zero.
-    /// </summary>
+    /// <summary>Returns the multiplicative inverse of <paramref name="a"/>, which must not be zero.</summary>
     public static byte Inverse(byte a) =>
         a == 0 ? throw new DivideByZeroException("zero has no inverse in a field") : (byte)Row(a).IndexOf((byte)1);
 
-    /// <summary><paramref name="a"/> divided by <paramref name="b"/>, which is not zero.</summary>
+    /// <summary>Divides <paramref name="a"/> by <paramref name="b"/>, which must not be zero.</summary>
     public static byte Divide(byte a, byte b) => Multiply(a, Inverse(b));
 
     /// <summary>All 256 multiples of a coefficient: row[x] = coefficient * x.</summary>
     public static ReadOnlySpan<byte> Row(byte coefficient) => Products.AsSpan(coefficient << 8, 256);
 
-    // a * b = 2 * (a * (b / 2)), plus a where b is odd.
+    // Uses the recurrence a * b = 2 * (a * (b / 2)), plus a if b is odd.
     private static byte[] BuildProducts()
     {
         var products = new byte[256 * 256];

@@ -6,35 +6,39 @@ using Testbed.Erasure.Simd;
 namespace Testbed.Erasure;
 
 /// <summary>
-/// The inner loop of the codec for one kind of CPU: sums of multiples of byte rows. A kernel holds no
-/// state. All kernels give the same bytes; the tests hold them to that.
+/// The codec's inner loop for one instruction set, which computes linear combinations of byte rows. Kernels are
+/// stateless. Tests verify that all kernels produce identical output.
 /// </summary>
 public abstract class Kernel
 {
     private protected Kernel(int vectorBytes) => VectorBytes = vectorBytes;
 
-    /// <summary>Every name that some CPU knows, the best kernel first.</summary>
+    /// <summary>
+    /// The names of all kernels in order of preference, including those that this CPU does not support.
+    /// </summary>
     public static IReadOnlyList<string> Names { get; } =
         ["gfni512", "gfni256", "avx2", "avx512", "ssse3", "advsimd", "portable"];
 
-    /// <summary>The kernels this CPU can run, the best first.</summary>
+    /// <summary>The kernels that this CPU supports, in order of preference.</summary>
     public static IReadOnlyList<Kernel> Available { get; } = FindAvailable();
 
-    /// <summary>The kernel that codecs use unless they are given one: the best.</summary>
+    /// <summary>The preferred kernel for this CPU, used when none is specified.</summary>
     public static Kernel Default => Available[0];
 
-    /// <summary>The name that options, benchmarks and manifests show.</summary>
+    /// <summary>The name used in options, benchmarks and manifests.</summary>
     public abstract string Name { get; }
 
-    /// <summary>The least bytes a <see cref="Tile"/> can be given.</summary>
+    /// <summary>The vector size, which is the minimum row length that a <see cref="Tile"/> accepts.</summary>
     internal int VectorBytes { get; }
 
-    /// <summary>The kernel for rows shorter than a vector; <see cref="ScalarKernel"/> takes any.</summary>
+    /// <summary>
+    /// The fallback kernel for rows shorter than a vector. <see cref="ScalarKernel"/> accepts any length.
+    /// </summary>
     internal abstract Kernel Narrower { get; }
 
     /// <summary>
-    /// The kernel of that name (null or empty: the best). Throws <see cref="ArgumentException"/> with one
-    /// line for a name that nobody knows or this CPU cannot run.
+    /// Returns the named kernel, or the default if the name is null or empty. Throws <see cref="ArgumentException"/>
+    /// with a one-line message if the kernel is unknown or unsupported on this CPU.
     /// </summary>
     public static Kernel Named(string? name)
     {
@@ -56,7 +60,8 @@ public abstract class Kernel
     }
 
     /// <summary>
-    /// A tile of that kind, which its coefficients must be of, with this kernel's loop for it.
+    /// Creates a tile that uses this kernel's loop. The coefficients must have the structure that <c>kind</c>
+    /// describes.
     /// </summary>
     internal abstract Tile Prepare(TileKind kind, CoefficientMatrix cells);
 
@@ -78,8 +83,8 @@ public abstract class Kernel
             found.Add(new VectorKernel<ShuffleLanes256, Vector256<byte>, ShuffleLanes256.Tables>());
         }
 
-        // It codes faster, but all else in a run takes longer with it, probably because CPUs with
-        // AVX-512 and without GFNI lower their clock. So it is used only by name.
+        // AVX-512 encodes faster but slows down the rest of the node, probably because CPUs with AVX-512 and no GFNI
+        // reduce their clock speed. It is therefore used only if requested by name.
         if (Avx512BW.IsSupported)
         {
             found.Add(new VectorKernel<ShuffleLanes512, Vector512<byte>, ShuffleLanes512.Tables>());

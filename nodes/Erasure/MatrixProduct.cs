@@ -3,16 +3,16 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Erasure;
 
 /// <summary>
-/// A matrix prepared for products with rows of bytes: cut into tiles that a kernel's registers can hold,
-/// each with its loop. When there are several, all tiles of a strip of bytes are done before the next strip,
-/// so that inputs and sums of parts come from the second level cache again.
+/// Multiplies a fixed matrix by rows of bytes. The matrix is split into tiles that fit in the kernel's registers, each
+/// with a specialised loop. With several tiles, the rows are processed in strips so that the inputs and partial sums
+/// stay in the L2 cache.
 /// </summary>
 internal sealed class MatrixProduct
 {
     /// <summary>
-    /// Bytes of a row in a strip: long enough that the CPU fetches ahead (strips of 2 KiB were slower).
-    /// The loops neither prefetch, which made such a loop 8 % to 24 % slower, nor store past the caches: that
-    /// is 7 % faster, but whoever sends the block then fetches it from memory.
+    /// The strip length, which is long enough for hardware prefetching (2 KiB strips were slower). Software prefetching
+    /// made the loops 8 % to 24 % slower. Non-temporal stores were 7 % faster, but are not used because the sender
+    /// would then have to reload the output from memory.
     /// </summary>
     internal const int StripBytes = 16384;
 
@@ -24,22 +24,22 @@ internal sealed class MatrixProduct
     private readonly int _columns;
     private readonly int _vectorBytes;
 
-    // Column by column of tiles, from the top.
+    // The tiles in column-major order.
     private readonly Tile[] _tiles;
 
-    // The only tile, and the longest slices that it takes as such; -1 when there are several.
+    // If there is exactly one tile: that tile, and the longest row for its RunSlices path. Otherwise null and -1.
     private readonly Tile? _only;
     private readonly int _maxSliceBytes;
 
-    // The only tile, when it is a small one.
+    // Set if the matrix consists of a single small tile.
     private readonly SmallTile? _small;
 
-    // The same for rows shorter than a vector.
+    // The fallback for rows shorter than a vector, created on first use.
     private MatrixProduct? _narrower;
 
     private MatrixProduct? _part;
 
-    /// <summary>The matrix must not change any more.</summary>
+    /// <summary>Prepares the product. The matrix must not be modified afterwards.</summary>
     public MatrixProduct(Kernel kernel, CoefficientMatrix matrix)
     {
         _kernel = kernel;
@@ -65,7 +65,8 @@ internal sealed class MatrixProduct
     public int Rows => _rows;
 
     /// <summary>
-    /// The same with the first rows and columns only. It is kept: a matrix has one part that is used.
+    /// Returns the product for the top-left submatrix. Only the last result is cached, because callers always request
+    /// the same size.
     /// </summary>
     public MatrixProduct Part(int rows, int columns)
     {
@@ -78,10 +79,10 @@ internal sealed class MatrixProduct
     }
 
     /// <summary>
-    /// outputs[r] = sum over c of matrix[r][c] * inputs[c], for the bytes from <paramref name="begin"/> to
+    /// Computes outputs[r] = sum over c of matrix[r][c] * inputs[c] for bytes <paramref name="begin"/> to
     /// <paramref name="end"/> of each row.
     /// </summary>
-    // Inlined, so that the rows are in registers and not structures in memory.
+    // Inlined so that the row structs stay in registers.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Run<TInputs, TOutputs>(scoped TInputs inputs, scoped TOutputs outputs, int begin, int end)
         where TInputs : IRows, allows ref struct
@@ -116,7 +117,7 @@ internal sealed class MatrixProduct
             ref _rows > 3 ? ref outputs[3] : ref out0);
     }
 
-    // Rows that do not fill a vector, by a kernel with shorter ones.
+    // Handles rows shorter than a vector with a narrower kernel.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunNarrower<TInputs, TOutputs>(scoped TInputs inputs, scoped TOutputs outputs, int begin,
         int end)
@@ -130,7 +131,7 @@ internal sealed class MatrixProduct
         }
     }
 
-    // A method of its own, because the runtime clears the structure of references in every call.
+    // Kept separate from Run because the runtime zeroes the TileRefs local on every call.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunTiles<TInputs, TOutputs>(scoped TInputs inputs, scoped TOutputs outputs, int begin,
         int end)
@@ -148,7 +149,7 @@ internal sealed class MatrixProduct
 
         while (begin < end)
         {
-            // If the rest would not fill a vector, it belongs to this strip.
+            // Include the remainder in this strip if it is shorter than a vector.
             var stripEnd = end - begin < StripBytes + _vectorBytes ? end : begin + StripBytes;
             var tile = 0;
             for (var column = 0; column < _columns; column += Tile.MaxColumns)
@@ -187,7 +188,7 @@ internal sealed class MatrixProduct
         }
     }
 
-    /// <summary>The kind whose loop has least to do for these coefficients.</summary>
+    /// <summary>Returns the cheapest tile kind that these coefficients allow.</summary>
     internal static TileKind KindOf(CoefficientMatrix tile, bool isAdded)
     {
         var isFirstRowOnes = !tile.Row(0).ContainsAnyExcept((byte)1);

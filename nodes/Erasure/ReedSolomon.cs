@@ -5,27 +5,28 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Erasure;
 
 /// <summary>
-/// Systematic Reed-Solomon code: k data elements and up to 64 - k parity elements; any k decode. Data
-/// elements are plain slices of the value; parity element 0 is their XOR; with k = 1 every element is the
-/// value. One owner: the cache of decode plans is not synchronised.
+/// A systematic Reed-Solomon code over GF(2^8). A value is split into k data elements, and up to 64 - k parity elements
+/// are computed as linear combinations of them. Any k elements recover the value, by inverting their rows of the
+/// generator matrix. The first parity element is the XOR of the data, and with k = 1 every element is a copy of the
+/// value. This class is not thread-safe, because it caches decode plans.
 /// </summary>
 public sealed class ReedSolomon
 {
-    // A set of elements is a word of bits.
+    // Sets of elements are represented as 64-bit masks.
     private const int MaxElements = 64;
 
     private readonly Kernel _kernel;
     private readonly DecodePlanCache _plans;
 
-    // Of each parity element, made when it is first asked for.
+    // The single-row product for each parity element, created on first use.
     private readonly MatrixProduct?[] _parityRows;
 
-    // A value of which more than the last slice is short, with its padding.
+    // A scratch buffer for tiny values, whose padding covers at least one whole element.
     private readonly byte[] _tiny;
 
     /// <summary>
-    /// A code with <paramref name="dataElements"/> = k and <paramref name="elements"/> = n elements (1 &lt;=
-    /// k &lt;= n &lt;= 64), computed by the best kernel or the one given.
+    /// Creates a code with n = <paramref name="elements"/> and k = <paramref name="dataElements"/>, where 1 &lt;= k
+    /// &lt;= n &lt;= 64. Uses the default kernel unless one is given.
     /// </summary>
     public ReedSolomon(int elements, int dataElements, Kernel? kernel = null)
     {
@@ -42,26 +43,25 @@ public sealed class ReedSolomon
         _plans = new DecodePlanCache(this);
     }
 
-    /// <summary>n.</summary>
+    /// <summary>The total number of elements, n.</summary>
     public int Elements { get; }
 
-    /// <summary>k.</summary>
+    /// <summary>The number of data elements, k.</summary>
     public int DataElements { get; }
 
-    /// <summary>The name of the kernel that computes, for manifests and benchmarks.</summary>
+    /// <summary>The name of the kernel in use, for manifests and benchmarks.</summary>
     public string KernelName => _kernel.Name;
 
-    /// <summary>Row e makes element e from the data elements.</summary>
+    /// <summary>The generator matrix. Row e computes element e from the data elements.</summary>
     internal CoefficientMatrix Generator { get; }
 
-    /// <summary>Its rows that make parity elements.</summary>
+    /// <summary>The parity rows of the generator matrix.</summary>
     internal MatrixProduct Parity { get; }
 
     internal int CachedPlans => _plans.Count;
 
     /// <summary>
-    /// Bytes of one element of a value: ceil(valueBytes / k); data elements are zero padded at the value's
-    /// end.
+    /// Returns the size of one element, ceil(valueBytes / k). The value is padded with zeros to fill k elements.
     /// </summary>
     public int ElementBytes(int valueBytes)
     {
@@ -89,8 +89,8 @@ public sealed class ReedSolomon
     }
 
     /// <summary>
-    /// Writes the n - k parity elements in one pass over the value, one behind the other, each of
-    /// <paramref name="elementBytes"/>, the value's <see cref="ElementBytes"/>.
+    /// Writes the n - k parity elements consecutively, in one pass over the value. <paramref name="elementBytes"/> must
+    /// be the value's <see cref="ElementBytes"/>.
     /// </summary>
     public void EncodeParity(ReadOnlySpan<byte> value, Span<byte> parity, int elementBytes)
     {
@@ -99,9 +99,9 @@ public sealed class ReedSolomon
     }
 
     /// <summary>
-    /// Restores the value from any k different elements (of more, the lowest are used). <paramref
-    /// name="indices"/>[i] is the element index of <paramref name="elements"/>[i]; all have <see
-    /// cref="ElementBytes"/> of value.Length bytes.
+    /// Decodes the value from any k distinct elements. If more are given, the lowest indices are used.
+    /// <c>indices[i]</c> is the index of <c>elements[i]</c>. Each element must be <c>ElementBytes(value.Length)</c>
+    /// bytes long.
     /// </summary>
     public void Decode(ReadOnlySpan<byte> indices, ReadOnlySpan<ReadOnlyMemory<byte>> elements,
         Span<byte> value)
@@ -154,7 +154,7 @@ public sealed class ReedSolomon
     private MatrixProduct PrepareRow(int index) =>
         _parityRows[index] = Prepare(Generator.Part(index, 0, 1, DataElements));
 
-    // Inlined, because with short elements every call is felt.
+    // Inlined because call overhead is significant for short elements.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Encode<TOutputs>(MatrixProduct rows, ReadOnlySpan<byte> value, scoped TOutputs outputs,
         int elementBytes)
@@ -170,7 +170,7 @@ public sealed class ReedSolomon
         }
     }
 
-    // The value's last slice is short, so the bytes behind its end have a column less.
+    // The last data element is short, so bytes past its end are computed without the last column.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void EncodePadded<TOutputs>(MatrixProduct rows, ReadOnlySpan<byte> value, scoped TOutputs outputs,
         int elementBytes)
@@ -191,7 +191,7 @@ public sealed class ReedSolomon
         }
     }
 
-    // Where more than the last slice is short, elements have less than k bytes.
+    // Handles padding of a whole element or more. Elements are then shorter than k bytes, so they fit in _tiny.
     private void EncodeTiny<TOutputs>(MatrixProduct rows, ReadOnlySpan<byte> value, scoped TOutputs outputs,
         int elementBytes)
         where TOutputs : IRows, allows ref struct
@@ -211,12 +211,12 @@ public sealed class ReedSolomon
         whole[..value.Length].CopyTo(value);
     }
 
-    // Where to begin with the bytes behind a short element's end: a vector before the end of the whole ones,
-    // computing some bytes twice, because a few bytes alone are slow.
+    // Returns the start offset for processing the bytes past a short element's end. The range is extended to a full
+    // vector, because computing some bytes twice is faster than processing a partial vector.
     private static int RestFrom(int lastBytes, int elementBytes) =>
         Math.Min(lastBytes, Math.Max(0, elementBytes - MatrixProduct.MaxVectorBytes));
 
-    // A bit for each index.
+    // Converts the indices to a bit set.
     internal ulong SetOf(ReadOnlySpan<byte> indices, out bool isAscending)
     {
         var set = 0UL;
@@ -233,8 +233,8 @@ public sealed class ReedSolomon
         return set;
     }
 
-    // The same with the k lowest elements in ascending order. Rare: those who gather elements go by their
-    // index.
+    // Selects the k lowest elements, sorts them and decodes. This is rare, because callers normally collect elements in
+    // index order.
     private void DecodeLowest(ulong set, ReadOnlySpan<byte> indices,
         ReadOnlySpan<ReadOnlyMemory<byte>> elements, Span<byte> value)
     {
@@ -275,8 +275,8 @@ public sealed class ReedSolomon
         }
     }
 
-    // Bytes that lack at the value's end; that elements have so many bytes is checked without a division,
-    // which small values would feel.
+    // Returns the number of padding bytes and validates the element size. Avoids a division, which would be costly for
+    // small values.
     private int Padding(int elementBytes, int valueBytes)
     {
         var padding = ((long)elementBytes * DataElements) - valueBytes;
@@ -288,7 +288,7 @@ public sealed class ReedSolomon
         return (int)padding;
     }
 
-    // Apart, so that the check is inlined.
+    // A separate throw helper lets the check be inlined.
     [DoesNotReturn]
     private static void ThrowIndex(int index) =>
         throw new ArgumentOutOfRangeException(nameof(index), index, "an element index is 0 to n-1");

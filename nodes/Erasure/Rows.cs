@@ -4,20 +4,23 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Erasure;
 
-/// <summary>Rows of bytes by number, wherever they lie; a row begins at the reference.</summary>
+/// <summary>
+/// Indexed access to rows of bytes in any memory layout. The indexer returns a reference to a row's first byte.
+/// </summary>
 internal interface IRows
 {
     ref byte this[int row] { get; }
 
-    /// <summary>Whether one row begins every <see cref="Stride"/> bytes; else they lie anywhere.</summary>
+    /// <summary>True if the rows are evenly spaced, <see cref="Stride"/> bytes apart.</summary>
     static abstract bool AreSlices { get; }
 
-    /// <summary>Bytes from one row to the next, when they are slices.</summary>
+    /// <summary>The distance in bytes between rows, if they are evenly spaced.</summary>
     int Stride { get; }
 }
 
 /// <summary>
-/// Slices of one buffer, one every <paramref name="stride"/> bytes; its owner checked its length.
+/// Rows that start every <paramref name="stride"/> bytes in one buffer. The caller must have checked the buffer's
+/// length.
 /// </summary>
 internal readonly ref struct SliceRows(ReadOnlySpan<byte> buffer, int stride) : IRows
 {
@@ -34,7 +37,7 @@ internal readonly ref struct SliceRows(ReadOnlySpan<byte> buffer, int stride) : 
     public int Stride => stride;
 }
 
-/// <summary>Those slices of one buffer that <paramref name="chosen"/> names.</summary>
+/// <summary>The slices of a buffer whose indices are listed in <paramref name="chosen"/>.</summary>
 internal readonly ref struct ChosenSlices(
     ReadOnlySpan<byte> buffer, int stride, ReadOnlySpan<byte> chosen) : IRows
 {
@@ -52,7 +55,7 @@ internal readonly ref struct ChosenSlices(
     public int Stride => 0;
 }
 
-/// <summary>A buffer for each row, whose length is checked when the row is asked for.</summary>
+/// <summary>Rows stored in separate buffers. A buffer's length is checked on access.</summary>
 internal readonly ref struct SourceRows(ReadOnlySpan<ReadOnlyMemory<byte>> buffers, int bytes) : IRows
 {
     private readonly ReadOnlySpan<ReadOnlyMemory<byte>> _buffers = buffers;
@@ -68,10 +71,10 @@ internal readonly ref struct SourceRows(ReadOnlySpan<ReadOnlyMemory<byte>> buffe
     public int Stride => 0;
 }
 
-/// <summary>Checks of lengths; what they throw is apart, so that they are inlined.</summary>
+/// <summary>Length checks. They use a separate throw helper so that they can be inlined.</summary>
 internal static class Lengths
 {
-    /// <summary>The first of exactly so many bytes.</summary>
+    /// <summary>Checks the row's length and returns a reference to its first byte.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ref byte First(ReadOnlySpan<byte> row, int bytes)
     {
@@ -79,7 +82,7 @@ internal static class Lengths
         return ref MemoryMarshal.GetReference(row);
     }
 
-    /// <summary>Throws unless as many are given as are needed.</summary>
+    /// <summary>Throws if the two lengths differ.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Check(int given, int needed)
     {
@@ -89,7 +92,7 @@ internal static class Lengths
         }
     }
 
-    /// <summary>Throws unless a buffer has as many bytes as so many rows.</summary>
+    /// <summary>Throws if the buffer length is not exactly <c>rows * rowBytes</c>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Check(int given, int rows, int rowBytes)
     {

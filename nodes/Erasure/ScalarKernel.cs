@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Erasure;
 
 /// <summary>
-/// One table look-up per byte, on any CPU and for any number of bytes: the twin every other kernel is
-/// compared with, and the one that takes rows too short for vectors.
+/// A portable kernel that performs one table lookup per byte. It is the reference for testing the other kernels, and
+/// handles rows that are too short for vectors.
 /// </summary>
 internal sealed class ScalarKernel : Kernel
 {

@@ -3,35 +3,31 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Erasure;
 
-/// <summary>What is known of a tile besides its coefficients.</summary>
+/// <summary>Specifies whether a tile overwrites or accumulates, and which multiplications it can skip.</summary>
 internal enum TileKind
 {
-    /// <summary>Sums replace the outputs; any coefficients.</summary>
+    /// <summary>Overwrites the outputs. The coefficients are arbitrary.</summary>
     Set,
 
-    /// <summary>
-    /// Sums replace the outputs; the coefficients of row 0 and of column 0 are ones, so that both go without
-    /// a multiplication.
-    /// </summary>
+    /// <summary>Overwrites the outputs. Row 0 and column 0 are all ones and need no multiplication.</summary>
     SetOnes,
 
     /// <summary>
-    /// Sums replace the outputs, and all r of them add up to the inputs without the last r - 1: as when data
-    /// are rebuilt from the other data, the parity that is their plain sum, and further parity. So row 0
-    /// follows from the others without a multiplication.
+    /// Overwrites the outputs. The sum of the r outputs equals the sum of all but the last r - 1 inputs, so row 0
+    /// follows from the other rows without multiplication. This occurs when decoding from the remaining data, the XOR
+    /// parity and further parity elements.
     /// </summary>
     SetRest,
 
-    /// <summary>Sums are added to the outputs; any coefficients.</summary>
+    /// <summary>Adds to the outputs. The coefficients are arbitrary.</summary>
     Add,
 
-    /// <summary>Sums are added to the outputs; the coefficients of row 0 are ones.</summary>
+    /// <summary>Adds to the outputs. Row 0 is all ones.</summary>
     AddOnes,
 }
 
 /// <summary>
-/// A part of a matrix, at most 4 rows and 16 columns, with the loop that a kernel has for it. It does not
-/// change.
+/// An immutable submatrix of at most 4 rows and 16 columns, with the kernel loop that multiplies by it.
 /// </summary>
 internal abstract class Tile
 {
@@ -39,30 +35,30 @@ internal abstract class Tile
     public const int MaxColumns = 16;
 
     /// <summary>
-    /// outputs[r] = (outputs[r] +) sum over c of coefficients[r][c] * inputs[c], for the bytes from
-    /// <paramref name="begin"/> to <paramref name="end"/> of each: at least a vector of the kernel. Outputs
-    /// overlap neither each other nor an input.
+    /// Computes the sum over c of coefficients[r][c] * inputs[c], and stores it in or adds it to outputs[r]. The range
+    /// from <paramref name="begin"/> to <paramref name="end"/> must be at least one vector long. Outputs must not
+    /// overlap each other or any input.
     /// </summary>
     public abstract void Run(in TileRefs refs, nuint begin, nuint end);
 
     /// <summary>
-    /// Maximum bytes of rows for which <see cref="RunSlices"/> is the faster way: longer ones may gain more from
-    /// a loop that does more vectors at once.
+    /// The maximum row length for which <see cref="RunSlices"/> is faster. Longer rows benefit from a more unrolled
+    /// loop.
     /// </summary>
     public abstract int MaxSliceBytes { get; }
 
     /// <summary>
-    /// The same for the first <paramref name="bytes"/> of rows of which one begins every so many bytes: to
-    /// find each before and keep it takes longer than the loop over a short element. Whatever the tile's
-    /// kind, the sums replace the outputs.
+    /// Like <c>Run</c>, for the first <paramref name="bytes"/> bytes of evenly spaced rows. It avoids collecting row
+    /// references, which costs more than processing a short element. It always overwrites the outputs, regardless of
+    /// the tile's kind.
     /// </summary>
     public abstract void RunSlices(ref byte inputs, nuint inputStride, ref byte outputs, nuint outputStride,
         nuint bytes);
 }
 
 /// <summary>
-/// A tile of two to four inputs. It takes them as arguments: the runtime clears a structure of references in
-/// every call, and with that, filling one takes longer than the loop over a short element.
+/// A tile with two to four inputs, which are passed as arguments. Zeroing and filling a <c>TileRefs</c> on every call
+/// would cost more than processing a short element.
 /// </summary>
 internal abstract class SmallTile : Tile
 {
@@ -71,16 +67,18 @@ internal abstract class SmallTile : Tile
             ref refs.Input(3), ref refs.Output(1), ref refs.Output(2), ref refs.Output(3));
 
     /// <summary>
-    /// The same; any reference will do for a row that the tile does not have. What every such tile has comes
-    /// first: those arguments are passed in registers.
+    /// Runs the tile on individually passed rows. Unused rows may be any reference. The arguments that every tile needs
+    /// come first, so that they are passed in registers.
     /// </summary>
     public abstract void Run(ref byte in0, ref byte in1, ref byte out0, nuint begin, nuint end, ref byte in2,
         ref byte in3, ref byte out1, ref byte out2, ref byte out3);
 }
 
-/// <summary>A tile's outputs and inputs by their first byte. Only those that the tile has are set.</summary>
-// The warning says that the language has no indexer for an array of references. The runtime lays it out as
-// any other and the collector follows all of them.
+/// <summary>
+/// References to the first byte of each output and input row. Only the entries that the tile uses are set.
+/// </summary>
+// CS9184 warns that C# cannot index an inline array of ref structs. The runtime still lays it out normally, and the
+// garbage collector tracks all its references.
 #pragma warning disable CS9184
 [InlineArray(Tile.MaxRows + Tile.MaxColumns)]
 internal ref struct TileRefs
@@ -103,7 +101,7 @@ internal ref struct TileRefs
     private void Set(int index, ref byte row) =>
         Unsafe.Add(ref _first, index) = new RowRef(MemoryMarshal.CreateReadOnlySpan(ref row, 1));
 
-    // Through a span, for the language lets no reference that was an argument into a structure.
+    // Takes a span because C# ref safety rules do not allow storing a ref argument in the struct.
     private readonly ref struct RowRef(ReadOnlySpan<byte> row)
     {
         public readonly ref byte First = ref MemoryMarshal.GetReference(row);

@@ -1,35 +1,32 @@
 namespace Testbed.Store;
 
 /// <summary>
-/// References by hash in one array of 8-byte slots: 31 bits of hash, one mark, 32 bits of reference. Open
-/// addressing with linear probing; slots are kept in the order of their hashes, so a search ends early and
-/// growing is one ordered pass that reads no key. A slot is 0 when it is empty: no reference is 0.
-/// <para>
-/// A snapshot (here: a round) takes every reference that is there when it begins, once. Those it has not
-/// taken yet "wait": their mark differs from the round's. New references get the round's mark. When the round
-/// ends all have it, and the next round swaps what the mark means, so nothing needs to be reset in between.
-/// </para>
+/// A hash table of record references. Each 8-byte slot holds a 31-bit hash, a mark bit and a 32-bit reference. It uses
+/// linear probing and keeps the slots sorted by hash, so searches end early and resizing is one pass that reads no
+/// keys. An empty slot is 0, which is never a valid reference.
 /// </summary>
+/// <remarks>A snapshot, called a round here, visits each reference that existed at its start exactly once. A reference
+/// is waiting to be visited if its mark differs from the round's mark. New references get the round's mark. All marks
+/// are equal when a round ends, so the next round only flips the meaning of the bit.</remarks>
 internal sealed class HashIndex
 {
-    /// <summary>Hashes are below two to this power.</summary>
+    /// <summary>The number of bits in a hash.</summary>
     public const int HashBits = 31;
 
     private const int FewestSlots = 64;
     private const int HashShift = 64 - HashBits;
     private const ulong Mark = 1UL << 32;
 
-    // Slots beyond the last home place, so that a run at the end need not wrap around. When they do not
-    // suffice it grows.
+    // Overflow slots after the last home slot, so that probing never wraps around. The table grows if they fill up.
     private const int ExtraSlots = 64;
 
-    // So many slots are looked at one by one; hardly any search goes further where hashes come in any order.
+    // The number of slots probed linearly. With random insertion order, searches rarely go further.
     private const int NearSlots = 32;
 
     private ulong[] _slots = new ulong[FewestSlots + ExtraSlots];
     private int _homes = FewestSlots;
 
-    // The mark of references that do not wait for the round: 0 or Mark.
+    // The mark (0 or Mark) of references that the current snapshot does not need to visit.
     private ulong _settled;
 
     public int Count { get; private set; }
@@ -37,8 +34,8 @@ internal sealed class HashIndex
     public long AllocatedBytes => _slots.Length * (long)sizeof(ulong);
 
     /// <summary>
-    /// The place of the first slot with this hash at or after <paramref name="place"/>; -1: none. Begin with
-    /// <see cref="Home"/>. If the key found there is another one with the same hash, go on at the next place.
+    /// Returns the first slot with this hash at or after <paramref name="place"/>, or -1 if there is none. Start at
+    /// <see cref="Home"/>, and after a hash collision continue from the next slot.
     /// </summary>
     public int Find(uint hash, int place)
     {
@@ -49,7 +46,7 @@ internal sealed class HashIndex
             var found = (uint)(slot >> HashShift);
             if (found >= hash)
             {
-                // An empty slot is lower than any hash but 0, which it equals.
+                // An empty slot looks like hash 0, so exclude it explicitly.
                 return found == hash && slot != 0 ? place : -1;
             }
 
@@ -63,7 +60,7 @@ internal sealed class HashIndex
         return place < slots.Length && slots[place] != 0 && HashAt(place) == hash ? place : -1;
     }
 
-    /// <summary>Where a search for the hash begins.</summary>
+    /// <summary>Returns the slot at which probing for this hash starts.</summary>
     public int Home(uint hash) => (int)(((ulong)hash * (uint)_homes) >> HashBits);
 
     public uint this[int place]
@@ -72,18 +69,18 @@ internal sealed class HashIndex
         set => _slots[place] = (_slots[place] & 0xFFFFFFFF_00000000) | value;
     }
 
-    /// <summary>Begins a round; the one before must have ended.</summary>
+    /// <summary>Starts a snapshot round. The previous round must have ended.</summary>
     public void BeginRound() => _settled ^= Mark;
 
-    /// <summary>Whether the reference at a place waits for the round.</summary>
+    /// <summary>Returns true if the snapshot has yet to visit this slot.</summary>
     public bool Waits(int place) => ((_slots[place] ^ _settled) & Mark) != 0;
 
-    /// <summary>Takes the reference at a place out of those that wait.</summary>
+    /// <summary>Marks a waiting slot as visited.</summary>
     public void Settle(int place) => _slots[place] ^= Mark;
 
     /// <summary>
-    /// The place of the first reference at or after <paramref name="place"/> that waits; -1: none. Begin with
-    /// the <see cref="Home"/> of the lowest hash that still waits.
+    /// Returns the first unvisited slot at or after <paramref name="place"/>, or -1 if there is none. Start at the
+    /// <see cref="Home"/> of the lowest unvisited hash.
     /// </summary>
     public int NextWaiting(int place)
     {
@@ -98,12 +95,12 @@ internal sealed class HashIndex
         return -1;
     }
 
-    /// <summary>The place of the first reference at or after <paramref name="place"/>; -1: none.</summary>
+    /// <summary>Returns the first occupied slot at or after <paramref name="place"/>, or -1 if there is none.</summary>
     public int NextUsed(int place) => _slots.AsSpan(place).IndexOfAnyExcept(0UL) is >= 0 and var at ? place + at : -1;
 
     public uint HashAt(int place) => (uint)(_slots[place] >> HashShift);
 
-    /// <summary>Ends the waiting of all references at or after a place.</summary>
+    /// <summary>Marks all slots from the given one onwards as visited.</summary>
     public void SettleFrom(int place)
     {
         while ((place = NextWaiting(place)) >= 0)
@@ -113,9 +110,8 @@ internal sealed class HashIndex
     }
 
     /// <summary>
-    /// Makes room for that many references at once. Call it before filling the index in the order of hashes:
-    /// neighbours have their home in a small part of the slots and would otherwise push everything behind
-    /// them along.
+    /// Ensures capacity for <c>count</c> references. Call it before inserting in hash order, because the entries would
+    /// otherwise cluster in a small part of the table and form long probe runs.
     /// </summary>
     public void Reserve(int count)
     {
@@ -142,7 +138,7 @@ internal sealed class HashIndex
 
     public void RemoveAt(int place)
     {
-        // Those behind it move up until one stands at its home.
+        // Shift the following entries back, stopping at the first one that is in its home slot.
         var end = place + 1;
         while (end < _slots.Length && _slots[end] != 0 && Home(HashAt(end)) < end)
         {
@@ -185,11 +181,10 @@ internal sealed class HashIndex
     }
 
     /// <summary>
-    /// The first place from here on that is empty or holds more than <paramref name="max"/>. Call it only
-    /// where no slot between the home and here is such a place. Keys added in the order of their hashes, as
-    /// those of a snapshot are, form one long run. To walk it for each key would take quadratic time, so the
-    /// run is halved. That works because a slot behind the home with at most this hash was pushed there: no
-    /// slot before it is empty.
+    /// Returns the first slot from <c>place</c> onwards that is empty or greater than <paramref name="max"/>. There
+    /// must be no such slot between the home slot and <c>place</c>. Keys inserted in hash order, as from a snapshot,
+    /// form one long run that would make linear probing quadratic, so this uses exponential and binary search. That is
+    /// valid because any entry past the home slot with at most this hash was displaced there, so the run has no gaps.
     /// </summary>
     private int SkipRun(ulong max, int place)
     {

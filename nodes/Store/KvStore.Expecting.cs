@@ -1,25 +1,23 @@
 namespace Testbed.Store;
 
-/// <content>
-/// Gets records into the CPU's cache before they are needed. Each search waits for memory twice or
-/// more, one wait after the other; for many keys at once the CPU waits for all of them together.
-/// </content>
+/// <content>Prefetches records into the CPU cache. Each lookup incurs at least two dependent cache misses. Prefetching
+/// many keys together lets their misses overlap.</content>
 public sealed partial class KvStore
 {
     private const int MaxExpected = 64;
     private const int LineBytes = 64;
 
-    // Further on in a record the CPU reads ahead by itself.
+    // The hardware prefetcher handles the rest of a longer record.
     private const int MaxFetchedBytes = 8 * LineBytes;
 
-    // Hashes; while they are fetched, references.
+    // The hashes of the queued keys. FetchExpected overwrites them with record references.
     private readonly uint[] _expected = new uint[MaxExpected];
     private int _expectedCount;
 
-    /// <summary>A sum of what was fetched, so that the compiler does not leave the reading out.</summary>
+    /// <summary>A sum of the prefetched data, which stops the compiler from optimising the reads away.</summary>
     internal uint Fetched { get; private set; }
 
-    /// <summary>Notes that a key will be needed soon. Nothing but speed depends on it.</summary>
+    /// <summary>Queues a key for prefetching. This affects only performance.</summary>
     public void Expect(ReadOnlySpan<byte> key)
     {
         _expected[_expectedCount++] = Hash(key);
@@ -29,7 +27,7 @@ public sealed partial class KvStore
         }
     }
 
-    /// <summary>Fetches the records of the keys that were noted.</summary>
+    /// <summary>Prefetches the records of the queued keys.</summary>
     public void FetchExpected()
     {
         var expected = _expected.AsSpan(0, _expectedCount);
@@ -39,7 +37,7 @@ public sealed partial class KvStore
             return;
         }
 
-        // No branch of the first and the last loop depends on what they read.
+        // The first and last loops do not branch on the loaded data, so their cache misses overlap.
         var (index, sum) = (_index, 0u);
         foreach (var hash in expected)
         {

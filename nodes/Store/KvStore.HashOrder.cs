@@ -1,12 +1,12 @@
 namespace Testbed.Store;
 
-/// <content>Visits in the order of key hashes, for callers that divide the keys by hash.</content>
+/// <content>Scans in hash order, for callers that partition the keys by hash.</content>
 public sealed partial class KvStore
 {
     /// <summary>
-    /// Visits records in the order of the leading 31 bits of their keys' XXH3, until the visitor returns
-    /// false; those that share them come in any order. Begins with the first record whose bits are not below
-    /// those of <paramref name="firstHash"/>. The visitor must not change the store.
+    /// Visits records in order of the top 31 bits of their key's XXH3 hash, starting at the top 31 bits of
+    /// <paramref name="firstHash"/>, until the visitor returns false. Ties are visited in arbitrary order. The visitor
+    /// must not modify the store.
     /// </summary>
     public void ScanHashes(ulong firstHash, ScanVisitor visitor)
     {

@@ -2,22 +2,18 @@ using System.Buffers.Binary;
 
 namespace Testbed.Store;
 
-/// <content>Filling a store before anybody reads it: the order of the keys is found once, at the
-/// end.</content>
+/// <content>Bulk loading, which builds the ordered index once at the end.</content>
 public sealed partial class KvStore
 {
     /// <summary>
-    /// From now on changes keep no order of the keys, which makes them cheaper, until <see cref="EndLoad"/>
-    /// or the first scan.
+    /// Stops maintaining the ordered index until <see cref="EndLoad"/> or the first scan, which makes writes cheaper.
     /// </summary>
     public void BeginLoad() => _ordered = null;
 
-    /// <summary>Puts the keys in order, unless they are. Takes 12 bytes per key meanwhile.</summary>
+    /// <summary>Rebuilds the ordered index if necessary. Temporarily uses 12 bytes per key.</summary>
     public void EndLoad() => _ordered ??= Order();
 
-    /// <summary>
-    /// Makes room for about that many keys. Call it before adding keys in the order of their hashes.
-    /// </summary>
+    /// <summary>Reserves capacity for about this many keys. Call it before adding keys in hash order.</summary>
     public void Reserve(int keys) => _index.Reserve(keys);
 
     private OrderedIndex Order()
@@ -32,8 +28,7 @@ public sealed partial class KvStore
                 shared, _records.Key(references[0]).CommonPrefixLength(_records.Key(_index[place])));
         }
 
-        // The eight bytes after the keys' common beginning nearly always decide, so that hardly any key is
-        // read while they are sorted.
+        // Sort by the eight bytes after the common prefix. They almost always differ, so few full keys are read.
         Span<byte> beginning = stackalloc byte[sizeof(ulong)];
         for (var i = 0; i < count; i++)
         {

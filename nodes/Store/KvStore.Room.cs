@@ -1,28 +1,29 @@
 namespace Testbed.Store;
 
-/// <content>How much the store takes, and how room is won back that lies scattered.</content>
+/// <content>Capacity limits and defragmentation.</content>
 public sealed partial class KvStore
 {
     /// <summary>
-    /// References reach 32 GiB. The last two are left to what is under way when a write is refused, and to
-    /// what lies between records.
+    /// The default capacity. References can address 32 GiB, of which 2 GiB are reserved for fragmentation and for
+    /// writes in flight when the limit is reached.
     /// </summary>
     public const long DefaultLimitBytes = 30L * 1024 * 1024 * 1024;
 
-    /// <summary>What records may occupy before writes are to be refused.</summary>
+    /// <summary>The space that records may occupy before callers should reject writes.</summary>
     public long LimitBytes { get; set; } = DefaultLimitBytes;
 
     /// <summary>
-    /// What records occupy. It depends on their sizes alone, so stores that hold the same say the same.
+    /// The space that records occupy. It depends only on their sizes, so stores with the same contents report the same
+    /// value.
     /// </summary>
     public long OccupiedBytes => _records.OccupiedBytes;
 
-    /// <summary>Whether so many bytes more of keys and payloads may be taken.</summary>
+    /// <summary>Returns true if this many more bytes of keys and payloads fit within the limit.</summary>
     public bool HasRoomFor(long bytes) => OccupiedBytes + bytes <= LimitBytes;
 
-    // All records move into new memory, one beside the other. That takes seconds for a full store, and 12
-    // bytes for each key meanwhile; of the old memory 64 segments go as soon as they are copied. The caller's
-    // key and payload may lie in it: their bytes stay as they are.
+    // Copies all records into new, densely packed memory. For a full store this takes seconds, and it temporarily uses
+    // 12 bytes per key. Old memory is released 64 segments at a time but never overwritten, because the caller's key
+    // and payload may point into it.
     private void Pack()
     {
         var (order, places) = (new ulong[_index.Count], new int[_index.Count]);

@@ -1,24 +1,23 @@
 namespace Testbed.Store;
 
-/// <content>Snapshots: every record of one moment, given while the store goes on changing.</content>
+/// <content>Point-in-time snapshots, which are emitted incrementally while writes continue.</content>
 public sealed partial class KvStore
 {
     private SnapshotSink? _snapshotSink;
 
-    // No record with a lower hash waits for its turn.
+    // All records with a lower hash have already been emitted.
     private uint _snapshotHash;
 
-    /// <summary>Whether a snapshot has begun and still has records to give.</summary>
+    /// <summary>True while a snapshot is in progress.</summary>
     public bool IsSnapshotting => _snapshotSink is not null;
 
     /// <summary>
-    /// Begins a picture of all records as they are now; there is one at a time. The sink gets every record of
-    /// this moment exactly once: from <see cref="AdvanceSnapshot"/> in the order of key hashes, or, when it
-    /// is about to be replaced or removed before its turn, at once from <see cref="Put"/> or
-    /// <see cref="Delete"/>
-    /// (one record per change). Records added later are not part of it. Takes constant time and no memory.
+    /// Starts a point-in-time snapshot in constant time, without allocating. Only one can be in progress. The sink
+    /// receives each existing record exactly once, normally from <see cref="AdvanceSnapshot"/> in hash order. If
+    /// <see cref="Put"/> or <see cref="Delete"/> changes a record that has not been emitted, it emits the old record
+    /// first. Records added later are excluded.
     /// </summary>
-    /// <exception cref="InvalidOperationException">Another snapshot is under way.</exception>
+    /// <exception cref="InvalidOperationException">Another snapshot is in progress.</exception>
     public void BeginSnapshot(SnapshotSink sink)
     {
         ArgumentNullException.ThrowIfNull(sink);
@@ -33,12 +32,10 @@ public sealed partial class KvStore
     }
 
     /// <summary>
-    /// Gives records to the sink until at least this many bytes of keys and payloads were given; false once
-    /// there are no more, which ends the snapshot.
+    /// Emits records until at least <c>maxBytes</c> of keys and payloads have been passed to the sink. Returns false
+    /// when the snapshot is complete.
     /// </summary>
-    /// <exception cref="InvalidOperationException">
-    /// No snapshot is under way: none began, or it was cancelled, or it has ended.
-    /// </exception>
+    /// <exception cref="InvalidOperationException">No snapshot is in progress.</exception>
     public bool AdvanceSnapshot(int maxBytes)
     {
         if (!IsSnapshotting)
@@ -63,9 +60,7 @@ public sealed partial class KvStore
         return true;
     }
 
-    /// <summary>
-    /// Ends a snapshot before all records were given. Passes once over the rest of the index.
-    /// </summary>
+    /// <summary>Cancels the current snapshot. This takes one pass over the rest of the index.</summary>
     public void CancelSnapshot()
     {
         if (IsSnapshotting)
@@ -75,7 +70,7 @@ public sealed partial class KvStore
         }
     }
 
-    // A record that waits belongs to a snapshot under way, which must get it as it was.
+    // Emits the record before it changes if the current snapshot has not yet emitted it.
     private void GiveBeforeChange(int place)
     {
         if (_index.Waits(place))

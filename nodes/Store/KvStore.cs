@@ -3,32 +3,32 @@ using System.IO.Hashing;
 namespace Testbed.Store;
 
 /// <summary>
-/// An in-memory ordered key-value store (single owner, no locks). Records lie in slab memory; a hash index
-/// finds them, an ordered index scans them. Reading and overwriting allocate nothing; every byte held is in
-/// <see cref="Bytes"/>.
+/// An in-memory ordered key-value store. It is not thread-safe. Records are stored in slabs, with a hash index for
+/// lookups and a B+-tree for scans. Reads and overwrites do not allocate. <see cref="Bytes"/> accounts for all memory
+/// held.
 /// </summary>
 public sealed partial class KvStore
 {
-    // A freed block may leave its class with too many free ones; then a slab is emptied. If that slab is at
-    // most half full, one move per freed block keeps up. Two are allowed because it may be fuller than most.
+    // When a size class has too many free blocks, one of its slabs is evacuated. One move per freed block is enough for
+    // a slab that is at most half full. Two are allowed because the slab may be fuller than average.
     private const int MovesPerChange = 2;
 
     private readonly int _maxSegments;
     private RecordMemory _records;
     private HashIndex _index = new();
 
-    // None while the store is loaded.
+    // Null during a bulk load.
     private OrderedIndex? _ordered;
     private long _payloadBytes;
     private long _keyBytes;
 
-    /// <summary>An empty store.</summary>
+    /// <summary>Creates an empty store.</summary>
     public KvStore()
         : this(SlabAllocator.MaxSegments)
     {
     }
 
-    /// <summary>The same with less memory to fill, for tests.</summary>
+    /// <summary>Creates an empty store with fewer segments, for tests.</summary>
     internal KvStore(int maxSegments)
     {
         _maxSegments = maxSegments;
@@ -38,14 +38,14 @@ public sealed partial class KvStore
 
     public int Count => _index.Count;
 
-    /// <summary>For tests.</summary>
+    /// <summary>Exposes the internal structures to tests.</summary>
     internal (RecordMemory Records, OrderedIndex? Ordered) Parts => (_records, _ordered);
 
     public StoreBytes Bytes => new(_index.Count, _payloadBytes, _keyBytes,
         _records.AllocatedBytes + _index.AllocatedBytes
             + (_ordered?.AllocatedBytes ?? 0) - _payloadBytes - _keyBytes);
 
-    /// <summary>Finds a key. The payload span is valid until the next change of the store.</summary>
+    /// <summary>Looks up a key. The payload span is valid until the store is next modified.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out RecordHeader header, out ReadOnlySpan<byte> payload)
     {
         var place = Find(key, Hash(key));
@@ -61,8 +61,8 @@ public sealed partial class KvStore
     }
 
     /// <summary>
-    /// Sets or replaces a key; key and payload are copied. Refuses nothing for want of room: whoever takes
-    /// writes asks <see cref="HasRoomFor"/> first.
+    /// Inserts or replaces a record, copying the key and payload. It does not enforce the capacity limit, so callers
+    /// must check <see cref="HasRoomFor"/> first.
     /// </summary>
     public void Put(ReadOnlySpan<byte> key, in RecordHeader header, ReadOnlySpan<byte> payload)
     {
@@ -99,7 +99,7 @@ public sealed partial class KvStore
         _payloadBytes += payload.Length - oldPayloadBytes;
     }
 
-    /// <summary>Removes a key; false when it was absent.</summary>
+    /// <summary>Removes a key. Returns false if it was absent.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
     {
         var place = Find(key, Hash(key));
@@ -120,7 +120,7 @@ public sealed partial class KvStore
         return true;
     }
 
-    /// <summary>Removes every key and gives the memory back; ends a snapshot as unfinished.</summary>
+    /// <summary>Removes all keys, releases their memory and cancels any snapshot.</summary>
     public void Clear()
     {
         _snapshotSink = null;
@@ -132,8 +132,8 @@ public sealed partial class KvStore
     }
 
     /// <summary>
-    /// Visits keys in byte order from the first that is not below <paramref name="start"/>, until the visitor
-    /// returns false. The visitor must not change the store.
+    /// Visits the keys at or after <paramref name="start"/> in byte order, until the visitor returns false. The visitor
+    /// must not modify the store.
     /// </summary>
     public void Scan(ReadOnlySpan<byte> start, ScanVisitor visitor)
     {
@@ -141,11 +141,11 @@ public sealed partial class KvStore
         _ordered!.Scan(start, visitor);
     }
 
-    /// <summary>Where the index has a key; for tests too.</summary>
+    /// <summary>Returns the key's 31-bit hash for the index. Tests use it too.</summary>
     internal static uint Hash(ReadOnlySpan<byte> key) =>
         (uint)(XxHash3.HashToUInt64(key) >> (64 - HashIndex.HashBits));
 
-    // Moves records out of slabs that are hardly filled, as changes may have left them.
+    // Moves a few records out of sparsely used slabs.
     private void Compact()
     {
         for (var moves = 0; moves < MovesPerChange && _records.NextToMove() is var old && old != 0; moves++)

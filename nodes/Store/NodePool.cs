@@ -1,15 +1,15 @@
 namespace Testbed.Store;
 
 /// <summary>
-/// Nodes of the ordered index: 64 words each, in chunks that are all released when the last node is gone. A
-/// node is its level (0: leaf) and number of entries, then the entries: in a leaf references; above, children
-/// in the first half and the lowest reference below each of them in the second.
+/// Allocates the 64-word nodes of the ordered index in chunks, which are released when the last node is freed. The
+/// first word holds the level (0 for a leaf) and the entry count. A leaf then holds record references. An inner node
+/// holds its children in the first half, and a reference to each child's smallest key in the second half.
 /// </summary>
 internal sealed class NodePool
 {
     public const int LeafEntries = Words - 1;
 
-    /// <summary>Maximum entries of a node above the leaves.</summary>
+    /// <summary>The maximum number of children of an inner node.</summary>
     public const int InnerEntries = LeafEntries / 2;
 
     private const int Words = 64;
@@ -17,16 +17,17 @@ internal sealed class NodePool
 
     private readonly List<uint[]> _chunks = [];
 
-    // Nodes given back, linked through their first word; 0: none. Nodes count from 1.
+    // The head of the free list, or 0 if it is empty. Free nodes are linked through their first word, and node numbers
+    // start at 1.
     private uint _firstFree;
     private uint _neverUsed = 1;
     private int _count;
 
-    /// <summary>Bytes of all nodes, used or free.</summary>
+    /// <summary>The total size of all nodes, used or free.</summary>
     public long AllocatedBytes => (_chunks.Count * (long)ChunkNodes * Words * sizeof(uint))
         + (_chunks.Capacity * (long)IntPtr.Size);
 
-    /// <summary>A new node without entries.</summary>
+    /// <summary>Allocates an empty node.</summary>
     public uint Allocate(int level)
     {
         var node = _firstFree;
@@ -54,7 +55,7 @@ internal sealed class NodePool
         _firstFree = node;
         if (--_count == 0)
         {
-            // One chunk stays: a store that becomes empty and is filled again allocates nothing.
+            // Keep one chunk, so that refilling an emptied store does not allocate.
             _chunks.RemoveRange(1, _chunks.Count - 1);
             _chunks.Capacity = 1;
             _firstFree = 0;
@@ -62,7 +63,7 @@ internal sealed class NodePool
         }
     }
 
-    /// <summary>0 for a leaf, else one more than its children.</summary>
+    /// <summary>Returns the node's height, which is 0 for a leaf.</summary>
     public int Level(uint node) => (int)(All(node)[0] >> 16);
 
     public int Count(uint node) => (int)(All(node)[0] & 0xFFFF);
@@ -71,10 +72,10 @@ internal sealed class NodePool
 
     public int Capacity(uint node) => Level(node) == 0 ? LeafEntries : InnerEntries;
 
-    /// <summary>Children of a node above the leaves; of a leaf the references.</summary>
+    /// <summary>Returns the children of an inner node, or the record references of a leaf.</summary>
     public Span<uint> Entries(uint node) => All(node)[1..];
 
-    /// <summary>The lowest reference below each child; of a leaf the references.</summary>
+    /// <summary>Returns the references to each child's smallest key, or the record references of a leaf.</summary>
     public Span<uint> Lowest(uint node) =>
         All(node)[(Level(node) == 0 ? 1 : 1 + InnerEntries)..];
 

@@ -3,15 +3,15 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Store;
 
 /// <summary>
-/// A B+-tree of references in byte order of the records' keys. It stores no key: a comparison reads the
-/// record. Every reference in it, also in the nodes above the leaves, is that of a live record.
+/// A B+-tree of record references, ordered bytewise by key. It stores no keys, so comparisons read the records. Every
+/// reference, including those in inner nodes, points to a live record.
 /// </summary>
 internal sealed class OrderedIndex(RecordMemory records)
 {
     // 16 levels of at least 8 entries hold more than the 2^32 references that exist.
     private const int MaxLevels = 16;
 
-    // Few enough that a short scan fetches little in vain.
+    // Small enough that a short scan prefetches few records unnecessarily.
     private const int FetchedAtOnce = 16;
 
     private readonly NodePool _nodes = new();
@@ -19,10 +19,10 @@ internal sealed class OrderedIndex(RecordMemory records)
 
     public long AllocatedBytes => _nodes.AllocatedBytes;
 
-    /// <summary>For tests.</summary>
+    /// <summary>Exposes the tree to tests.</summary>
     public (NodePool Nodes, uint Root) Tree => (_nodes, _root);
 
-    /// <summary>Adds the reference of a key that is not there yet.</summary>
+    /// <summary>Adds the reference for a new key.</summary>
     public void Add(ReadOnlySpan<byte> key, uint reference)
     {
         if (_root == 0)
@@ -37,7 +37,7 @@ internal sealed class OrderedIndex(RecordMemory records)
             _root = root;
         }
 
-        // Full nodes are split on the way down, so there is always room for one more entry above.
+        // Split full nodes on the way down, so that a parent always has space for another child.
         var node = _root;
         var isLast = true;
         while (_nodes.Level(node) > 0)
@@ -61,14 +61,14 @@ internal sealed class OrderedIndex(RecordMemory records)
         InsertEntry(node, LowerBound(node, key), reference, reference);
     }
 
-    /// <summary>Fills the empty index with references in byte order of their keys; reads no record.</summary>
+    /// <summary>Bulk-loads the empty index from references sorted by key, without reading any record.</summary>
     public void Fill(ReadOnlySpan<uint> ascending)
     {
         var entries = ascending;
         var lowest = ascending;
         for (var level = 0; entries.Length > 0; level++)
         {
-            // One place stays free: else the next key would split a node on every level.
+            // Leave one entry free. Otherwise the next insert would split a node on every level.
             var max = (level == 0 ? NodePool.LeafEntries : NodePool.InnerEntries) - 1;
             var nodes = new uint[(entries.Length + max - 1) / max];
             var lowestOfNodes = new uint[nodes.Length];
@@ -93,7 +93,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         }
     }
 
-    /// <summary>Removes the reference of a key that is there; its record must still be readable.</summary>
+    /// <summary>Removes an existing key. Its record must still be readable.</summary>
     public void Remove(ReadOnlySpan<byte> key, uint reference)
     {
         var path = default(Path);
@@ -121,9 +121,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         ShrinkRoot();
     }
 
-    /// <summary>
-    /// Exchanges the reference of a key that is there; the old record must still be readable.
-    /// </summary>
+    /// <summary>Replaces the reference of an existing key. The old record must still be readable.</summary>
     public void Replace(ReadOnlySpan<byte> key, uint old, uint reference)
     {
         var path = default(Path);
@@ -136,9 +134,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         }
     }
 
-    /// <summary>
-    /// Visits records in byte order from the first whose key is not below <paramref name="start"/>.
-    /// </summary>
+    /// <summary>Visits the records at or after <paramref name="start"/> in key order.</summary>
     public void Scan(ReadOnlySpan<byte> start, ScanVisitor visitor)
     {
         if (_root == 0)
@@ -216,7 +212,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         return true;
     }
 
-    // The last child whose lowest key is not above the key; the first when there is none.
+    // Returns the last child whose smallest key is at most the given key, or the first child if there is none.
     private int ChildFor(uint node, ReadOnlySpan<byte> key)
     {
         var place = LowerBound(node, key);
@@ -225,11 +221,11 @@ internal sealed class OrderedIndex(RecordMemory records)
             : Math.Max(0, place - 1);
     }
 
-    // Reads no record.
+    // Searches by reference to avoid reading records.
     private int PlaceInLeaf(uint leaf, uint reference) =>
         _nodes.Entries(leaf)[.._nodes.Count(leaf)].IndexOf(reference);
 
-    // The first entry whose (lowest) key is not below the key.
+    // Returns the first entry whose smallest key is at least the given key.
     private int LowerBound(uint node, ReadOnlySpan<byte> key)
     {
         var lowest = _nodes.Lowest(node);
@@ -251,7 +247,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         return low;
     }
 
-    // Keys that come in ascending order leave full nodes behind, others half full ones.
+    // Splits a node in half. When appending, keeps the left node nearly full so that ascending inserts pack tightly.
     private void Split(uint parent, int place, ReadOnlySpan<byte> key, bool isLast)
     {
         var left = _nodes.Entries(parent)[place];
@@ -319,7 +315,7 @@ internal sealed class OrderedIndex(RecordMemory records)
         var count = _nodes.Count(node);
         MoveEntries(node, place, count - place, node, place + 1);
 
-        // In a leaf both are the same.
+        // In a leaf, Entries and Lowest are the same span.
         (_nodes.Entries(node)[place], _nodes.Lowest(node)[place]) = (entry, lowest);
         _nodes.SetCount(node, count + 1);
     }

@@ -1,13 +1,13 @@
 namespace Testbed.Store;
 
-/// <summary>What the store keeps beside key and payload. The store never interprets it.</summary>
-/// <param name="Version">Raft: the log index; ECC: the version's total order.</param>
-/// <param name="Checksum">XXH3 of the payload.</param>
-/// <param name="ValueBytes">Bytes of the whole value; for ECC the payload is one element of it.</param>
-/// <param name="Flags">The strategy's own (width, tombstone).</param>
+/// <summary>The metadata stored with each record. The store never interprets it.</summary>
+/// <param name="Version">The log index in Raft, or the totally ordered version in ECC.</param>
+/// <param name="Checksum">The XXH3 hash of the payload.</param>
+/// <param name="ValueBytes">The size of the whole value. In ECC, the payload is only one element of it.</param>
+/// <param name="Flags">Strategy-specific flags, such as the width or a tombstone marker.</param>
 public readonly record struct RecordHeader(UInt128 Version, ulong Checksum, int ValueBytes, byte Flags);
 
-/// <summary>Exact bytes held, by the store's own books (not the garbage collector's).</summary>
+/// <summary>The store's exact memory usage, from its own accounting rather than the garbage collector's.</summary>
 /// <param name="MetadataBytes">Headers, index slots, slab rounding and free slab space.</param>
 public readonly record struct StoreBytes(long Keys, long PayloadBytes, long KeyBytes, long MetadataBytes)
 {

@@ -1,16 +1,16 @@
 namespace Testbed.Store;
 
-/// <summary>Records in slab memory; <see cref="RecordShape"/> is how they look.</summary>
+/// <summary>Stores records in slab memory. <see cref="RecordShape"/> defines their layout.</summary>
 internal sealed class RecordMemory(int maxSegments)
 {
     public const int MaxKeyBytes = ushort.MaxValue;
 
-    /// <summary>Longest payload: the record's size stays an int.</summary>
+    /// <summary>The maximum payload size, chosen so that a record's size fits in an int.</summary>
     public const int MaxPayloadBytes = 1 << 30;
 
     private readonly SlabAllocator _allocator = new(maxSegments);
 
-    /// <summary>Bytes of all memory held, used or free.</summary>
+    /// <summary>The total size of the allocated memory, used or free.</summary>
     public long AllocatedBytes => _allocator.AllocatedBytes;
 
     /// <inheritdoc cref="SlabAllocator.OccupiedBytes"/>
@@ -19,7 +19,7 @@ internal sealed class RecordMemory(int maxSegments)
     /// <inheritdoc cref="SlabAllocator.IsScattered"/>
     public bool IsScattered => _allocator.IsScattered;
 
-    /// <summary>Counts <see cref="AllocatedBytes"/> again; for tests.</summary>
+    /// <summary>Recomputes <see cref="AllocatedBytes"/> from scratch, for tests.</summary>
     public long Recount() => _allocator.Recount();
 
     public uint Add(ReadOnlySpan<byte> key, in RecordHeader header, ReadOnlySpan<byte> payload)
@@ -38,7 +38,7 @@ internal sealed class RecordMemory(int maxSegments)
     }
 
     /// <summary>
-    /// Replaces header and payload where they stand; false when they need memory of another size.
+    /// Replaces the header and payload in place. Returns false if the new record needs a different size class.
     /// </summary>
     public bool TryReplace(uint reference, in RecordHeader header, ReadOnlySpan<byte> payload,
         out int oldPayloadBytes)
@@ -53,7 +53,7 @@ internal sealed class RecordMemory(int maxSegments)
             return false;
         }
 
-        // The payload first: it may be the caller's view of the old one.
+        // Copy the payload first, because it may point into the old record.
         payload.CopyTo(memory[payloadPlace..]);
         shape.WriteFields(memory[fieldsPlace..], header, payload.Length);
         shape.WriteShape(memory);
@@ -63,7 +63,7 @@ internal sealed class RecordMemory(int maxSegments)
     public void Remove(uint reference) =>
         _allocator.Free(reference, Bytes(_allocator.Memory(reference), out _, out _));
 
-    /// <summary>A record that must be moved to keep memory compact; 0: none.</summary>
+    /// <summary>Returns the next record to move for compaction, or 0 if there is none.</summary>
     public uint NextToMove() => _allocator.NextToMove();
 
     public uint CopyFrom(RecordMemory other, uint reference)
@@ -75,9 +75,9 @@ internal sealed class RecordMemory(int maxSegments)
     }
 
     /// <summary>
-    /// Who copies all records elsewhere takes the lowest first. The upper half is the first reference of the
-    /// record's stretch of segments, the lower its turn there. Of records that take whole units the longest
-    /// come first: so equal ones fill segments. Mixed, some sizes leave a tenth of each segment free.
+    /// Returns a sort key that orders records for repacking. The upper 32 bits are the first reference of the record's
+    /// group of segments, and the lower 32 bits order it within the group. Records allocated in whole units are sorted
+    /// longest first so that equal sizes share segments. Some mixes of sizes would waste a tenth of each segment.
     /// </summary>
     public ulong PackingOrder(uint reference)
     {
@@ -91,15 +91,17 @@ internal sealed class RecordMemory(int maxSegments)
     /// <inheritdoc cref="SlabAllocator.Forget"/>
     public void Forget(uint from, uint upTo) => _allocator.Forget(from, upTo);
 
-    /// <summary>Memory from the record's beginning on, also beyond its end; none of it is read.</summary>
+    /// <summary>
+    /// Returns the memory from the start of the record to the end of its segment, without reading it.
+    /// </summary>
     public ReadOnlySpan<byte> From(uint reference) => _allocator.Memory(reference);
 
-    /// <summary>A sum of what was fetched, so that the compiler does not leave the reading out.</summary>
+    /// <summary>A sum of the prefetched data, which stops the compiler from optimising the reads away.</summary>
     public uint Fetched { get; private set; }
 
     /// <summary>
-    /// Gets the beginnings of records into the CPU's cache. No branch depends on what is read, so the CPU waits for
-    /// all of them together, where a scan would wait for one after the other.
+    /// Prefetches the start of each record into the CPU cache. No branch depends on the loaded data, so the cache
+    /// misses overlap instead of stalling a scan one at a time.
     /// </summary>
     public void Fetch(ReadOnlySpan<uint> references)
     {

@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 namespace Testbed.Store;
 
 /// <summary>
-/// Which fields of a record are there and how wide they are: its first byte. A field that says nothing takes
-/// no bytes, so a record of Raft has 13 bytes besides key and payload, one of ECC 29, the worst 35:
+/// The first byte of a record, which encodes the presence and size of its fields. Fields with default values are
+/// omitted, so the overhead is 13 bytes for Raft, 29 for ECC and at most 35. The possible sizes in bytes are:
 /// <code>
 /// shape 1 | key length 1, 2 | key | flags 1 | payload length 2, 4 | value length 0 (as payload), 2, 4
 /// | version, lower half 8 | upper half 0, 6, 8 | checksum 0, 8 | payload
 /// </code>
-/// The key's place depends on nothing that changes, so a record can change its shape where it stands.
+/// The key's offset never changes, so a record's shape can be updated in place.
 /// </summary>
 internal readonly struct RecordShape
 {
@@ -27,10 +27,10 @@ internal readonly struct RecordShape
 
     private RecordShape(int bits) => _bits = (byte)bits;
 
-    /// <summary>Where the key begins.</summary>
+    /// <summary>The offset of the key.</summary>
     public int KeyPlace => 2 + (_bits & LongKey);
 
-    /// <summary>Bytes between key and payload.</summary>
+    /// <summary>The size of the fields between the key and the payload.</summary>
     public int FieldBytes => 11 + (_bits & LongPayload) + ((_bits & (ShortValue | LongValue)) / 2)
         + UpperBytes + ((_bits & HasChecksum) / 8);
 
@@ -38,7 +38,7 @@ internal readonly struct RecordShape
 
     public static RecordShape At(ReadOnlySpan<byte> record) => new(record[0]);
 
-    /// <summary>The least shape that holds this.</summary>
+    /// <summary>Returns the smallest shape that can represent the record.</summary>
     public static RecordShape Of(int keyBytes, in RecordHeader header, int payloadBytes)
     {
         var bits = keyBytes > byte.MaxValue ? LongKey : 0;
@@ -54,7 +54,7 @@ internal readonly struct RecordShape
     public int KeyBytes(ReadOnlySpan<byte> record) =>
         (_bits & LongKey) == 0 ? record[1] : MemoryMarshal.Read<ushort>(record[1..]);
 
-    /// <summary>Length of the payload, from the fields behind the key.</summary>
+    /// <summary>Reads the payload length from the fields after the key.</summary>
     public int PayloadBytes(ReadOnlySpan<byte> fields) => (_bits & LongPayload) == 0
         ? MemoryMarshal.Read<ushort>(fields[1..]) : MemoryMarshal.Read<int>(fields[1..]);
 
@@ -72,7 +72,7 @@ internal readonly struct RecordShape
         }
     }
 
-    /// <summary>Writes what stands between key and payload.</summary>
+    /// <summary>Writes the fields between the key and the payload.</summary>
     public void WriteFields(Span<byte> fields, in RecordHeader header, int payloadBytes)
     {
         fields[0] = header.Flags;

@@ -1,4 +1,4 @@
 namespace Testbed.Store;
 
-/// <summary>Sees one record of a scan; returns false to stop.</summary>
+/// <summary>Receives one record of a scan. Returns false to stop the scan.</summary>
 public delegate bool ScanVisitor(ReadOnlySpan<byte> key, in RecordHeader header, ReadOnlySpan<byte> payload);

@@ -1,10 +1,10 @@
 namespace Testbed.Store;
 
 /// <summary>
-/// How record sizes are rounded. Small records share slabs of 128 KiB in equal blocks: a class is one number
-/// of blocks, as long as fit, so what a slab loses is at most one block and seldom more than a grain per
-/// record. Larger ones are rounded to whole units of 1 KiB up to 256 KiB, to 8 bytes above (such a record has
-/// memory of its own).
+/// Rounds record sizes to size classes. Small records share 128 KiB slabs of equal blocks. Each class divides a slab
+/// into a fixed number of blocks that are as large as possible, which wastes at most one block per slab and rarely more
+/// than 8 bytes per record. Records up to 256 KiB are rounded to 1 KiB units. Larger records are rounded to 8 bytes and
+/// get their own array.
 /// </summary>
 internal static class SizeClasses
 {
@@ -17,10 +17,10 @@ internal static class SizeClasses
     public const int SegmentBytes = SpanMap.Units * UnitBytes;
     public const int SlabBytes = 128 * 1024;
 
-    /// <summary>Bytes at the beginning of a slab that are not for records.</summary>
+    /// <summary>The space reserved for the header at the start of a slab.</summary>
     public const int SlabHeaderBytes = 24;
 
-    /// <summary>Largest record that shares a slab: sixteen of them fill it.</summary>
+    /// <summary>The largest record that is stored in a slab. Sixteen of them fill one slab.</summary>
     public const int LargestSlabRecord = (SlabBytes - SlabHeaderBytes) / 16 / Grain * Grain;
 
     /// <summary>Largest record that shares a segment.</summary>
@@ -44,8 +44,8 @@ internal static class SizeClasses
     };
 
     /// <summary>
-    /// What such a record takes of the memory that references reach: its part of a segment that is full of
-    /// records like it, and a whole segment where it has memory of its own.
+    /// Returns the address space that a record of this size consumes: its share of a segment full of equal records, or
+    /// at least a whole segment if it has its own array.
     /// </summary>
     public static int Occupied(int bytes) => bytes switch
     {

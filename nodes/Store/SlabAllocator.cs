@@ -4,17 +4,18 @@ using System.Runtime.InteropServices;
 namespace Testbed.Store;
 
 /// <summary>
-/// Memory for records. A reference is 32 bits: segment number and place in it in steps of 8 bytes, so 32 GiB
-/// at most; it is never 0. Small records lie in slabs of equal blocks, larger ones in spans of units, the
-/// largest in arrays of their own. A free slab serves every class. A record's first byte must be below 128.
+/// Allocates memory for records. A reference is a nonzero 32-bit value made of a segment number and an offset in
+/// multiples of 8 bytes, so it can address 32 GiB. Small records use slabs of equal blocks, larger ones use runs of 1
+/// KiB units, and the largest get their own arrays. Any size class can reuse a free slab. A record's first byte must be
+/// below 128, which marks free blocks.
 /// </summary>
-/// <param name="maxSegments">Segments it may have, number 0 included, which stays empty.</param>
+/// <param name="maxSegments">The maximum number of segments, including the unused segment 0.</param>
 internal sealed class SlabAllocator(int maxSegments)
 {
-    /// <summary>As many segments as a reference can tell apart.</summary>
+    /// <summary>The number of segments that a reference can address.</summary>
     public const int MaxSegments = 1 << (32 - PlaceBits);
 
-    /// <summary>References of 64 segments.</summary>
+    /// <summary>The number of references in a group of 64 segments.</summary>
     public const uint StretchReferences = 64u << PlaceBits;
 
     private const int PlaceBits = 17;
@@ -23,14 +24,14 @@ internal sealed class SlabAllocator(int maxSegments)
     private const int GrainsPerUnit = SizeClasses.UnitBytes / SizeClasses.Grain;
     private const int FewestSegments = 8;
 
-    // One bit for each of its slabs.
+    // A mask with one bit for each slab in a segment.
     private const ushort AllSlabs =
         (1 << (SizeClasses.SegmentBytes / SizeClasses.SlabBytes)) - 1;
 
     private readonly SlabClass[] _classes = new SlabClass[SizeClasses.Count];
 
-    // By segment number; place 0 stays empty, so that no reference is 0. A segment that is not cut in units
-    // has no map; one that is not cut in slabs has no free slab.
+    // Indexed by segment number. Segment 0 is unused so that no reference is 0. Only segments divided into units have a
+    // map, and only segments divided into slabs have free slabs.
     private byte[]?[] _memory = new byte[]?[FewestSegments];
     private SpanMap?[] _maps = new SpanMap?[FewestSegments];
     private ushort[] _freeSlabs = new ushort[FewestSegments];
@@ -40,19 +41,17 @@ internal sealed class SlabAllocator(int maxSegments)
     private int _segments;
     private long _segmentBytes;
 
-    // The class that a block was given back to last; -1: none since the last look.
+    // The size class of the last freed block, or -1 if no class needs to be checked for compaction.
     private int _freedClass = -1;
 
-    /// <summary>Bytes of all memory held, used or free, with what describes it.</summary>
+    /// <summary>The total size of the allocated memory, including free space and bookkeeping.</summary>
     public long AllocatedBytes => _segmentBytes + (_memory.Length * (2L * IntPtr.Size + 2 * sizeof(ushort)))
         + (_classes.Length * (long)Unsafe.SizeOf<SlabClass>());
 
-    /// <summary>What the records take of the memory that references reach.</summary>
+    /// <summary>The address space that the records consume.</summary>
     public long OccupiedBytes { get; private set; }
 
-    /// <summary>
-    /// No segment is left, although the records would fit into fewer: they lie too scattered.
-    /// </summary>
+    /// <summary>True if fragmentation has used up all segments although the records would fit in fewer.</summary>
     public bool IsScattered => _segments == maxSegments - 1
         && OccupiedBytes < _segments * (long)SizeClasses.SegmentBytes / 32 * 31;
 
@@ -60,7 +59,7 @@ internal sealed class SlabAllocator(int maxSegments)
     public Span<byte> Memory(uint reference) =>
         _memory[reference >> PlaceBits].AsSpan((int)(reference & PlaceMask) * SizeClasses.Grain);
 
-    /// <summary>Memory for a record; its content is undefined.</summary>
+    /// <summary>Allocates uninitialised memory for a record.</summary>
     public uint Allocate(int bytes)
     {
         OccupiedBytes += SizeClasses.Occupied(bytes);
@@ -77,7 +76,7 @@ internal sealed class SlabAllocator(int maxSegments)
         return Reference(AddSegment(SizeClasses.Rounded(bytes)), unit: 0);
     }
 
-    /// <summary>Gives the memory of a record back; <paramref name="bytes"/> is what was asked for.</summary>
+    /// <summary>Frees a record. <paramref name="bytes"/> must be the size that was requested for it.</summary>
     public void Free(uint reference, int bytes)
     {
         OccupiedBytes -= SizeClasses.Occupied(bytes);
@@ -96,8 +95,8 @@ internal sealed class SlabAllocator(int maxSegments)
     }
 
     /// <summary>
-    /// A record to be moved to other memory because a class has more than half of its blocks free; 0: none.
-    /// Ask after <see cref="Free"/>, until it is 0 or for as many records as one change may move.
+    /// Returns a record to relocate because its size class is more than half free, or 0 if there is none. Call it after
+    /// <see cref="Free"/> until it returns 0 or the limit on moves per change is reached.
     /// </summary>
     public uint NextToMove()
     {
@@ -116,8 +115,8 @@ internal sealed class SlabAllocator(int maxSegments)
                 return 0;
             }
 
-            // The last in the list has had room for the longest time. It leaves the list, so that it is not
-            // filled again.
+            // Evacuate the last slab in the list, which has had free blocks the longest. Unlink it so that it is not
+            // refilled.
             kind.Leaving = kind.LastWithRoom;
             kind.LeavingBlock = 0;
             Unlink(kind.Leaving, ref kind);
@@ -135,17 +134,17 @@ internal sealed class SlabAllocator(int maxSegments)
         throw new InvalidOperationException("a slab without records was not released");
     }
 
-    /// <summary>Whether the record shares its segment with others that take whole units.</summary>
+    /// <summary>Returns true if the record is in a segment that is divided into units.</summary>
     public bool IsInUnits(uint reference) => _maps[reference >> PlaceBits] is not null;
 
     /// <summary>
-    /// Lets the segments go from that of one reference up to that of a later one. For who copies all records
-    /// elsewhere, one stretch after another: afterwards only the others can be read.
+    /// Releases the segments from that of <c>from</c> up to, but excluding, that of <c>upTo</c>. Used while repacking.
+    /// Afterwards the allocator supports only reads of the remaining segments.
     /// </summary>
     public void Forget(uint from, uint upTo) =>
         _memory.AsSpan((int)(from >> PlaceBits)..(int)(upTo >> PlaceBits)).Clear();
 
-    /// <summary>Counts again what <see cref="AllocatedBytes"/> keeps as a running sum; for tests.</summary>
+    /// <summary>Recomputes <see cref="AllocatedBytes"/> from scratch, for tests.</summary>
     public long Recount()
     {
         var bytes = AllocatedBytes - _segmentBytes;
@@ -240,7 +239,7 @@ internal sealed class SlabAllocator(int maxSegments)
         }
     }
 
-    // The lowest free slab, so that the highest segments become free in time.
+    // Uses the lowest free slab, so that the highest segments eventually become empty.
     private uint AllocateSlab()
     {
         var number = _freeSlabs.AsSpan().IndexOfAnyExcept((ushort)0);
@@ -380,12 +379,12 @@ internal sealed class SlabAllocator(int maxSegments)
 
     private struct SlabClass
     {
-        // The list of slabs that have a free block, linked through their headers; 0: none.
+        // The list of slabs with free blocks, linked through their headers. Both are 0 if it is empty.
         public uint FirstWithRoom;
         public uint LastWithRoom;
 
-        // The slab whose records are being moved to others, which is not in the list; 0: none. And the first
-        // of its blocks that may still hold a record.
+        // The slab being evacuated (0 if none), and its first block that may still hold a record. It is not in the
+        // list.
         public uint Leaving;
         public int LeavingBlock;
 
@@ -396,18 +395,18 @@ internal sealed class SlabAllocator(int maxSegments)
     [StructLayout(LayoutKind.Sequential, Pack = 4)]
     private struct SlabHeader
     {
-        // Neighbours in the list of slabs of the class that have room; 0: none.
+        // The links in the size class's list of slabs with free blocks. 0 ends the list.
         public uint Previous;
         public uint Next;
 
         public ushort FirstFree;
         public ushort FreeBlocks;
 
-        // Blocks from here on were never given out.
+        // The index of the first block that has never been allocated.
         public ushort NeverUsed;
     }
 
-    /// <summary>What a block that was given back holds.</summary>
+    /// <summary>The free list entry stored in a freed block.</summary>
     [StructLayout(LayoutKind.Sequential, Pack = 1)]
     private struct FreeBlockLink
     {

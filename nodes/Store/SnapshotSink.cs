@@ -1,6 +1,6 @@
 namespace Testbed.Store;
 
 /// <summary>
-/// Takes one record of a snapshot. It must not change the store; the spans are valid until it returns.
+/// Receives one record of a snapshot. It must not modify the store. The spans are valid only during the call.
 /// </summary>
 public delegate void SnapshotSink(ReadOnlySpan<byte> key, in RecordHeader header, ReadOnlySpan<byte> payload);

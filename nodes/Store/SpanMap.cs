@@ -2,24 +2,25 @@ using System.Numerics;
 
 namespace Testbed.Store;
 
-/// <summary>Which units of a segment of 1 MiB are in use, for records that take whole units.</summary>
+/// <summary>An allocation bitmap for the 1 KiB units of a 1 MiB segment.</summary>
 internal sealed class SpanMap
 {
     public const int Units = 1024;
     public const int Bytes = Units / 8;
 
-    // Bit set: the unit is in use.
+    // A set bit means that the unit is in use.
     private readonly ulong[] _used = new ulong[Units / 64];
 
-    /// <summary>Units not in use.</summary>
     public int FreeUnits { get; private set; } = Units;
 
     /// <summary>
-    /// No run of free units is longer than this; all of them only where none is in use.
+    /// An upper bound on the longest run of free units. It equals <c>Units</c> only if the segment is empty.
     /// </summary>
     public int LongestRun { get; private set; } = Units;
 
-    /// <summary>Takes a run of units, first fit; -1 when there is none.</summary>
+    /// <summary>
+    /// Allocates a run of units by first fit. Returns its first unit, or -1 if no run is long enough.
+    /// </summary>
     public int Take(int units)
     {
         var longest = 0;
@@ -57,7 +58,7 @@ internal sealed class SpanMap
         FreeUnits += used ? -units : units;
     }
 
-    // The first unit from there on that is used or free as asked; Units when there is none.
+    // Returns the first unit at or after the given one that is in the requested state, or Units if there is none.
     private int Next(int from, bool used)
     {
         while (from < Units)

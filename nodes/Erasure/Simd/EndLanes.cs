@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>The first vector of a row and its last.</summary>
+/// <summary>The first and last vectors of a row.</summary>
 internal readonly struct Ends<TVector>(TVector first, TVector last)
     where TVector : struct
 {
@@ -11,8 +11,8 @@ internal readonly struct Ends<TVector>(TVector first, TVector last)
 }
 
 /// <summary>
-/// The first vector of a row and the one at the offset as one: with the offset of its last vector, which may
-/// overlap the first, they are all of a row of one to two vectors.
+/// Operates on a row's first vector and the vector at the given offset together. The two may overlap, so they can cover
+/// any row that is between one and two vectors long.
 /// </summary>
 internal readonly struct EndLanes<TLanes, TVector, TFactor> : IVectors<Ends<TVector>, TFactor>
     where TLanes : struct, ILanes<TVector, TFactor>

@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>GFNI with 128-bit registers, for rows that fill no wider one.</summary>
+/// <summary>GFNI with 128-bit registers, for rows that are too short for wider vectors.</summary>
 internal readonly struct GfniLanes128 : ILanes<Vector128<byte>, Vector128<byte>>
 {
     private static readonly Kernel Next = new VectorKernel<

@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>GFNI with AVX-256: 32 registers hold 16 coefficients, four sums and what passes.</summary>
+/// <summary>GFNI with 256-bit registers. Up to 8 coefficients are kept in registers.</summary>
 internal readonly struct GfniLanes256 : ILanes<Vector256<byte>, Vector256<byte>>
 {
     private static readonly Kernel Next = new VectorKernel<GfniLanes128, Vector128<byte>, Vector128<byte>>();

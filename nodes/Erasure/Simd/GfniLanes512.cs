@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>GFNI with AVX-512: 32 registers hold 16 coefficients, four sums and what passes.</summary>
+/// <summary>GFNI with AVX-512. The 32 registers hold 16 coefficients, four accumulators and temporaries.</summary>
 internal readonly struct GfniLanes512 : ILanes<Vector512<byte>, Vector512<byte>>
 {
     private static readonly Kernel Next = new VectorKernel<GfniLanes256, Vector256<byte>, Vector256<byte>>();

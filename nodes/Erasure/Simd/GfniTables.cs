@@ -1,8 +1,9 @@
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// Multiplication by a constant is linear over bits, so it is an 8 x 8 bit matrix, which one instruction
-/// applies to each byte of a vector. (The instruction that multiplies bytes knows another polynomial only.)
+/// Bit matrices for GFNI. Multiplication by a constant is linear over GF(2), so it is an 8 x 8 bit matrix that the
+/// affine instruction applies to every byte of a vector. GFNI's multiply instruction cannot be used, because it is
+/// fixed to a different polynomial.
 /// </summary>
 internal static class GfniTables
 {
@@ -11,7 +12,7 @@ internal static class GfniTables
     /// <summary>The bit matrix of a coefficient.</summary>
     public static ulong Matrix(byte coefficient) => Matrices[coefficient];
 
-    // Bit i of a result is the parity of byte 7 - i of the matrix and the operand.
+    // Bit i of the result is the parity of the operand ANDed with byte 7 - i of the matrix.
     private static ulong[] Build()
     {
         var matrices = new ulong[256];

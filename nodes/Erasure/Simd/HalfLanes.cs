@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics;
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// Half of a 128-bit register: for rows of 8 to 15 bytes, which short values have in wide codes.
+/// Uses half of a 128-bit register for rows of 8 to 15 bytes, which occur with short values and wide codes.
 /// </summary>
 internal readonly struct HalfLanes<TLanes, TFactor> : ILanes<Vector128<byte>, TFactor>
     where TLanes : struct, ILanes<Vector128<byte>, TFactor>

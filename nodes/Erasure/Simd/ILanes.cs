@@ -1,11 +1,11 @@
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// Bytes of a row as elements of GF(2^8), in one register or several. A type rather than an object, so that
-/// the loop over them is compiled for each.
+/// GF(2^8) operations on one or more vector registers. The members are static so that loops are specialised for each
+/// implementation.
 /// </summary>
-/// <typeparam name="TVector">Some bytes.</typeparam>
-/// <typeparam name="TFactor">A coefficient in the form in which multiplication wants it.</typeparam>
+/// <typeparam name="TVector">The vector of bytes.</typeparam>
+/// <typeparam name="TFactor">A coefficient prepared for multiplication.</typeparam>
 internal interface IVectors<TVector, TFactor>
 {
     static abstract TVector Load(ref byte row, nuint offset);
@@ -17,24 +17,24 @@ internal interface IVectors<TVector, TFactor>
     static abstract TVector Multiply(TVector bytes, TFactor factor);
 }
 
-/// <summary>The registers of one instruction set.</summary>
-/// <typeparam name="TVector">A register.</typeparam>
-/// <typeparam name="TFactor">A coefficient in the form in which multiplication wants it.</typeparam>
+/// <summary>The vector operations and tuning parameters of one instruction set.</summary>
+/// <typeparam name="TVector">The vector register type.</typeparam>
+/// <typeparam name="TFactor">A coefficient prepared for multiplication.</typeparam>
 internal interface ILanes<TVector, TFactor> : IVectors<TVector, TFactor>
 {
     static abstract string Name { get; }
     static abstract int Bytes { get; }
 
-    /// <summary>Maximum coefficients that are fetched once, before the loop over a tile's bytes.</summary>
+    /// <summary>The maximum number of coefficients that are loaded into registers before a tile's loop.</summary>
     static abstract int Hoisted { get; }
 
-    /// <summary>Vectors of each output, 2 or 4, for which a coefficient is fetched otherwise.</summary>
+    /// <summary>The unroll factor (2 or 4) when coefficients must be loaded inside the loop.</summary>
     static abstract int Abreast { get; }
 
-    /// <summary>The kernel for fewer bytes.</summary>
+    /// <summary>The fallback kernel for rows shorter than a vector.</summary>
     static abstract Kernel Narrower { get; }
 
-    /// <summary>What a tile keeps of a coefficient, so that its loop has the factor at once.</summary>
+    /// <summary>Precomputes the form of a coefficient from which the loop can load its factor directly.</summary>
     static abstract ulong Cell(byte coefficient);
 
     static abstract TFactor Factor(ref ulong cell);

@@ -4,9 +4,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// A tile of few inputs: coefficients stay in registers, each input vector is loaded once and each output
-/// vector stored once. The loop is compiled for every shape and instruction set, with all that does not vary
-/// folded away.
+/// A tile with few inputs. Its coefficients stay in registers, each input vector is loaded once, and each output vector
+/// is stored once. The loop is specialised for each shape and instruction set, so constant conditions are folded away.
 /// </summary>
 internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKind>(
     CoefficientMatrix matrix) : SmallTile
@@ -27,8 +26,8 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
         get => TKind.Value == TileKind.SetRest;
     }
 
-    // Not inlined: the runtime would copy the loop into each caller for the tile that it saw there first, and
-    // only that one.
+    // Prevent inlining. The JIT would otherwise copy the loop into each caller, but only for the first tile type seen
+    // there.
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override void Run(ref byte in0, ref byte in1, ref byte out0, nuint begin, nuint end, ref byte in2,
         ref byte in3, ref byte out1, ref byte out2, ref byte out3) =>
@@ -52,7 +51,7 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
     private void Sum(ref byte in0, ref byte in1, ref byte in2, ref byte in3, ref byte out0, ref byte out1,
         ref byte out2, ref byte out3, nuint begin, nuint end)
     {
-        // With structs of factors or inputs instead of many locals the compiler would keep them in memory.
+        // Use separate locals, because the JIT would keep structs of factors or inputs in memory.
         ref var cells = ref MemoryMarshal.GetArrayDataReference(_cells);
         var f00 = Hoist(ref cells, 0, 0);
         var f01 = Hoist(ref cells, 0, 1);
@@ -116,7 +115,7 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
         }
     }
 
-    // What all rows add up to, where row 0 is the rest.
+    // For SetRest tiles, computes the sum of all output rows directly from the inputs.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static TVector Summed(TVector x0, TVector x1, TVector x2, TVector x3)
     {
@@ -125,7 +124,7 @@ internal sealed class NarrowTile<TLanes, TVector, TFactor, TRows, TColumns, TKin
         return TColumns.Value > TRows.Value + 2 ? TLanes.Add(sum, x3) : sum;
     }
 
-    // Stores one row's sum, and takes it out of the rest.
+    // Computes and stores one output row. For SetRest tiles, also subtracts it from the total that yields row 0.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static TVector Step<TRow>(TVector x0, TVector x1, TVector x2, TVector x3,
         TFactor f0, TFactor f1, TFactor f2, TFactor f3, ref byte output, nuint at, TVector rest)

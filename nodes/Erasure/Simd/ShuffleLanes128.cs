@@ -6,9 +6,8 @@ using System.Runtime.Intrinsics.X86;
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// Look-ups in tables of one 128-bit register, see <see cref="ShuffleTables"/>: TBL of AdvSimd, PSHUFB of
-/// SSSE3. One source for both, so that the tests on either CPU run it; every look-up is below 16, where
-/// the two instructions agree.
+/// 128-bit table lookups (see <see cref="ShuffleTables"/>) using TBL on AdvSimd or PSHUFB on SSSE3. Both share this
+/// code, so tests on either CPU cover it. All indices are below 16, where the two instructions behave identically.
 /// </summary>
 internal readonly struct ShuffleLanes128 : ILanes<Vector128<byte>, ShuffleLanes128.Tables>
 {
@@ -50,7 +49,7 @@ internal readonly struct ShuffleLanes128 : ILanes<Vector128<byte>, ShuffleLanes1
         LookUp(factor.Lower, bytes & Vector128.Create((byte)15))
             ^ LookUp(factor.Upper, Vector128.ShiftRightLogical(bytes, 4));
 
-    // Built with Native AOT for any x64 CPU, only the named instruction is compiled as one.
+    // With Native AOT for baseline x64, only the explicit SSSE3 intrinsic compiles to a single instruction.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector128<byte> LookUp(Vector128<byte> table, Vector128<byte> indices) =>
         Ssse3.IsSupported ? Ssse3.Shuffle(table, indices) : Vector128.ShuffleNative(table, indices);

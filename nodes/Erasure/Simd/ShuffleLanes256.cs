@@ -4,7 +4,7 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>Shuffles of AVX2, see <see cref="ShuffleTables"/>.</summary>
+/// <summary>Table lookups with AVX2 shuffles. See <see cref="ShuffleTables"/>.</summary>
 internal readonly struct ShuffleLanes256 : ILanes<Vector256<byte>, ShuffleLanes256.Tables>
 {
     private static readonly Kernel Next =
@@ -45,6 +45,6 @@ internal readonly struct ShuffleLanes256 : ILanes<Vector256<byte>, ShuffleLanes2
         Avx2.Shuffle(factor.Lower, bytes & Vector256.Create((byte)15))
         ^ Avx2.Shuffle(factor.Upper, (bytes.AsUInt16() >>> 4).AsByte() & Vector256.Create((byte)15));
 
-    /// <summary>The two tables of a coefficient, in both halves of a vector.</summary>
+    /// <summary>A coefficient's two lookup tables, each repeated in both 128-bit lanes.</summary>
     internal readonly record struct Tables(Vector256<byte> Lower, Vector256<byte> Upper);
 }

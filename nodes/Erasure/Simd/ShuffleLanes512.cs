@@ -5,7 +5,9 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>Shuffles of AVX-512 (<see cref="ShuffleTables"/>): 32 registers hold 12 coefficients.</summary>
+/// <summary>
+/// Table lookups with AVX-512 shuffles (see <see cref="ShuffleTables"/>). The 32 registers can hold 12 coefficients.
+/// </summary>
 internal readonly struct ShuffleLanes512 : ILanes<Vector512<byte>, ShuffleLanes512.Tables>
 {
     private static readonly byte[] Multiples = ShuffleTables.Build(Bytes);
@@ -47,6 +49,6 @@ internal readonly struct ShuffleLanes512 : ILanes<Vector512<byte>, ShuffleLanes5
         Avx512BW.Shuffle(factor.Lower, bytes & Vector512.Create((byte)15))
         ^ Avx512BW.Shuffle(factor.Upper, (bytes.AsUInt16() >>> 4).AsByte() & Vector512.Create((byte)15));
 
-    /// <summary>The two tables of a coefficient, in all quarters of a vector.</summary>
+    /// <summary>A coefficient's two lookup tables, each repeated in all four 128-bit lanes.</summary>
     internal readonly record struct Tables(Vector512<byte> Lower, Vector512<byte> Upper);
 }

@@ -4,37 +4,37 @@ using System.Runtime.InteropServices;
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// A product is the sum of two look-ups in tables of 16, one by the lower and one by the upper four bits; a
-/// vector shuffle does 16 look-ups at once.
+/// Lookup tables for multiplication. A product is the XOR of two lookups in 16-entry tables, indexed by the low and
+/// high nibbles. One vector shuffle performs 16 lookups.
 /// </summary>
 internal static class ShuffleTables
 {
-    /// <summary>Where the second table of a coefficient begins, at <see cref="At"/>.</summary>
+    /// <summary>The offset of the high-nibble table from the reference that <see cref="At"/> returns.</summary>
     public const int Upper = 32;
 
     private const int CacheLineBytes = 64;
 
-    // For vectors of up to 256 bits.
+    // The tables for vectors of up to 256 bits.
     private static readonly byte[] Bytes = Build(Upper);
 
     public static ulong PlaceOf(byte coefficient) => (ulong)PlaceIn(Bytes, Upper, coefficient);
 
-    /// <summary>The two tables at such a place, 64 bytes.</summary>
+    /// <summary>Returns a reference to the 64-byte pair of tables at the given offset.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ref byte At(ulong place) =>
         ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(Bytes), (nuint)place);
 
     /// <summary>
-    /// Where a coefficient begins in what was built for such vectors: with a line of the cache, since a load
-    /// across two takes longer.
+    /// Returns the offset of a coefficient's tables. They are cache-line aligned, because loads that cross a line are
+    /// slower.
     /// </summary>
     public static int PlaceIn(byte[] tables, int vectorBytes, int coefficient) =>
         (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(tables, 0) & (CacheLineBytes - 1))
         + (coefficient * 2 * vectorBytes);
 
     /// <summary>
-    /// For each coefficient a vector with its multiples of 0 to 15 over and over, then one with those of 0,
-    /// 16, 32, ..., 240.
+    /// Builds two vectors per coefficient. The first repeats its products with 0 to 15, and the second its products
+    /// with 0, 16, 32, ..., 240.
     /// </summary>
     public static byte[] Build(int vectorBytes)
     {

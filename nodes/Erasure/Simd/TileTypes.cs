@@ -1,6 +1,6 @@
 namespace Testbed.Erasure.Simd;
 
-/// <summary>A number of rows or columns as a type, so that a loop for each is compiled.</summary>
+/// <summary>Encodes a row or column count as a type, so that loops are specialised for each count.</summary>
 internal interface ICount
 {
     static abstract int Value { get; }

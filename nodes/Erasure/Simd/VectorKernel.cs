@@ -1,6 +1,6 @@
 namespace Testbed.Erasure.Simd;
 
-/// <summary>Gives each tile the loop that was compiled for its shape.</summary>
+/// <summary>A SIMD kernel that selects the specialised loop for each tile's shape.</summary>
 internal sealed class VectorKernel<TLanes, TVector, TFactor>() : Kernel(TLanes.Bytes)
     where TLanes : struct, ILanes<TVector, TFactor>
     where TVector : struct
@@ -18,7 +18,7 @@ internal sealed class VectorKernel<TLanes, TVector, TFactor>() : Kernel(TLanes.B
         _ => Prepare<Four>(kind, cells),
     };
 
-    /// <summary>The coefficients as the loops of tiles want them, column by column.</summary>
+    /// <summary>Returns the precomputed coefficients in column-major order, as the tile loops expect.</summary>
     internal static ulong[] CellsOf(CoefficientMatrix matrix)
     {
         var cells = new ulong[matrix.Rows * matrix.Columns];

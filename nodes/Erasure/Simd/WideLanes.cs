@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Testbed.Erasure.Simd;
 
-/// <summary>Two or four vectors of an instruction set, one behind the other.</summary>
+/// <summary>Two or four consecutive vectors.</summary>
 internal readonly struct Vectors<TVector>(TVector a, TVector b, TVector c, TVector d)
     where TVector : struct
 {
@@ -12,7 +12,7 @@ internal readonly struct Vectors<TVector>(TVector a, TVector b, TVector c, TVect
     public readonly TVector D = d;
 }
 
-/// <summary>Two or four vectors as one: a coefficient is fetched once for them.</summary>
+/// <summary>Operates on two or four vectors together, so that they share each coefficient load.</summary>
 internal readonly struct WideLanes<TLanes, TVector, TFactor> : IVectors<Vectors<TVector>, TFactor>
     where TLanes : struct, ILanes<TVector, TFactor>
     where TVector : struct

@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Erasure.Simd;
 
 /// <summary>
-/// A tile with more coefficients than registers: the sums of a few vectors of each row stay in registers
-/// while the inputs are added one after the other, so that each output is stored once.
+/// A tile whose coefficients do not fit in registers. It keeps a few accumulator vectors per row in registers and adds
+/// the inputs in turn, so each output is stored once.
 /// </summary>
 internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(CoefficientMatrix matrix) : Tile
     where TLanes : struct, ILanes<TVector, TFactor>
@@ -31,7 +31,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         get => TKind.Value is TileKind.SetOnes or TileKind.AddOnes or TileKind.SetRest;
     }
 
-    // Row 0 adds up all inputs; in the end the other rows, and as many inputs from behind, are taken out.
+    // In a SetRest tile, row 0 first sums all inputs. This many other rows and trailing inputs are then subtracted.
     private static int RestRows
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -40,7 +40,8 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
 
     public override void Run(in TileRefs refs, nuint begin, nuint end)
     {
-        // What is added to must be read before the last vector's predecessor is stored: one by one.
+        // Accumulating tiles skip the unrolled loop, because they must read the overlapping last vector before storing
+        // the one before it.
         ref var cells = ref MemoryMarshal.GetArrayDataReference(_cells);
         if (!IsAdded && end - begin >= (nuint)WideLanes<TLanes, TVector, TFactor>.Bytes)
         {
@@ -53,12 +54,12 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         }
     }
 
-    // Not inlined, as in a narrow tile.
+    // Not inlined, for the same reason as NarrowTile.Run.
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override void RunSlices(ref byte inputs, nuint inputStride, ref byte outputs, nuint outputStride,
         nuint bytes)
     {
-        // Of an odd number of vectors the last one goes alone.
+        // If the number of vectors is odd, process the last one separately.
         var vectors = (bytes + (nuint)TLanes.Bytes - 1) / (nuint)TLanes.Bytes;
         if (vectors % 2 == 1)
         {
@@ -74,7 +75,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         }
     }
 
-    // These are methods of their own because the compiler inlines only so much into one.
+    // The loops are separate methods because the JIT has a limited inlining budget per method.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static nuint RunAbreast(in TileRefs refs, ref ulong cells, int columns, nuint at, nuint end)
     {
@@ -88,8 +89,8 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         return at;
     }
 
-    // The last vector ends where the rows end and may overlap the one before it: what a sum is added to is
-    // therefore read before the preceding vector is stored.
+    // The last vector is aligned to the end of the row and may overlap the previous one, so its old output is read
+    // before the loop overwrites it.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void RunOneByOne(in TileRefs refs, ref ulong cells, int columns, nuint at, nuint end)
     {
@@ -151,7 +152,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         }
     }
 
-    // The first column's part of a row behind row 0.
+    // Returns the first column's contribution to a row other than row 0.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static TBytes First<TWide, TBytes>(TBytes x, ref ulong cells, int row)
         where TWide : struct, IVectors<TBytes, TFactor>
@@ -170,7 +171,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         where TBytes : struct =>
         TWide.Add(TWide.Add(sum, TWide.Load(ref input, at)), row);
 
-    // A sum with the products of two inputs that follow each other.
+    // Adds the products of two consecutive inputs to the sum.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static TBytes Both<TWide, TBytes>(TBytes sum, TBytes x, TBytes y, ref ulong cells, int row)
         where TWide : struct, IVectors<TBytes, TFactor>
@@ -195,7 +196,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
     private static TVector Old(ref byte output, nuint last) =>
         IsAdded ? TLanes.Load(ref output, last) : default;
 
-    // Two vectors of each row at a time; the last one ends where the rows end.
+    // Processes two vectors per iteration. The last pair is aligned to the end of the row.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunEnds(ref byte inputs, nuint inputStride, ref byte outputs, nuint outputStride,
         nuint bytes)
@@ -227,7 +228,7 @@ internal sealed class WideTile<TLanes, TVector, TFactor, TRows, TKind>(Coefficie
         var sum3 = TRows.Value > 3 ? First<TWide, TBytes>(x, ref cells, 3) : default;
         var left = _columns - 1;
 
-        // Two inputs at a time where there are registers for them: half the turns.
+        // If there are enough registers, process two inputs at a time to halve the iterations.
         for (; TLanes.Abreast == 4 && left > 1; left -= 2)
         {
             cells = ref Unsafe.Add(ref cells, TRows.Value);
