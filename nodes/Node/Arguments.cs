@@ -3,7 +3,7 @@ using System.Numerics;
 
 namespace Testbed.Node;
 
-/// <summary>A command line that cannot be used; the message is one line for the person who typed it.</summary>
+/// <summary>Reports an invalid command line with a one-line message for the user.</summary>
 internal sealed class NodeOptionsException(string message) : Exception(message)
 {
     public static void ThrowIf(bool isWrong, string message)
@@ -16,12 +16,13 @@ internal sealed class NodeOptionsException(string message) : Exception(message)
 }
 
 /// <summary>
-/// A command line, read by the help that declares its options: a line <c>--seed N</c> one with a value, a line
-/// <c>--join</c> a flag. Throws <see cref="NodeOptionsException"/>.
+/// Parses a command line, using the help text as the declaration of its options. A help line such as <c>--seed N</c>
+/// declares an option with a value, and <c>--join</c> declares a flag. Throws <see cref="NodeOptionsException"/> for
+/// invalid input.
 /// </summary>
 internal sealed class Arguments
 {
-    // Every declared option; null: it was not given.
+    // Contains every declared option. The value is null if the option was not given.
     private readonly Dictionary<string, string?> _values;
 
     public Arguments(IReadOnlyList<string> args, string help)
@@ -49,7 +50,10 @@ internal sealed class Arguments
     public string Required(string name) =>
         this[name] is { Length: > 0 } value ? value : throw new NodeOptionsException($"{name} is missing: see --help");
 
-    /// <summary>Without a fallback it must be given.</summary>
+    /// <summary>
+    /// Returns the option's value, which must be one of <c>words</c>. The option is required if <c>fallback</c> is
+    /// null.
+    /// </summary>
     public string OneOf(string name, string? fallback, params string[] words)
     {
         var value = fallback is null ? Required(name) : this[name] ?? fallback;

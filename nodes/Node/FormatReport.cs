@@ -8,8 +8,8 @@ using Testbed.Wire;
 namespace Testbed.Node;
 
 /// <summary>
-/// <c>testbed-node --formats</c>: which versions of messages and stored data this build understands, as JSON.
-/// Whoever is about to put one build in the place of another learns here whether they can work together.
+/// Implements <c>testbed-node --formats</c>, which prints this build's wire and storage format versions as JSON. It is
+/// used to check that two builds are compatible before an upgrade.
 /// </summary>
 internal static class FormatReport
 {
@@ -19,7 +19,7 @@ internal static class FormatReport
     {
         NodeOptionsException.ThrowIf(args is not [Option], $"{Option} stands alone");
 
-        // A list has all versions that it reads, and last the one that it writes.
+        // Each list contains all readable versions. The last entry is the version that this build writes.
         var stored = KnownCores.All.Select(core => Pair(core.Name, new JsonObject(
             DirectoryIdentity.FormatsOf(core).Select(format => Pair(format.Key, new JsonArray(format.Value))))));
         Print(output, new JsonObject

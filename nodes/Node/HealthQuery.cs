@@ -6,21 +6,22 @@ using Testbed.Transport;
 namespace Testbed.Node;
 
 /// <summary>
-/// <c>testbed-node --health HOST:PORT</c>: the exit code says whether the node there serves. So a container
-/// image needs neither a shell nor another program for its health check.
+/// Implements <c>testbed-node --health HOST:PORT</c>, whose exit code reports whether that node is serving. A container
+/// image therefore needs no shell or extra tool for its health check.
 /// </summary>
 internal static class HealthQuery
 {
-    /// <summary>The option that makes the program ask instead of serve.</summary>
+    /// <summary>The command-line option that selects the health check.</summary>
     public const string Option = "--health";
 
     private const int Unhealthy = 1;
 
-    // Health checks of containers give up after seconds; the answer of a node that serves takes
-    // milliseconds.
+    // Container health checks time out after seconds, and a healthy node responds within milliseconds.
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Asks once; 0 when the node serves, 1 with one line when not.</summary>
+    /// <summary>
+    /// Runs one health check. Returns 0 if the node is serving. Otherwise prints the reason and returns 1.
+    /// </summary>
     public static async Task<int> RunAsync(IReadOnlyList<string> args)
     {
         var directory = args is [_, _, NodeOptions.CertificatesOption, var given] ? given : null;

@@ -18,7 +18,7 @@ internal static class NodeExit
     public const int Fault = 70;
     public const int Disk = 74;
 
-    /// <summary>Says why the program ends, and returns the code.</summary>
+    /// <summary>Prints the reason for exiting and returns the exit code.</summary>
     public static int With(int code, string reason)
     {
         Console.Error.WriteLine($"testbed-node: {reason}");
@@ -26,7 +26,7 @@ internal static class NodeExit
     }
 }
 
-/// <summary>One node from start to end: listens, recovers its log, serves, stops when asked.</summary>
+/// <summary>Manages a node's lifecycle: listening, log recovery, serving and shutdown.</summary>
 internal sealed class NodeHost : IAsyncDisposable
 {
     private readonly NodeOptions _options;
@@ -49,10 +49,10 @@ internal sealed class NodeHost : IAsyncDisposable
 
     public void Stop(string reason) => End(NodeExit.Ok, reason);
 
-    /// <summary>Runs the node until it is asked to stop or cannot go on; returns the exit code.</summary>
+    /// <summary>Runs the node until it is stopped or fails, and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
-        // Options that the core refuses are reported before a port is taken or a directory touched.
+        // Let the core validate its options before binding a port or touching the data directory.
         _ = CreateCore(_options);
         try
         {
@@ -60,7 +60,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         catch (IOException taken) when (taken.InnerException is AddressInUseException or SocketException)
         {
-            // The other one that can be taken is that of the metrics.
+            // If the main port is not the one in use, it is the metrics port.
             return NodeExit.With(NodeExit.PortInUse,
                 taken.Message.Contains($":{_options.Listen.Port}", StringComparison.Ordinal)
                     ? $"cannot listen on {_options.Listen}: port in use" : taken.Message);
@@ -175,8 +175,8 @@ internal sealed class NodeHost : IAsyncDisposable
             var (code, reason) = await _end.Task.ConfigureAwait(false);
             if (code != NodeExit.Ok)
             {
-                // No clean end: what the core knows or the disk holds cannot be trusted. Recovery sorts it
-                // out.
+                // Exit without a clean shutdown, because the state in memory or on disk cannot be trusted. The next
+                // start recovers from the log.
                 Environment.Exit(NodeExit.With(code, reason));
             }
 
@@ -191,7 +191,7 @@ internal sealed class NodeHost : IAsyncDisposable
         return NodeExit.Ok;
     }
 
-    // Of two Raft nodes, or a code without tolerance, nobody is left who could take a node in.
+    // With two Raft nodes, or a code without fault tolerance, the other nodes could not readmit an empty node.
     private bool CanDoWithoutUs => _options.Nodes.Count - Math.Max(1, _options.DataElements) >= 2;
 
     private (INodeCore Core, INodeLog Log, long Recovered) OpenLog(
@@ -203,8 +203,8 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         catch (LogCorruptException corrupt) when (!_options.RefusesDamagedLog && CanDoWithoutUs)
         {
-            // What this node had promised is lost, so it must not vote as who it was; a majority that
-            // remembers takes it in as a new member.
+            // The node has lost acknowledged data, so it must not vote under its old identity. A majority of intact
+            // nodes admits it as a new member.
             var aside = dir.Files.PutAside();
             _log.PutAside(corrupt.Message, aside);
             return Recover(dir, options, advanced);
@@ -235,8 +235,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// The first call decides how the node ends. A fault during an orderly stop ends it at once: the stop
-    /// could wait for ever for what is broken.
+    /// Requests shutdown. The first call sets the exit code. A failure during graceful shutdown exits immediately,
+    /// because shutdown could otherwise wait forever for the failed component.
     /// </summary>
     private void End(int code, string reason)
     {

@@ -1,6 +1,6 @@
 namespace Testbed.Node;
 
-/// <summary>What a node says about itself: one line per change of state, never data.</summary>
+/// <summary>The node's log messages. There is one line per state change, and user data is never logged.</summary>
 internal static partial class NodeLog
 {
     [LoggerMessage(EventId = 1, Level = LogLevel.Information,

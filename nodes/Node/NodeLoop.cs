@@ -8,15 +8,15 @@ using Testbed.Wire;
 namespace Testbed.Node;
 
 /// <summary>
-/// Drives one node core: frames from streams, links to peers, log completions and time go in, one batch at a
-/// time; what the core puts out leaves at the end of the batch, the log first.
+/// The event loop of a node. It feeds frames, link changes, log completions and clock ticks to the core in batches. At
+/// the end of each batch it submits the core's log records and then sends its messages.
 /// </summary>
 internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 {
     private const int InputsPerBatch = 256;
     private const long BytesPerBatch = 1024 * 1024;
 
-    // The own thread ticks when the core has something due, but neither sooner nor later than this.
+    // The loop's thread sleeps until the core's next deadline, clamped to this range.
     private const long ShortestRestMicros = 5_000;
     private const long LongestRestMicros = 100_000;
 
@@ -26,11 +26,11 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     private readonly Action<Exception> _fault;
     private readonly ConcurrentQueue<Input> _inbox = new();
 
-    // Under its own lock.
+    // Guarded by locking _namedPeers.
     private readonly Dictionary<NodeId, string> _namedPeers = [];
     private Action<NodeId, string>? _named;
 
-    // Owner only, from here on.
+    // The fields below are accessed only by the thread that owns the loop.
     private readonly Dictionary<int, Outbox> _clients = [];
     private readonly Outbox?[] _peers = new Outbox?[Limits.Nodes];
     private readonly StreamLink?[] _links = new StreamLink?[Limits.Nodes];
@@ -57,8 +57,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     }
 
     /// <summary>
-    /// From now on <paramref name="named"/> is told where nodes that were added are reached, and at once of
-    /// those that are known already. It must not call back.
+    /// Subscribes <paramref name="named"/> to the addresses of added nodes, and calls it immediately for those already
+    /// known. The callback must not call into the loop.
     /// </summary>
     public void TellPeersTo(Action<NodeId, string> named)
     {
@@ -73,39 +73,36 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     }
 
     /// <summary>
-    /// Tells the core the time again after all input of the batch. Leases must be checked and promised by a
-    /// time that is no older than that input, and the process may have stood still since the batch began.
+    /// If true, the core gets a fresh clock reading after each batch's input. Leases must be checked and granted with a
+    /// time no older than that input, and the process may have been paused since the batch began.
     /// </summary>
     public bool ReadsClockBeforeFlush { get; init; }
 
     /// <summary>
-    /// Called once the core has a part, and when its note for a later process changes, before anything leaves
-    /// that it put out since. On the loop.
+    /// Called on the loop when the core first participates in a cluster, and whenever its note for a later process
+    /// changes. It runs before the batch's output is sent.
     /// </summary>
     public Action<ReadOnlyMemory<byte>>? TookPart { get; init; }
 
     /// <summary>
-    /// Called when the core finds out that the cluster's data are lost, and when they are not after all.
+    /// Called with true when the core detects that the cluster is LOST, and with false when it recovers.
     /// </summary>
     public Action<bool>? Lost { get; init; }
 
-    /// <summary>
-    /// Called for each new term, with null where nobody is known to lead yet, and for each new leader. On the
-    /// loop.
-    /// </summary>
+    /// <summary>Called on the loop for each new term or leader. The leader is null if it is not known yet.</summary>
     public Action<ulong, NodeId?>? NewReign { get; init; }
 
-    /// <summary>Test only: what makes this node slower; null: nothing.</summary>
+    /// <summary>Test only: an optional artificial CPU load.</summary>
     public Slowdown? Slowdown { get; init; }
 
-    /// <summary>How long batches took that handled input. Any thread may read it.</summary>
+    /// <summary>A histogram of the durations of batches that handled input. Any thread may read it.</summary>
     public TimeBuckets BatchTimes { get; } = new();
 
     protected override bool HasInput =>
         (!_inbox.IsEmpty && !_log.IsFull) || _log.Durable.Value > Volatile.Read(ref _announced)
         || _log.IsKeptWaiting;
 
-    /// <summary>Starts the core, which has taken back its log, and the loop.</summary>
+    /// <summary>Starts the core and the loop. The core must already have replayed its log.</summary>
     public void Start()
     {
         _inbox.Enqueue(new Input(InputKind.Start, default));
@@ -114,7 +111,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     }
 
     /// <summary>
-    /// Ends the loop: no input is handled after this returns, and the caller may touch the log writer.
+    /// Stops the loop. After this returns, no more input is handled and the caller may use the log writer.
     /// </summary>
     public void Stop()
     {
@@ -124,26 +121,28 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 
     public void LogAdvanced() => RunHere();
 
-    /// <summary>Announces an incoming stream before its first frame.</summary>
+    /// <summary>Registers an incoming stream before its first frame.</summary>
     public void Opened(ServerStream stream) =>
         Bring(new Input(InputKind.Opened, stream.Endpoint) { Stream = stream });
 
-    /// <summary>Announces the end of an incoming stream after its last frame.</summary>
+    /// <summary>Unregisters an incoming stream after its last frame.</summary>
     public void Closed(ServerStream stream) =>
         Bring(new Input(InputKind.Closed, stream.Endpoint) { Stream = stream });
 
-    /// <summary>Brings one well-formed frame that the stream has counted into its unhandled bytes.</summary>
+    /// <summary>
+    /// Enqueues a well-formed frame. The caller must have added its size to the stream's unhandled bytes.
+    /// </summary>
     public void Received(ServerStream stream, ReadOnlyMemory<byte> frame) =>
         Bring(new Input(InputKind.Frame, stream.Endpoint) { Stream = stream, Frame = frame });
 
     /// <summary>
-    /// Registers where answers to the host's own requests go; called before <see cref="Start"/>.
+    /// Registers the outbox for replies to the host's own requests. Must be called before <see cref="Start"/>.
     /// </summary>
     public void Register(int client, Outbox outbox) => _clients.Add(client, outbox);
 
     /// <summary>
-    /// Brings one request of the host itself, acting for a unary call. Calls that have arrived together make
-    /// one batch: one record, one append to each peer, one read round.
+    /// Enqueues a request on behalf of a unary call. Calls that arrive together form one batch, and share one log
+    /// record, one append per peer and one read round.
     /// </summary>
     public void Request(int client, ReadOnlyMemory<byte> frame)
     {
@@ -153,7 +152,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 
     public Task ReportAsync(IStatusSink sink) => VisitAsync(core => core.Report(sink));
 
-    /// <summary>Lends the core between two inputs; ends when it is back.</summary>
+    /// <summary>Runs an action on the core between two inputs. The task completes when the action returns.</summary>
     public Task VisitAsync(Action<INodeCore> visit)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -167,7 +166,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
     void ILinkOwner.LinkDown(StreamLink link, string reason) =>
         Bring(new Input(InputKind.PeerDown, Endpoint.Peer(link.Target)) { Link = link });
 
-    // Peers answer over their own links; after the handshake nothing comes back on this one.
+    // Peers reply over their own outgoing links, so any frame here after the handshake is a protocol error.
     void ILinkOwner.Received(StreamLink link, ReadOnlyMemory<byte> frame)
     {
         link.Unhandled.Leave(frame.Length);
@@ -176,8 +175,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
 
     Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes) => Begin(to, maxBytes, held: false);
 
-    // When everything appended is durable, no older message is held either, so this one can leave at once. At
-    // level memory no message is ever held.
+    // If all appended records are durable, no earlier message is being held, so this one can be sent immediately. At
+    // level memory, messages are never held.
     Span<byte> ICoreOutput.BeginAfterDurable(Endpoint to, int maxBytes) =>
         Begin(to, maxBytes, held: _log.Appended.Value > _announced && !_log.IsVolatile);
 
@@ -227,7 +226,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         _core.Flush(this);
         if (_log.IsVolatile && _log.Durable.Value > _announced)
         {
-            // Announced here, it costs no batch of its own.
+            // Report durability now to avoid an extra batch.
             AnnounceDurable();
             _core.Flush(this);
         }
@@ -264,7 +263,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
             Lost?.Invoke(_isLost);
         }
 
-        // Who loses sight of a leader and finds it again has seen no new one.
+        // Losing contact with a leader and finding it again is not a leader change.
         var reign = _core.Reign;
         if (reign.Term != _reign.Term || (reign.Leader is not null && reign.Leader != _reign.Leader))
         {
@@ -305,8 +304,8 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         return _writing.Begin(maxBytes, held);
     }
 
-    // An answer without room: who asked for it is told to ask again later. What has no words for that ends
-    // the stream.
+    // Handles a full outbox. A key-value reply is replaced with Busy so that the client retries. Other messages have no
+    // such status, so the stream is aborted.
     private void Refuse(Outbox outbox, ReadOnlyMemory<byte> message)
     {
         if (outbox.IsClosed || message.IsEmpty)
@@ -365,7 +364,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
                 _core.LinkDown(input.From, this);
                 break;
             case InputKind.PeerUp:
-                // What was sent to the node's former address may be lost.
+                // Report any previous link as down, because messages sent to the old address may be lost.
                 PeerDown(input.From);
                 (_links[input.From.Id], _peers[input.From.Id]) = (input.Link, input.Outbox);
                 _core.LinkUp(input.From, this);
@@ -382,7 +381,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
                     this);
                 break;
             default:
-                // A peer's incoming stream carries frames; the link to the peer is the outgoing one.
+                // Opening or closing a peer's incoming stream is ignored. Link state follows the outgoing stream.
                 break;
         }
     }
@@ -411,8 +410,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         input.Stream?.Unhandled.Leave(input.Frame.Length);
     }
 
-    // Messages that waited for the disk leave before the core hears of it, so that they keep their place
-    // before its next.
+    // Releases the messages that waited for the disk before notifying the core, so that they precede its new messages.
     private void AnnounceDurable()
     {
         var durable = _log.Durable;
@@ -461,7 +459,7 @@ internal sealed class NodeLoop : OwnerLoop, ICoreOutput, ILinkOwner
         Visit,
     }
 
-    /// <summary>A part of a frame that may leave once the log is durable up to a record.</summary>
+    /// <summary>A frame part that is held until the log is durable up to record <c>After</c>.</summary>
     private readonly record struct Held(long After, Outbox Outbox, FramePart Part);
 
     private readonly record struct Input(InputKind Kind, Endpoint From)

@@ -2,7 +2,7 @@ using Testbed.Node.Cores;
 
 namespace Testbed.Node;
 
-/// <content>The help, which also declares the options: see <see cref="Arguments"/>.</content>
+/// <content>The help text, which also declares the options. See <see cref="Arguments"/>.</content>
 internal sealed partial record NodeOptions
 {
     public static string Help { get; } = $$"""

@@ -7,7 +7,7 @@ using Testbed.Wire;
 
 namespace Testbed.Node;
 
-/// <summary>What the node program was asked to be; checked once, here.</summary>
+/// <summary>The node's parsed and validated command-line options.</summary>
 internal sealed partial record NodeOptions
 {
     private const int PrefillBytes = 1024 * 1024;
@@ -20,7 +20,7 @@ internal sealed partial record NodeOptions
     private const int MaxNameChars = 100;
     private const int MaxSlowPercent = 1000;
 
-    /// <summary>Reads a command line; throws <see cref="NodeOptionsException"/>.</summary>
+    /// <summary>Parses a command line. Throws <see cref="NodeOptionsException"/> if it is invalid.</summary>
     public NodeOptions(IReadOnlyList<string> args)
     {
         var given = Given = new Arguments(args, Help);
@@ -50,7 +50,7 @@ internal sealed partial record NodeOptions
         }
     }
 
-    /// <summary>Cores read their own options here.</summary>
+    /// <summary>The raw arguments, from which each core reads its own options.</summary>
     public Arguments Given { get; }
 
     public NodeId Id { get; }
@@ -59,23 +59,25 @@ internal sealed partial record NodeOptions
     /// <summary>host:port of every node, in node order.</summary>
     public IReadOnlyList<string> Nodes { get; }
 
-    /// <summary>The first so many of <see cref="Nodes"/> found the cluster; the others are added to it.</summary>
+    /// <summary>
+    /// The number of leading entries of <see cref="Nodes"/> that found the cluster. The others join later.
+    /// </summary>
     public int Founders { get; }
 
-    /// <summary>Data elements k; 0 where nodes keep copies.</summary>
+    /// <summary>The number of data elements, k, or 0 for full replication.</summary>
     public int DataElements { get; }
 
     public Durability Durability { get; }
     public bool IsVolatile => Durability == Durability.Memory;
     public bool IsSynced => Durability == Durability.Fsync;
 
-    /// <summary>Empty where none was given at level <c>memory</c>.</summary>
+    /// <summary>The data directory. It is empty if omitted, which is allowed only at level <c>memory</c>.</summary>
     public string DataDirectory { get; init; }
 
-    /// <summary>Null: no TLS.</summary>
+    /// <summary>The certificate directory, or null if TLS is disabled.</summary>
     public string? Certificates { get; init; }
 
-    /// <summary>Name of the cluster; null: it has none, or nobody told.</summary>
+    /// <summary>The cluster name, or null if none was given.</summary>
     public string? Cluster { get; init; }
 
     public bool UsesGrpc { get; init; }
@@ -83,7 +85,9 @@ internal sealed partial record NodeOptions
     public IPEndPoint Listen { get; init; }
     public IPEndPoint? Metrics { get; }
 
-    /// <summary>The least growth of the log between checkpoints, and how much Raft keeps for a follower.</summary>
+    /// <summary>
+    /// The minimum log growth between checkpoints, and the amount of log that Raft retains for a follower.
+    /// </summary>
     public long LogBytes { get; }
 
     public int TestSlow { get; }
@@ -94,21 +98,22 @@ internal sealed partial record NodeOptions
     public bool AllowsFaults => Given.Has("--allow-faults");
     public bool TestLie => Given.Has("--test-lie");
 
-    /// <summary>A damaged log of this node was put aside: what it once promised is not known any more.</summary>
+    /// <summary>
+    /// True if the node may have lost acknowledged state, for example because its corrupt log was moved aside.
+    /// </summary>
     public bool Amnesia { get; init; }
 
-    /// <summary>What an earlier process of this node noted for one that has lost its memory.</summary>
+    /// <summary>The note that an earlier process left for a successor that starts without its state.</summary>
     public ReadOnlyMemory<byte> FormerNote { get; init; }
 
     /// <summary>
-    /// Tells this process of the node from its others. From the system's generator without OpenSSL, which
-    /// images of the node do not hold.
+    /// A random number that distinguishes this process from the node's other processes. It is derived from a GUID to
+    /// avoid OpenSSL, which the node's container images do not include.
     /// </summary>
     public ulong Nonce { get; init; } = Fold(Guid.NewGuid().ToByteArray());
 
     /// <summary>
-    /// How the log uses its disk at this level. Only where each group is synced does it pay to have the
-    /// blocks of a file written before.
+    /// The log settings for this durability level. Preallocating file blocks pays off only if every group is synced.
     /// </summary>
     public LogOptions Log => new()
     {
@@ -131,7 +136,7 @@ internal sealed partial record NodeOptions
                 + "on one line");
     }
 
-    /// <summary>The port of host:port; null for any other text.</summary>
+    /// <summary>Returns the port of a host:port address, or null if the address is invalid.</summary>
     public static int? PortOf(string address)
     {
         var colon = address.LastIndexOf(':');

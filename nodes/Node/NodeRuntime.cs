@@ -8,7 +8,7 @@ using Testbed.Wire;
 namespace Testbed.Node;
 
 /// <summary>
-/// What the parts of one node process share. The gRPC services meet the loop here once it is there.
+/// The state shared by the components of a node process. The gRPC services get the loop from here once it has started.
 /// </summary>
 internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, CancellationToken stopping)
 {
@@ -22,7 +22,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
 
     public TimeProvider Time { get; } = time;
 
-    /// <summary>What others may do to this node; null: nothing.</summary>
+    /// <summary>The fault injector, or null if fault injection is disabled.</summary>
     public NodeFaults? Faults { get; } = options.AllowsFaults
         ? new NodeFaults(options.IsSynced, options.Seed ^ options.Id.Index) : null;
 
@@ -33,13 +33,13 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
 
     public SocketMemory Sockets { get; } = new();
 
-    /// <summary>Room for answers that clients have not read.</summary>
+    /// <summary>The memory budget for responses that clients have not read yet.</summary>
     public AnswerRoom Answers { get; } = new(time);
 
-    /// <summary>Room for the unfinished frames and calls of all clients.</summary>
+    /// <summary>The memory budget for partially received client frames and calls.</summary>
     public FrameRoom ClientFrames { get; } = new(time);
 
-    /// <summary>The same for peers, which clients must not hold up.</summary>
+    /// <summary>A separate budget for partially received peer frames, so that clients cannot starve peers.</summary>
     public FrameRoom PeerFrames { get; } = new(time);
 
     public ByteCounters Network { get; } = new();
@@ -52,27 +52,27 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
         (byte)options.Founders,
         (byte)options.DataElements, EndpointKind.Peer, options.Id, options.Id);
 
-    /// <summary>What this node shows and wants to be shown; null: it speaks without TLS.</summary>
+    /// <summary>The certificate that this node presents and requires, or null if TLS is disabled.</summary>
     public SharedCertificate? Certificate { get; } = CertificateOf(options.Certificates);
 
-    /// <summary>Name of the cluster, from the options or the data directory; null: none.</summary>
+    /// <summary>The cluster name from the options or the data directory, or null if there is none.</summary>
     public string? Cluster { get; set; } = options.Cluster;
 
     /// <summary>The loop; null while the node recovers its log.</summary>
     public NodeLoop? Loop => Volatile.Read(ref _loop);
 
-    /// <summary>The unary calls; null while the node recovers its log.</summary>
+    /// <summary>The handler for unary calls, or null during log recovery.</summary>
     public UnaryCalls? Unary => Volatile.Read(ref _unary);
 
     /// <summary>The log; null while the node recovers it.</summary>
     public INodeLog? Log { get; private set; }
 
-    /// <summary>Time since the process began to work.</summary>
+    /// <summary>The time since the node started.</summary>
     public TimeSpan Uptime => Time.GetElapsedTime(_started);
 
     /// <summary>
-    /// Why who opened a stream with this handshake must be refused; null when it fits. A side that has no
-    /// name for its cluster, as clients and nodes of the first release, fits any.
+    /// Returns the reason for rejecting a handshake, or null if it is acceptable. A side without a cluster name, such
+    /// as a client or node of the first release, matches any cluster.
     /// </summary>
     public string? Refusal(in FrameHello hello, string cluster) =>
         Hello.Refusal(hello) ?? (cluster.Length > 0 && Cluster is { } ours && cluster != ours
@@ -80,7 +80,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
             : null);
 
     /// <summary>
-    /// The certificate in a directory; throws <see cref="NodeOptionsException"/> where there is none.
+    /// Loads the certificate from a directory. Throws <see cref="NodeOptionsException"/> if it cannot be loaded.
     /// </summary>
     public static SharedCertificate? CertificateOf(string? directory)
     {
@@ -94,7 +94,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
         }
     }
 
-    /// <summary>A number for a client stream, never used twice.</summary>
+    /// <summary>Returns a unique ID for a client stream.</summary>
     public int NextClientId() => Interlocked.Increment(ref _lastClientId);
 
     public void Ready(NodeLoop loop, UnaryCalls unary, INodeLog log)
@@ -104,7 +104,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
         Volatile.Write(ref _loop, loop);
     }
 
-    /// <summary>Keeps one stream per peer: a newer one means that the peer has given up the older.</summary>
+    /// <summary>Registers a peer's stream and closes its previous one, which the peer must have abandoned.</summary>
     public void Replace(ServerStream stream)
     {
         if (stream.Endpoint.Kind != EndpointKind.Peer)

@@ -3,13 +3,10 @@ using Testbed.Wire;
 
 namespace Testbed.Node;
 
-/// <summary>
-/// This node's outgoing streams, one to every other node; to those it was told of at its start, and to those
-/// that are added later.
-/// </summary>
+/// <summary>Maintains one outgoing stream to every other node, including nodes that are added after startup.</summary>
 internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
 {
-    // A peer for which more than this waits is treated as cut off; the cores send again what it missed.
+    // A peer with more queued data than this is treated as disconnected. The cores resend what it missed.
     private const long OutgoingLimitBytes = 64L * 1024 * 1024;
 
     private readonly ILinkOwner _loop;
@@ -18,12 +15,12 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
     private readonly LinkSettings _settings;
     private readonly Lock _lock = new();
 
-    // The open stream to each node. When its address changes, the former may end after the next has opened.
+    // The open stream to each node. After an address change, the old stream may close after the new one has opened.
     private readonly StreamLink?[] _up = new StreamLink?[Limits.Nodes];
     private readonly string?[] _refusals = new string?[Limits.Nodes];
     private readonly CancellationTokenSource _stop = new();
 
-    // Under the lock. At most one per node and address it ever had.
+    // Guarded by _lock. A new link is created only for a new node or a changed address.
     private readonly (string Address, CancellationTokenSource Stop)?[] _current =
         new (string, CancellationTokenSource)?[Limits.Nodes];
     private readonly List<Task> _links = [];
@@ -51,7 +48,7 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
     }
 
     /// <summary>
-    /// Keeps a stream to a node at an address; one to a former address of it ends. Any thread.
+    /// Maintains a stream to the peer at this address, and closes any stream to its previous address. Thread-safe.
     /// </summary>
     public void Open(NodeId peer, string address)
     {
@@ -81,8 +78,7 @@ internal sealed class PeerLinks : ILinkOwner, IAsyncDisposable
 
     public void Received(StreamLink link, ReadOnlyMemory<byte> frame) => _loop.Received(link, frame);
 
-    // Attempts that fail while a peer is down are no news, neither for the log nor for the core. A peer that
-    // will not have this node is, once.
+    // Failed reconnection attempts are not logged or reported to the core. A rejection by the peer is logged once.
     public void LinkDown(StreamLink link, string reason)
     {
         if (link.Refusal is { } refusal && _refusals[link.Target.Index] != refusal)

@@ -10,7 +10,7 @@ if (args.Contains("--help") || args.Contains("-h"))
 
 if (args is ["--hold"])
 {
-    // Does nothing until told to end: keeps the volumes of a cluster of containers mounted.
+    // Idle until SIGTERM. This keeps the volumes of a container cluster mounted.
     using var told = new ManualResetEventSlim();
     using var end = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => told.Set());
     told.Wait();

@@ -3,21 +3,21 @@ using System.Diagnostics;
 namespace Testbed.Node;
 
 /// <summary>
-/// Test only: makes a node take so many percent more CPU time for everything it does, as a slower build
-/// would. What is owed for the whole process is spent before the answers of a batch leave.
+/// Test only: simulates a slower build by adding a percentage to the whole process's CPU time. The extra time is spent
+/// before each batch's replies are sent.
 /// </summary>
 internal sealed class Slowdown(int percent)
 {
     private const int Turns = 1_000;
 
-    // A pause of the garbage collector must not become a pause of the node that leaders are lost over.
+    // Cap each spin, so that a garbage collection does not cause a stall long enough to trigger an election.
     private static readonly TimeSpan s_max = TimeSpan.FromMilliseconds(5);
 
     private readonly TimeSpan _turn = TimeOfTurn();
     private readonly TimeSpan _begun = Environment.CpuUsage.TotalTime;
     private TimeSpan _spent;
 
-    /// <summary>Spends what is owed by now.</summary>
+    /// <summary>Spins for the extra CPU time that has accrued.</summary>
     public void CatchUp()
     {
         var work = Environment.CpuUsage.TotalTime - _begun - _spent;
@@ -25,13 +25,15 @@ internal sealed class Slowdown(int percent)
         var turns = (int)((owed < s_max ? owed : s_max) / _turn);
         if (turns > 0)
         {
-            // Counted, not timed: a thread that waits for a CPU spends nothing.
+            // Count iterations instead of elapsed time, because a descheduled thread uses no CPU time.
             Thread.SpinWait(turns * Turns);
             _spent += turns * _turn;
         }
     }
 
-    /// <summary>The shortest of many, which nothing has interrupted.</summary>
+    /// <summary>
+    /// Measures the duration of one spin. Takes the minimum of many samples to exclude interruptions.
+    /// </summary>
     private static TimeSpan TimeOfTurn()
     {
         var shortest = TimeSpan.MaxValue;

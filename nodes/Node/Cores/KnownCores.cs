@@ -1,6 +1,6 @@
 namespace Testbed.Node.Cores;
 
-/// <summary>The cores that this program can host: one line for each.</summary>
+/// <summary>The registry of cores that this program can host.</summary>
 internal static class KnownCores
 {
     public static IReadOnlyList<CoreDescription> All { get; } =
@@ -9,6 +9,6 @@ internal static class KnownCores
         new EccDescription(),
     ];
 
-    /// <summary>The core of a name; null when there is none.</summary>
+    /// <summary>Returns the core with this name, or null if there is none.</summary>
     public static CoreDescription? Find(string name) => All.FirstOrDefault(core => core.Name == name);
 }

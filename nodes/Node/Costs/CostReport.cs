@@ -8,22 +8,22 @@ using Testbed.Wire;
 namespace Testbed.Node.Costs;
 
 /// <summary>
-/// <c>testbed-node --costs</c>: what an operation costs a healthy cluster of this build in messages, log and
-/// memory, as JSON. Two runs of one build print the same, so any difference between two builds is theirs.
+/// Implements <c>testbed-node --costs</c>, which prints the messages, log writes and allocations of each operation on a
+/// healthy cluster as JSON. The output is deterministic, so any difference between two builds comes from their code.
 /// </summary>
 internal static class CostReport
 {
-    /// <summary>The option that makes the program count instead of serve.</summary>
+    /// <summary>The command-line option that selects this report.</summary>
     public const string Option = "--costs";
 
     private const int Nodes = 5;
     private const int Keys = 16;
 
-    // Pools are full and stores have their size after so many; what comes rarely is spread over as many.
+    // The warm-up operations fill pools and grow the stores. The measured ones amortise infrequent costs.
     private const int Unmeasured = 128;
     private const int Measured = 256;
 
-    // Long enough for whatever nodes settle among themselves after they began.
+    // Long enough for the nodes to finish their startup exchanges.
     private const long SettlingMicros = 3_000_000;
 
     private static readonly int[] s_valueBytes = [128, 1024, 16 * 1024];
@@ -31,9 +31,9 @@ internal static class CostReport
     private static readonly (string Name, KvKind Kind)[] s_operations =
         [("put", KvKind.Put), ("get", KvKind.Get), ("cas", KvKind.CompareAndSet)];
 
-    /// <summary>Counts all, and prints it.</summary>
-    /// <param name="args">The command line; besides the option it takes those for tests.</param>
-    /// <param name="output">Where the text goes.</param>
+    /// <summary>Measures all operations and prints the report.</summary>
+    /// <param name="args">The command line, which may also contain <c>--test-</c> options.</param>
+    /// <param name="output">The stream that receives the JSON.</param>
     public static void Write(IReadOnlyList<string> args, Stream output)
     {
         string[] more = [.. args.Where(arg => arg != Option)];
@@ -71,7 +71,9 @@ internal static class CostReport
         });
     }
 
-    /// <summary>What so many operations cost; null for one that the core does not know.</summary>
+    /// <summary>
+    /// Returns the total cost of the measured operations, or null if the core does not support this kind.
+    /// </summary>
     internal static CostTally? Count(LockstepCluster cluster, KvKind kind, int valueBytes)
     {
         ReadOnlyMemory<byte>[] keys =

@@ -1,6 +1,6 @@
 namespace Testbed.Node.Costs;
 
-/// <summary>What operations cost a whole cluster and its client, summed up.</summary>
+/// <summary>The total cost of a series of operations across a cluster and its client.</summary>
 internal sealed class CostTally
 {
     public long Operations { get; set; }
@@ -15,6 +15,6 @@ internal sealed class CostTally
     public long LogRecords { get; set; }
     public long LogBytes { get; set; }
 
-    /// <summary>Managed memory that client and nodes allocated, without what a host would.</summary>
+    /// <summary>The managed memory allocated by the client and node cores, excluding the host.</summary>
     public long AllocatedBytes { get; set; }
 }

@@ -5,9 +5,9 @@ using Testbed.Wire;
 namespace Testbed.Node.Costs;
 
 /// <summary>
-/// A healthy cluster with one client, in one thread: messages arrive one by one, in order and at once, what
-/// is appended is durable at once, and time stands still unless it is moved. So an operation costs the same,
-/// to the last byte, on any machine and at any moment, and no timer is part of it.
+/// Simulates a healthy cluster and one client on a single thread. Messages arrive immediately and in order, appends are
+/// immediately durable, and time advances only on request. An operation therefore has exactly the same cost on every
+/// machine, unaffected by timers.
 /// </summary>
 internal sealed class LockstepCluster : IClientOutput
 {
@@ -21,7 +21,7 @@ internal sealed class LockstepCluster : IClientOutput
     private CoreTime _now = new(1_000_000, 1_700_000_000_000_000);
     private ClientResult? _result;
 
-    /// <summary>Starts the nodes, which know nothing, and connects the client.</summary>
+    /// <summary>Starts empty nodes and connects the client.</summary>
     public LockstepCluster(CoreDescription core, int nodes, IReadOnlyList<string> more)
     {
         _mail = new LockstepMail(client: nodes);
@@ -48,14 +48,14 @@ internal sealed class LockstepCluster : IClientOutput
         Deliver();
     }
 
-    /// <summary>What was counted since it was last replaced.</summary>
+    /// <summary>The accumulated costs. Assign a new tally to reset them.</summary>
     public CostTally Tally
     {
         get => _mail.Tally;
         set => _mail.Tally = value;
     }
 
-    /// <summary>Moves time, as a host's clock would, tick by tick.</summary>
+    /// <summary>Advances the simulated clock one tick at a time.</summary>
     public void Advance(long micros)
     {
         for (var until = _now.MonotonicMicros + micros; _now.MonotonicMicros < until;)
@@ -74,7 +74,8 @@ internal sealed class LockstepCluster : IClientOutput
     }
 
     /// <summary>
-    /// Carries out one operation, and all that it leads to. Time moves only where it does not end without.
+    /// Runs one operation and delivers all resulting messages. Time advances only if the operation cannot complete
+    /// otherwise.
     /// </summary>
     public ClientResult Run(KvKind kind, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value,
         ReadOnlyMemory<byte> expected = default)

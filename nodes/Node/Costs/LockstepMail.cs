@@ -1,11 +1,10 @@
 namespace Testbed.Node.Costs;
 
-/// <summary>A message on its way; the client has the number behind the last node's.</summary>
+/// <summary>A message in transit. The client's index follows that of the last node.</summary>
 internal readonly record struct Letter(int From, int To, ReadOnlyMemory<byte> Message);
 
 /// <summary>
-/// Carries the messages of a <see cref="LockstepCluster"/> and counts. What it allocates itself, within calls of
-/// the cores, is not theirs.
+/// Queues and counts the messages of a <see cref="LockstepCluster"/>. Its own allocations are not charged to the cores.
 /// </summary>
 internal sealed class LockstepMail(int client)
 {
@@ -17,13 +16,12 @@ internal sealed class LockstepMail(int client)
 
     public int Client => client;
 
-    /// <summary>Where everything is counted.</summary>
     public CostTally Tally { get; set; } = new();
 
-    /// <summary>A core is about to be called.</summary>
+    /// <summary>Starts measuring allocations before a call into a core.</summary>
     public void Enter() => (_own, _entered) = (0, GC.GetAllocatedBytesForCurrentThread());
 
-    /// <summary>The call is over: what was allocated meanwhile is the core's.</summary>
+    /// <summary>Charges the allocations since <c>Enter</c> to the core.</summary>
     public void Leave() =>
         Tally.AllocatedBytes += GC.GetAllocatedBytesForCurrentThread() - _entered - _own;
 
@@ -36,7 +34,7 @@ internal sealed class LockstepMail(int client)
         return _room.AsSpan(0, maxBytes);
     }
 
-    /// <summary>Ends the message; 0 takes it back.</summary>
+    /// <summary>Sends the current message, or discards it if the length is 0.</summary>
     public void End(int writtenBytes)
     {
         if (writtenBytes == 0)
@@ -44,7 +42,7 @@ internal sealed class LockstepMail(int client)
             return;
         }
 
-        // An array of its own, because cores keep slices of what they receive.
+        // Copy into a new array, because cores keep slices of received messages.
         var before = GC.GetAllocatedBytesForCurrentThread();
         _letters.Enqueue(new Letter(_writing.From, _writing.To, _room.AsSpan(0, writtenBytes).ToArray()));
         _own += GC.GetAllocatedBytesForCurrentThread() - before;
@@ -52,6 +50,6 @@ internal sealed class LockstepMail(int client)
         Tally.MessageBytes += writtenBytes;
     }
 
-    /// <summary>The message that was sent first; false: none is under way.</summary>
+    /// <summary>Dequeues the oldest message. Returns false if there is none.</summary>
     public bool TryTake(out Letter letter) => _letters.TryDequeue(out letter);
 }

@@ -2,7 +2,7 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Costs;
 
-/// <summary>One node of a <see cref="LockstepCluster"/>: a core, hosted as the node program hosts it.</summary>
+/// <summary>A node of a <see cref="LockstepCluster"/>. It drives its core the same way as the real host.</summary>
 internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICoreOutput
 {
     private const int ClientConnection = 1;
@@ -41,7 +41,7 @@ internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICo
         mail.Leave();
     }
 
-    /// <summary>Handles one message, which makes a batch of its own.</summary>
+    /// <summary>Handles one message as a batch of its own.</summary>
     public void Receive(in Letter letter, CoreTime now)
     {
         var from = letter.From == mail.Client
@@ -57,7 +57,7 @@ internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICo
     Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes) =>
         mail.Begin(options.Id.Index, to.Kind == EndpointKind.Client ? mail.Client : to.Id, maxBytes);
 
-    // Nothing waits for a disk that writes at once.
+    // Appends are immediately durable, so no message has to wait.
     Span<byte> ICoreOutput.BeginAfterDurable(Endpoint to, int maxBytes) =>
         ((ICoreOutput)this).Begin(to, maxBytes);
 
@@ -72,7 +72,7 @@ internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICo
 
     void ICoreOutput.Release(LogSequence upTo)
     {
-        // There is no log to shorten.
+        // There is no log to truncate.
     }
 
     private void EndBatch()

@@ -7,45 +7,45 @@ using Testbed.Operations;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// Whose a data directory is, and in which formats it is written. Lies in the directory as <c>node.json</c>,
-/// for people as well; written before any record, so that whatever lies there is known to be this node's.
+/// Identifies the node that owns a data directory and the storage formats in use. It is stored in the directory as
+/// human-readable <c>node.json</c>, and is written before any log record so that the owner of the data is always known.
 /// </summary>
 internal sealed record DirectoryIdentity
 {
     public const string FileName = "node.json";
 
-    /// <summary>Why a directory of level <c>memory</c> is not taken at another one, and what to do.</summary>
+    /// <summary>The advice given when a directory from level <c>memory</c> is opened at a durable level.</summary>
     public const string IsOver = "what it had ended with its process, an empty --data begins anew";
 
-    /// <summary>Why a directory with a log is not taken at level <c>memory</c>.</summary>
+    /// <summary>The reason given when a directory that contains a log is opened at level <c>memory</c>.</summary>
     public const string HidesLog = "level memory would leave aside what is stored there";
 
     private const string CurrentSchema = "testbed.node/1";
 
     public string Schema { get; init; } = CurrentSchema;
 
-    /// <summary>Name of the cluster; null while nobody gave one.</summary>
+    /// <summary>The cluster name, or null if none has been set.</summary>
     public string? Cluster { get; init; }
 
     public required int Node { get; init; }
     public required string Strategy { get; init; }
 
-    /// <summary>Nodes that founded the cluster: of a coded one all n.</summary>
+    /// <summary>The number of nodes that founded the cluster. In ECC, this is all n nodes.</summary>
     public required int Founders { get; init; }
 
-    /// <summary>Data elements k; 0 where nodes keep copies.</summary>
+    /// <summary>The number of data elements, k, or 0 for full replication.</summary>
     public required int DataElements { get; init; }
 
-    /// <summary>The level of the last start.</summary>
+    /// <summary>The durability level at the last start.</summary>
     public required string Durability { get; init; }
 
-    /// <summary>Versions of what is stored, by name; empty at level <c>memory</c>.</summary>
+    /// <summary>The storage format versions by name. Empty at level <c>memory</c>.</summary>
     public required SortedDictionary<string, int> Formats { get; init; }
 
     [JsonIgnore]
     public bool IsVolatile => DurabilityWords.Parse(Durability) == Operations.Durability.Memory;
 
-    /// <summary>What a node with these options makes of its directory.</summary>
+    /// <summary>Returns the identity of a node with these options.</summary>
     public static DirectoryIdentity Of(NodeOptions options) => new()
     {
         Cluster = options.Cluster,
@@ -57,19 +57,19 @@ internal sealed record DirectoryIdentity
         Formats = options.IsVolatile ? [] : FormatsOf(options.Core),
     };
 
-    /// <summary>Versions of all that a node with this core stores, by name.</summary>
+    /// <summary>Returns the versions of all storage formats that a node with this core uses.</summary>
     public static SortedDictionary<string, int> FormatsOf(CoreDescription core) =>
         new(core.Formats.ToDictionary()) { ["log"] = WriteAheadLog.Format };
 
     /// <summary>
-    /// Reads a file's text. Throws <see cref="DirectoryRefusedException"/> when it is damaged or of another
-    /// version.
+    /// Parses <c>node.json</c>. Throws <see cref="DirectoryRefusedException"/> if it is corrupt or has an unsupported
+    /// schema.
     /// </summary>
     public static DirectoryIdentity Parse(string text)
     {
         try
         {
-            // The form first: of another version only its name is known.
+            // Check the schema first, because other versions may have different fields.
             using var json = JsonDocument.Parse(text, new JsonDocumentOptions
             {
                 AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip,
@@ -93,9 +93,8 @@ internal sealed record DirectoryIdentity
         JsonSerializer.Serialize(this, DirectoryIdentityJson.Default.DirectoryIdentity) + "\n";
 
     /// <summary>
-    /// Throws <see cref="DirectoryRefusedException"/> unless the node that is <paramref name="asked"/> for may
-    /// go on with this directory. Levels os and fsync write the same, and a directory without a cluster's
-    /// name takes one.
+    /// Throws <see cref="DirectoryRefusedException"/> unless the node described by <paramref name="asked"/> may use
+    /// this directory. Levels os and fsync are compatible, and a directory without a cluster name accepts any name.
     /// </summary>
     public void Admit(DirectoryIdentity asked)
     {
@@ -137,12 +136,12 @@ internal sealed record DirectoryIdentity
 }
 
 /// <summary>
-/// The directory is not this node's, or not this program's to read; the message goes on after its path.
-/// Nothing was written there.
+/// Thrown when a data directory belongs to another node or has an unsupported format. The directory is left unchanged.
+/// The message continues a sentence that begins with the directory's path.
 /// </summary>
 internal sealed class DirectoryRefusedException(string message) : Exception(message)
 {
-    /// <summary>What to do with a directory of another version.</summary>
+    /// <summary>The advice given for a directory written by another version.</summary>
     public const string OtherVersion =
         "start the version of testbed-node that wrote it, or name another --data";
 }

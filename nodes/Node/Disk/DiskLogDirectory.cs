@@ -13,16 +13,16 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
     private const int NoAccess = 13;
     private const int NotSupported = 22;
 
-    // What the system says of a file that another process has locked: Linux, macOS, Windows.
+    // The error codes for a file locked by another process on Linux, macOS and Windows.
     private static readonly int[] s_lockedCodes = [11, 35, unchecked((int)0x80070020)];
 
     private readonly string _directory;
     private readonly FileStream _lock;
 
     /// <summary>
-    /// Creates the directory where needed and locks it; throws <see cref="IOException"/> when another node
-    /// has it. Where <paramref name="durable"/>, the names of the directories on the way to it are so, too: a
-    /// synced log in a directory that is gone after a power failure would be lost.
+    /// Creates the directory if necessary and locks it. Throws <see cref="IOException"/> if another node holds the
+    /// lock. If <paramref name="durable"/> is true, also syncs the parent directories. Otherwise a power failure could
+    /// remove the directory along with its synced log.
     /// </summary>
     public DiskLogDirectory(string directory, bool durable = false)
     {
@@ -45,7 +45,7 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
         }
     }
 
-    /// <summary>Ends what an earlier life began: to put a damaged log aside.</summary>
+    /// <summary>Finishes moving a corrupt log aside if an earlier process was interrupted while doing so.</summary>
     public void EndPuttingAside()
     {
         if (Aside().FirstOrDefault(
@@ -55,12 +55,12 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
         }
     }
 
-    /// <summary>True when a damaged log was put aside here, in this life or an earlier one.</summary>
+    /// <summary>True if this or an earlier process has moved a corrupt log aside.</summary>
     public bool HasPutAside => Aside().Any();
 
     /// <summary>
-    /// Moves all files of the log into a new directory below; returns its path. A rest of the files alone
-    /// could pass for a log: cut short, the move is ended by the next life before it looks at them.
+    /// Moves all log files into a new subdirectory and returns its path. Leftover files could be mistaken for a valid
+    /// log, so the next process completes an interrupted move before it reads them.
     /// </summary>
     public string PutAside()
     {
@@ -87,11 +87,11 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
 
     public void Delete(string name) => File.Delete(Path.Combine(_directory, name));
 
-    // Only with overwriting allowed this is one call of the system: without, both names may be left.
+    // File.Move is a single atomic system call only with overwrite enabled. Otherwise a crash could leave both names.
     public void Rename(string name, string newName) =>
         File.Move(Path.Combine(_directory, name), Path.Combine(_directory, newName), overwrite: true);
 
-    /// <summary>Writes a file of text, durably, whole or not at all.</summary>
+    /// <summary>Replaces a text file atomically and durably.</summary>
     public void Replace(string name, string text)
     {
         var path = Path.Combine(_directory, name);
@@ -106,14 +106,14 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
     }
 
     /// <summary>
-    /// Syncs the directory itself; Windows makes names durable with the files and has no such call.
+    /// Syncs the directory itself. Does nothing on Windows, where directory entries become durable with their files.
     /// </summary>
     public void Sync() => Sync(_directory);
 
     public void Dispose() => _lock.Dispose();
 
-    // The directories whose list of names changes when this one is made, and its parent in any case: whoever
-    // made it may have ended before the name was durable.
+    // Returns the ancestors that gain an entry when this directory is created. The parent is always included, because
+    // the process that created the directory may have exited before syncing it.
     private static List<string> NamingDirectories(string directory)
     {
         var naming = new List<string>();
@@ -148,8 +148,8 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
         return to;
     }
 
-    // A directory that was given to this node may lie in one that it must not read, or that is no real one,
-    // as where disks are mounted on demand.
+    // The parent of an existing data directory may be unreadable or virtual, such as an automount point. Those errors
+    // are ignored unless isOurs is set.
     private static void Sync(string directory, bool isOurs = true)
     {
         if (OperatingSystem.IsWindows())
@@ -157,7 +157,7 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
             return;
         }
 
-        // .NET opens no directories, so the two calls it lacks come from the C library.
+        // .NET cannot open a directory, so call open and fsync from libc.
         var descriptor = OpenDirectory(Encoding.UTF8.GetBytes(directory + "\0"), 0);
         if (descriptor < 0)
         {
@@ -185,8 +185,7 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
         }
     }
 
-    // Blittable signatures, so that neither marshalling code nor unsafe blocks are needed; the path ends in a
-    // zero byte.
+    // The signatures are blittable, so they need no marshalling or unsafe code. The path must be null-terminated.
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     private static extern int OpenDirectory(byte[] path, int flags);
 

@@ -17,8 +17,8 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
     public void Truncate(long length) => RandomAccess.SetLength(handle, length);
 
     /// <summary>
-    /// On Linux by fdatasync: content and length. The call .NET has, fsync, also makes the time of the last
-    /// write durable, which costs a commit of the file system's journal where nothing else needs one.
+    /// Syncs the file's content and length, using fdatasync on Linux. .NET offers only fsync, which also persists the
+    /// modification time and so forces an otherwise unnecessary journal commit.
     /// </summary>
     public void Sync()
     {

@@ -3,47 +3,43 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Disk;
 
-/// <summary>
-/// Where a node's records go. Its loop is the owner; what any thread may ask is marked.
-/// </summary>
+/// <summary>A node's log. Only the node's loop may use it, except for the members marked as thread-safe.</summary>
 internal interface INodeLog
 {
     /// <summary>
-    /// True at level <c>memory</c>: records are durable at once, for as long as the process lives.
+    /// True at level <c>memory</c>, where records count as durable immediately but do not outlive the process.
     /// </summary>
     bool IsVolatile { get; }
 
     /// <summary>The last record appended.</summary>
     LogSequence Appended { get; }
 
-    /// <summary>The last record that is durable at the node's level. Any thread.</summary>
+    /// <summary>The last record that is durable at the node's durability level. Thread-safe.</summary>
     LogSequence Durable { get; }
 
-    /// <summary>True when the disk is so far behind that no more input should be taken. Any thread.</summary>
+    /// <summary>True if the disk is so far behind that the node should stop accepting input. Thread-safe.</summary>
     bool IsFull { get; }
 
-    /// <summary>
-    /// True when records wait for <see cref="HandOver"/> though nothing is being written. Any thread.
-    /// </summary>
+    /// <summary>True if the writer is idle while records are waiting for <see cref="HandOver"/>. Thread-safe.</summary>
     bool IsKeptWaiting { get; }
 
-    /// <summary>Bytes in all segments. Any thread.</summary>
+    /// <summary>The total size of all log segments. Thread-safe.</summary>
     long LogBytes { get; }
 
-    /// <summary>How long writing a group took, the sync included. Any thread.</summary>
+    /// <summary>A histogram of the time to write and sync a record group. Thread-safe.</summary>
     TimeBuckets WriteTimes { get; }
 
     LogSequence Append(byte recordType, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body);
 
-    /// <summary>Records up to this one may go once everything appended so far is durable.</summary>
+    /// <summary>Allows records up to this one to be deleted once everything appended so far is durable.</summary>
     void Release(LogSequence upTo);
 
-    /// <summary>Begins to write what is appended, if nothing is being written. After each batch.</summary>
+    /// <summary>Starts writing the appended records if the writer is idle. Called after each batch.</summary>
     void HandOver();
 
     /// <summary>
-    /// Makes everything appended durable at the node's level and ends. The caller is the loop's owner for
-    /// good.
+    /// Makes all appended records durable and closes the log. The caller must have taken permanent ownership of the
+    /// loop.
     /// </summary>
     void Stop();
 }

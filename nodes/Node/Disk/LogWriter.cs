@@ -6,9 +6,8 @@ using Testbed.Wire;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// The thread that writes the log. The loop's owner appends to an open group and hands it over when the
-/// thread has none: so whatever arrived during one write and sync is the next group, and nobody waits for a
-/// timer.
+/// Writes the log on a dedicated thread with group commit. The loop appends to an open group and hands it over when the
+/// thread is idle. Records that arrive during one write and sync form the next group, so no timer is needed.
 /// </summary>
 internal sealed class LogWriter : INodeLog
 {
@@ -22,19 +21,19 @@ internal sealed class LogWriter : INodeLog
     private readonly Thread _thread;
     private readonly object _lock = new();
 
-    // Owner only.
+    // Accessed only by the thread that owns the loop.
     private LogGroup _open = new();
     private long _appended;
     private long _released;
 
-    // Under the lock: the group that the thread is writing, the free one, and where the first one ends.
+    // Guarded by _lock: the group being written, the spare group, and the sequence numbers handed over with the former.
     private LogGroup? _handed;
     private LogGroup? _spare = new();
     private long _handedUpTo;
     private long _handedRelease;
     private bool _stopping;
 
-    // The thread's, and the owner's once it has ended.
+    // Accessed by the writer thread, and by the loop's owner after that thread has exited.
     private bool _hasFailed;
 
     private long _durable;
@@ -42,8 +41,8 @@ internal sealed class LogWriter : INodeLog
     private int _openBytes;
 
     /// <summary>
-    /// A writer that goes on where recovery ended. <paramref name="advanced"/> is called on the thread after
-    /// each group, <paramref name="failed"/> once, when the disk refuses: nothing is durable from then on.
+    /// Creates a writer that appends to a recovered log. <paramref name="advanced"/> runs on the writer thread after
+    /// each group. <paramref name="failed"/> runs once on a disk error, after which no further record becomes durable.
     /// </summary>
     public LogWriter(WriteAheadLog log, bool sync, Action advanced, Action<Exception> failed)
     {
@@ -67,7 +66,8 @@ internal sealed class LogWriter : INodeLog
 
     public bool IsFull => Volatile.Read(ref _openBytes) > FullBytes;
 
-    // An empty group, which only brings a release, makes nothing durable: nothing else would tell the loop.
+    // An empty group that carries only a release does not advance Durable, so the loop needs this check to notice that
+    // the writer is idle again.
     public bool IsKeptWaiting => Volatile.Read(ref _openBytes) > 0 && Volatile.Read(ref _spare) is not null;
 
     public long LogBytes => Volatile.Read(ref _logBytes);
@@ -83,11 +83,10 @@ internal sealed class LogWriter : INodeLog
 
     public void Release(LogSequence upTo) => _released = Math.Max(_released, upTo.Value);
 
-    // The release travels with the group, or with an empty one if nothing was appended since, so that it
-    // follows everything appended before it.
+    // A release is handed over with the open group, even an empty one, so that it runs after all earlier appends.
     public void HandOver()
     {
-        // Only the owner writes this field.
+        // Only the loop's owner writes _handedRelease, so it can read it without the lock.
         if (_open.Count == 0 && _released == _handedRelease)
         {
             return;
@@ -156,13 +155,13 @@ internal sealed class LogWriter : INodeLog
         }
         catch (Exception refused)
         {
-            // After a failed write or sync nobody knows what the disk holds: the group is never announced.
+            // After a failed write or sync the disk contents are unknown, so the group is never reported as durable.
             _hasFailed = true;
             _failed(refused);
         }
     }
 
-    // Waits for the next group; null: the writer stops.
+    // Waits for the next group. Returns null when the writer is stopping.
     private (LogGroup Group, long UpTo, long Release)? Take()
     {
         lock (_lock)
@@ -190,7 +189,8 @@ internal sealed class LogWriter : INodeLog
             _log.Sync();
         }
 
-        // Before the acknowledgements: a log that loses them later must not pass for one with a torn tail.
+        // Record the log's extent before acknowledging, so that a later loss of these records is not mistaken for a
+        // torn tail.
         _log.Mark(sync: false);
         WriteTimes.Record((long)Stopwatch.GetElapsedTime(begun).TotalMicroseconds);
         group.Clear();

@@ -3,9 +3,8 @@ using Testbed.Log;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// The data directory of one node: no other process has it, and it is no other node's. A directory that says
-/// nothing of itself, as nodes of the first release left them, is taken for what the options say, unless what
-/// lies there contradicts them.
+/// A data directory that is locked by this process and verified to belong to this node. A directory without
+/// <c>node.json</c>, as written by the first release, is accepted unless its contents contradict the options.
 /// </summary>
 internal sealed class NodeDirectory : IDisposable
 {
@@ -21,24 +20,25 @@ internal sealed class NodeDirectory : IDisposable
         _hadLog = files.List().Any(WriteAheadLog.IsFile);
     }
 
-    /// <summary>Name of the cluster it belongs to; null: it has none.</summary>
+    /// <summary>The name of the directory's cluster, or null if it has none.</summary>
     public string? Cluster => _identity.Cluster;
 
     /// <summary>
-    /// True if a log must be there: the directory was signed, which comes after the log is made, and none was
-    /// put aside.
+    /// True if a log must exist, because <c>node.json</c> (which is written after the log is created) exists and no log
+    /// has been moved aside.
     /// </summary>
     public bool MustHaveLog => _written is not null && !Files.HasPutAside;
 
     public DiskLogDirectory Files { get; }
 
     /// <summary>
-    /// Takes the directory. Throws <see cref="DirectoryRefusedException"/>, <see cref="LogFormatException"/> or,
-    /// when another process has it, <see cref="IOException"/>; then nothing was written.
+    /// Validates and locks the directory. Throws <see cref="DirectoryRefusedException"/> or
+    /// <see cref="LogFormatException"/> if it is incompatible, and <see cref="IOException"/> if another process has
+    /// locked it. No data is written in those cases.
     /// </summary>
     public static NodeDirectory Open(NodeOptions options)
     {
-        // Once before anything is made, once when nobody else can change it any more.
+        // Check once before creating anything, and again under the lock.
         var asked = DirectoryIdentity.Of(options);
         _ = Check(options.DataDirectory, asked);
         var files = new DiskLogDirectory(options.DataDirectory, durable: options.IsSynced);
@@ -57,8 +57,8 @@ internal sealed class NodeDirectory : IDisposable
     }
 
     /// <summary>
-    /// Writes down whose the directory is. The log is opened first: one that was there before may contradict
-    /// the options, and a signed directory without one has lost it.
+    /// Writes <c>node.json</c>. Open the log first, because an existing log may contradict the options, and
+    /// <c>node.json</c> without a log is treated as data loss.
     /// </summary>
     public void Sign(ILogger? log = null)
     {

@@ -1,33 +1,29 @@
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// A sign in the data directory that this node once had a part in a cluster. At level memory nothing else is
-/// kept: nodes that all lost their memory at once must not take themselves for the first ones and found a
-/// cluster that has silently lost everything. It holds what the core wants a later process to know that has
-/// lost its memory, or its log.
+/// A marker file that records that this node has been part of a cluster. At level memory no data is persisted, so
+/// without it nodes that all restarted at once would found a new cluster and hide the data loss. The file also holds
+/// the core's note for a later process that has lost its state or log.
 /// </summary>
-/// <param name="directory">The data directory; empty: none was given.</param>
-/// <param name="sync">Makes the directory's names durable; null where nothing need survive a power
-/// loss.</param>
+/// <param name="directory">The data directory, or an empty string if there is none.</param>
+/// <param name="sync">Syncs the directory. Null if the marker does not need to survive a power failure.</param>
 internal sealed class PartSign(string directory, Action? sync = null)
 {
     private const string Name = "had-a-part";
 
     private readonly string? _path = directory.Length > 0 ? Path.Combine(directory, Name) : null;
 
-    /// <summary>
-    /// True when an earlier process of this node had a part; false where no directory was given.
-    /// </summary>
+    /// <summary>True if the marker file exists. Always false without a data directory.</summary>
     public bool IsThere => _path is not null && File.Exists(_path);
 
     /// <summary>
-    /// What an earlier process noted for a later one; empty where none did, as those of the first release.
+    /// The note left by an earlier process, or empty if there is none. The first release wrote no notes.
     /// </summary>
     public ReadOnlyMemory<byte> Note => IsThere ? File.ReadAllBytes(_path!) : default;
 
     /// <summary>
-    /// Leaves the sign. It survives the process, like everything at level os. On a full disk it is left
-    /// without a note, for an old one would be believed.
+    /// Writes the marker so that it survives a process crash. If the disk is full, writes an empty marker, because a
+    /// stale note would be trusted.
     /// </summary>
     public void Leave(ReadOnlyMemory<byte> note)
     {

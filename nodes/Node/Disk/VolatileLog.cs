@@ -4,7 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Node.Disk;
 
 /// <summary>
-/// The log of level <c>memory</c>: it counts records and keeps none. What a node knows dies with its process.
+/// The log for level <c>memory</c>. It numbers records but does not store them, so the node's state is lost when it
+/// exits.
 /// </summary>
 internal sealed class VolatileLog : INodeLog
 {
@@ -32,16 +33,16 @@ internal sealed class VolatileLog : INodeLog
 
     public void Release(LogSequence upTo)
     {
-        // There is nothing to give up.
+        // No records are stored, so there is nothing to release.
     }
 
     public void HandOver()
     {
-        // What was appended is as durable as it will be.
+        // There is nothing to write.
     }
 
     public void Stop()
     {
-        // Nothing is under way.
+        // There are no pending writes.
     }
 }

@@ -1,8 +1,8 @@
 namespace Testbed.Node.Faults;
 
 /// <summary>
-/// The clocks that a node's core sees: the system's, until they are told to be wrong. Monotonic time never
-/// decreases, whatever it is told. Any thread.
+/// A clock that follows the system clock but supports injected offset and drift. Monotonic time never decreases.
+/// Thread-safe.
 /// </summary>
 internal sealed class FaultyClock : TimeProvider
 {
@@ -11,7 +11,7 @@ internal sealed class FaultyClock : TimeProvider
     private readonly TimeProvider _system;
     private readonly Lock _gate = new();
 
-    // When it was last told a speed: what the system's monotonic clock showed, and what this one did.
+    // The monotonic timestamps of the system clock and of this clock when the drift was last set.
     private long _systemFrom;
     private long _shownFrom;
     private int _fasterPpm;
@@ -26,8 +26,8 @@ internal sealed class FaultyClock : TimeProvider
     public override long TimestampFrequency => _system.TimestampFrequency;
 
     /// <summary>
-    /// How far the wall clock is to be ahead, and how much faster than the system's both are to run, from now
-    /// on. Null: as it is.
+    /// Sets the wall clock's offset and the drift of both clocks in parts per million. A null argument leaves that
+    /// setting unchanged.
     /// </summary>
     public void Set(TimeSpan? ahead, int? fasterPpm)
     {
@@ -36,7 +36,7 @@ internal sealed class FaultyClock : TimeProvider
             _ahead = ahead ?? _ahead;
             if (fasterPpm is { } ppm)
             {
-                // With the old speed goes what the wall clock has gained by it.
+                // Changing the rate also discards the drift that the wall clock has accumulated.
                 var system = _system.GetTimestamp();
                 (_shownFrom, _systemFrom) = (_shownFrom + Shown(system - _systemFrom), system);
                 _fasterPpm = ppm;
@@ -62,7 +62,7 @@ internal sealed class FaultyClock : TimeProvider
         }
     }
 
-    // In two steps, so that a product never overflows.
+    // Scales the quotient and remainder separately to avoid overflow.
     private long Shown(long passed) =>
         passed + (passed / Million * _fasterPpm) + (passed % Million * _fasterPpm / Million);
 }

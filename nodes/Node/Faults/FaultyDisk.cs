@@ -5,26 +5,25 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Faults;
 
-/// <summary>What a loss of power has done to a log.</summary>
-/// <param name="LostBytes">Written, never synced, and gone.</param>
-/// <param name="TornBytes">So many of a write that was cut short have arrived.</param>
+/// <summary>The effect of a simulated power failure on a log.</summary>
+/// <param name="LostBytes">The number of unsynced bytes that were lost.</param>
+/// <param name="TornBytes">The number of bytes of torn writes that reached the disk.</param>
 internal readonly record struct PowerLoss(long LostBytes, long TornBytes);
 
 /// <summary>
-/// The disk of a node's log, which is slow, fails or loses its power when it is told to. Only the log's
-/// thread writes; any thread may tell.
+/// Wraps a log directory to inject slow syncs, I/O errors and power failures. Only the log thread writes, but any
+/// thread may inject faults.
 /// </summary>
-/// <param name="isSynced">False at a level where nothing is ever synced.</param>
-/// <param name="random">Draws where a write is torn.</param>
-/// <param name="timeout">
-/// How long a disk without power keeps its user waiting, who is to be killed meanwhile.
-/// </param>
+/// <param name="isSynced">False if the durability level never syncs.</param>
+/// <param name="random">Chooses the point at which a write is torn.</param>
+/// <param name="timeout">How long I/O blocks after a power failure. The process is expected to be killed within this
+/// time.</param>
 internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 random, TimeSpan timeout)
     : ILogDirectory
 {
     private readonly object _gate = new();
 
-    // All that follows is under the gate. Files that are open, or hold something that was not synced.
+    // _gate guards all fields below. _files holds the files that are open or have unsynced data.
     private readonly Dictionary<string, FaultyFile> _files = new(StringComparer.Ordinal);
     private TimeSpan _syncTime;
     private uint _syncsPerSecond;
@@ -33,11 +32,11 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
     private long _lastSync;
     private long _heldSyncs;
 
-    // No sync ends any more; then nothing is written any more either.
+    // A power failure has two stages: first syncs block (_isDying), then writes do too (_isOff).
     private bool _isDying;
     private bool _isOff;
 
-    /// <summary>Syncs that took longer because they were told to.</summary>
+    /// <summary>The number of syncs that an injected fault has delayed.</summary>
     public long HeldSyncs
     {
         get
@@ -49,7 +48,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         }
     }
 
-    /// <summary>Does what a request says about the disk; the rest stays as it is.</summary>
+    /// <summary>Applies the disk faults in the request, leaving unspecified settings unchanged.</summary>
     public void Obey(HarmRequest request)
     {
         lock (_gate)
@@ -63,8 +62,8 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
     }
 
     /// <summary>
-    /// From now on no sync ends. A node that acknowledges all the same will have promised what is lost. Where
-    /// nothing is synced, the system has written back what was there before.
+    /// Starts a power failure by blocking all syncs, so any write that the node still acknowledges will be lost. At a
+    /// level that never syncs, earlier writes are assumed to have been flushed by the OS.
     /// </summary>
     public void BeginToDie()
     {
@@ -83,7 +82,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         }
     }
 
-    /// <summary>Takes away what was not synced; nothing is written from then on.</summary>
+    /// <summary>Discards unsynced data and blocks all further writes.</summary>
     public PowerLoss LosePower()
     {
         lock (_gate)
@@ -141,7 +140,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         }
     }
 
-    /// <summary>Returns when a sync may begin that is to end soon after.</summary>
+    /// <summary>Applies any injected delay or error before a sync.</summary>
     private void BeginSync()
     {
         var asked = Stopwatch.GetTimestamp();
@@ -171,7 +170,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         return (int)Math.Ceiling(Math.Max(0, Math.Max(left.TotalMilliseconds, turn.TotalMilliseconds)));
     }
 
-    // Who takes the power away kills the process. If nobody does, it ends of this.
+    // The caller that cut the power should kill the process. If it does not, this exception stops the node.
     private void StopIfOff()
     {
         if (_isOff)
@@ -213,7 +212,8 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
                 }
                 else if (owner._isDying)
                 {
-                    // It is overwritten in place: a lost write leaves the one before, not zeros.
+                    // The extent file is overwritten in place, so a lost write leaves the old content rather than
+                    // zeros.
                     return;
                 }
 
@@ -240,7 +240,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
             }
         }
 
-        /// <summary>Loses what was not synced; returns the bytes of it that have arrived.</summary>
+        /// <summary>Discards unsynced data and returns the number of bytes that survive as a torn write.</summary>
         public long Lose(SplitMix64 random)
         {
             using var again = _isOpen ? null : disk.Open(name);

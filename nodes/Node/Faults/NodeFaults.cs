@@ -7,8 +7,7 @@ using Testbed.Wire;
 namespace Testbed.Node.Faults;
 
 /// <summary>
-/// What others may do to a node that was started with <c>--allow-faults</c>; <c>testbed.proto</c> says what
-/// each of it is.
+/// Injects faults into a node that was started with <c>--allow-faults</c>. <c>testbed.proto</c> documents each fault.
 /// </summary>
 internal sealed class NodeFaults(bool isSynced, ulong seed)
 {
@@ -21,14 +20,17 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
 
     private FaultyDisk? _disk;
 
-    /// <summary>The time that the core sees.</summary>
+    /// <summary>The clock that the core uses.</summary>
     public FaultyClock Clock { get; } = new(TimeProvider.System);
 
-    /// <summary>Puts a disk that can be told between the log and its own.</summary>
+    /// <summary>Wraps the log directory for fault injection.</summary>
     public ILogDirectory Over(ILogDirectory disk) =>
         _disk = new FaultyDisk(disk, isSynced, new SplitMix64(seed), s_syncTimeout);
 
-    /// <summary>Does what is asked for; throws <see cref="RpcException"/> where it cannot.</summary>
+    /// <summary>
+    /// Injects the requested faults. Throws <see cref="RpcException"/> if they are out of range or do not apply to this
+    /// node.
+    /// </summary>
     public async Task<HarmReply> InjectAsync(HarmRequest request)
     {
         if (request.SyncMicros > LongestSyncMicros || request.PowerOffMillis > LongestDeathMillis

@@ -4,8 +4,8 @@ using Testbed.Wire;
 namespace Testbed.Node.Faults;
 
 /// <summary>
-/// What was written to a file since its last sync, and what a loss of power takes. The log writes forwards,
-/// so that this is one stretch. Zeros that are written ahead of it are no loss.
+/// Tracks the data written to a file since its last sync, which a power failure destroys. The log writes sequentially,
+/// so this is a single range. Zeros written to preallocate space are ignored.
 /// </summary>
 internal sealed class UnsyncedPart
 {
@@ -34,12 +34,12 @@ internal sealed class UnsyncedPart
         Bytes += bytes.Length;
     }
 
-    /// <summary>The disk has all of it.</summary>
+    /// <summary>Marks all data as synced.</summary>
     public void Clear() => (_from, _to, _firstBytes, Bytes) = (long.MaxValue, 0, 0, 0);
 
     /// <summary>
-    /// Takes it away but for the first sectors of its first write, which is torn so; returns their bytes.
-    /// What a disk was never given reads as zeros.
+    /// Overwrites the unsynced range with zeros, except for some leading sectors of the first write, which simulates a
+    /// torn write. Returns the number of bytes kept.
     /// </summary>
     public long Lose(ILogFile file, SplitMix64 random)
     {

@@ -3,33 +3,32 @@ using Testbed.Transport;
 
 namespace Testbed.Node.Server;
 
-/// <summary>Somebody for whom answers wait.</summary>
+/// <summary>A client stream or call that has buffered responses.</summary>
 internal interface IAnswerReader
 {
     long WaitingBytes { get; }
 
-    /// <summary>Since when the other end has not taken what it was given; null if it has.</summary>
+    /// <summary>The timestamp at which the pending write to the client began, or null if no write is pending.</summary>
     long? WaitsSince { get; }
 
-    /// <summary>True once it was cut off.</summary>
+    /// <summary>True once the stream or call has been aborted.</summary>
     bool IsCutOff { get; }
 
-    /// <summary>Ends the call, so that its memory becomes free soon. Any thread; must not block.</summary>
+    /// <summary>Aborts the call to free its memory. Must be thread-safe and must not block.</summary>
     void CutOff();
 }
 
 /// <summary>
-/// Room for the answers that wait until clients read them: one for the whole node, however many clients there
-/// are. When it is full, those who have not read for a while are cut off, the slowest first; while there is
-/// none, no further large answer is made, and who asked is told that a limit is reached. Peers have room of
-/// their own. Any thread may call anything.
+/// A node-wide memory budget for responses that clients have not read yet. When it is exhausted, stalled clients are
+/// disconnected, longest stall first. If none is stalled, further large responses are replaced with a limit error.
+/// Peers have separate buffers. All members are thread-safe.
 /// </summary>
 internal sealed class AnswerRoom(TimeProvider time) : IOutboxRoom
 {
-    /// <summary>Maximum bytes that wait; a transport's buffers come on top.</summary>
+    /// <summary>The maximum size of the buffered responses, excluding transport buffers.</summary>
     public const long LimitBytes = 256L * 1024 * 1024;
 
-    /// <summary>Who reads at all takes something within this time.</summary>
+    /// <summary>A client that reads nothing for this long is considered stalled.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<IAnswerReader, bool> _readers = new();
@@ -53,11 +52,13 @@ internal sealed class AnswerRoom(TimeProvider time) : IOutboxRoom
         return waiting <= LimitBytes || CutOffSlowest(bytes);
     }
 
-    /// <summary>The most bytes that waited since this was asked last; about, for threads may race.</summary>
+    /// <summary>
+    /// Returns the peak buffered size since the last call. The value is approximate because updates can race.
+    /// </summary>
     public long TakePeak() => Interlocked.Exchange(ref _peak, Waiting.Bytes);
 
-    // The core's loop waits for this, and with it the other nodes: readers are looked at in place, once for
-    // each that is cut off.
+    // This blocks the core's loop, and therefore the other nodes too. It scans the readers without copying them, once
+    // per disconnected client.
     private bool CutOffSlowest(int bytes)
     {
         lock (_cutting)

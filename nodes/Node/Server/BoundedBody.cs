@@ -7,15 +7,15 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// The body of a gRPC request, whose unfinished message counts into a <see cref="FrameRoom"/>. The server
-/// leaves a message in the body until it is whole, and would do so for any number of calls.
+/// Wraps a gRPC request body and charges its partially received message to a <see cref="FrameRoom"/>. The server
+/// buffers each message until it is complete, and would otherwise do so for unlimited calls.
 /// </summary>
 internal sealed class BoundedBody(HttpContext context, PipeReader body, IncomingFrame incoming, bool isStream)
     : PipeReader, IRequestBodyPipeFeature
 {
     private const string StreamPath = "/testbed.v1.KvStore/Stream";
 
-    // A flag for compression, and the length.
+    // The gRPC message prefix: a compression flag and a four-byte length.
     private const int HeaderBytes = 5;
 
     public IncomingFrame Incoming => incoming;
@@ -66,7 +66,7 @@ internal sealed class BoundedBody(HttpContext context, PipeReader body, Incoming
 
     public override void Complete(Exception? exception = null) => body.Complete(exception);
 
-    // 0 where it is not known yet, and where the server refuses the message by itself.
+    // Returns the message length, or 0 if the prefix is incomplete or the server will reject the message anyway.
     private static int LengthOf(in ReadOnlySequence<byte> buffer)
     {
         var reader = new SequenceReader<byte>(buffer);

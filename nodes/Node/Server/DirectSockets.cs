@@ -8,11 +8,12 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// The connections to one address of the server, each a <see cref="Stream"/> among its features that counts
-/// its bytes; <see cref="RawStreams"/> goes on from there. The server's own connections have a loop and a
-/// pipe for each direction between socket and reader, which take longer over a message than the store does.
+/// A Kestrel transport for one address. It exposes each connection as a byte-counting <see cref="Stream"/> feature for
+/// <see cref="RawStreams"/>. Kestrel's default transport adds a loop and a pipe in each direction, which cost more per
+/// message than the store itself.
 /// </summary>
-/// <param name="epolls">None: .NET waits for the sockets, as on other systems than Linux.</param>
+/// <param name="epolls">The epoll threads. If empty, .NET's own socket polling is used, as on systems other than
+/// Linux.</param>
 internal sealed class DirectSockets(EndPoint address, ByteCounters network, IReadOnlyList<Epoll> epolls)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
@@ -36,7 +37,7 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network, IRea
     private sealed class Listener(Socket socket, ByteCounters network, IReadOnlyList<Epoll> epolls)
         : IConnectionListener
     {
-        // The system has no room for one more connection now, such as for want of file handles.
+        // The delay after a failed accept, for example when file descriptors run out.
         private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(10);
 
         private uint _accepted;
@@ -72,8 +73,8 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network, IRea
             return ValueTask.CompletedTask;
         }
 
-        // The thread that sees a socket's event handles it, up to the answer: nothing on the way blocks, and
-        // to wake a worker of the pool would cost more than the message.
+        // The thread that receives a socket event handles the request and sends the reply. Nothing on that path blocks,
+        // and waking a pool thread would cost more than handling the message.
         private Stream StreamOf(Socket accepted)
         {
             if (epolls.Count > 0)
@@ -125,12 +126,13 @@ internal sealed class DirectSockets(EndPoint address, ByteCounters network, IRea
         {
             try
             {
-                // Without it a read that waits would reset the connection, and what was sent last be lost.
+                // Without a shutdown, closing during a pending read would reset the connection and lose the last data
+                // sent.
                 _socket.Shutdown(SocketShutdown.Both);
             }
             catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
             {
-                // By the other end, or by this one before.
+                // The connection is already closed.
             }
 
             _bytes.Dispose();

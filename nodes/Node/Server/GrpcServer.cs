@@ -11,17 +11,17 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// The node's servers: gRPC over HTTP/2, beside it streams that need neither, and the metrics page on a port
-/// of its own, always without TLS.
+/// Configures the node's servers. gRPC and raw streams share one port. The metrics page has its own port and never uses
+/// TLS.
 /// </summary>
 internal static class GrpcServer
 {
     private const int StreamsPerConnection = 1024;
 
-    // What a call can make the node hold while its frame waits for room.
+    // Limits the data that one call can buffer while its frame waits for the memory budget.
     private const int StreamWindowBytes = 1024 * 1024;
 
-    // Calls that wait for room must not use up the window of those on their connection that have it.
+    // Large enough that waiting calls cannot exhaust the window and block other calls on the same connection.
     private const int ConnectionWindowBytes = (FrameRoom.MaxWaiting + 16) * StreamWindowBytes;
 
     /// <summary>Builds the servers; they listen once the application is started.</summary>
@@ -35,9 +35,9 @@ internal static class GrpcServer
         builder.Services.AddSingleton<ConsoleFormatter, LogFormatter>();
         builder.Logging.SetMinimumLevel(LogLevel.Warning)
             .AddFilter("Testbed", LogLevel.Information)
-            // A start that fails is told in one line by the program itself.
+            // The program reports startup failures itself, in one line.
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
-            // While it may log, every call gets an Activity for it. Faults of calls are logged by others.
+            // Enabling this category creates an Activity per call. Failed calls are logged elsewhere.
             .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         builder.Services.AddRoutingCore();
         builder.Services.AddGrpc(grpc =>
@@ -57,7 +57,7 @@ internal static class GrpcServer
 
         var app = builder.Build();
 
-        // Every service is there once: calls need no scope of their own.
+        // All services are singletons, so calls do not need a dependency injection scope.
         app.Use((context, next) =>
         {
             context.RequestServices = app.Services;
@@ -81,8 +81,8 @@ internal static class GrpcServer
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxRequestBodySize = null;
 
-        // Streams live as long as the node and may rest: their bounds are ours, in bytes, not Kestrel's in
-        // bytes per second.
+        // Streams are long-lived and may be idle, so disable Kestrel's minimum data rates. The node enforces its own
+        // size limits.
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;
         kestrel.Limits.Http2.MaxStreamsPerConnection = StreamsPerConnection;

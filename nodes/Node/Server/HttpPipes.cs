@@ -4,13 +4,13 @@ using Microsoft.AspNetCore.Connections;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// A connection as HTTP gets it: workers of the pool read and send. HTTP/2 does so much for a call that the
-/// thread which sees the socket's events would hold up all others. And it flushes after each answer: those
-/// that are made while the sending waits in the pool's queue leave together.
+/// Adapts a connection to pipes for HTTP/2, with reads and writes on the thread pool. HTTP/2 does too much work per
+/// call to run on the socket event thread. It also flushes after every response, so queueing the send lets several
+/// responses share one write.
 /// </summary>
 internal sealed class HttpPipes : IDuplexPipe
 {
-    // Who does not read the last words within this time goes without them.
+    // How long to wait for the client to read the remaining output before closing.
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly PipeOptions s_options = new(
@@ -24,7 +24,7 @@ internal sealed class HttpPipes : IDuplexPipe
 
     public PipeWriter Output => _written.Writer;
 
-    /// <summary>Lets HTTP have a connection to its end.</summary>
+    /// <summary>Runs the HTTP handler on a connection until it closes.</summary>
     public static async Task HandToAsync(
         ConnectionDelegate http, ConnectionContext connection, Stream bytes, byte[] said)
     {
@@ -41,7 +41,7 @@ internal sealed class HttpPipes : IDuplexPipe
         await pipes.Input.CompleteAsync().ConfigureAwait(false);
         await Task.WhenAll(reading, sending).ConfigureAwait(false);
 
-        // The end of one direction, for whatever reason, is that of the connection.
+        // Closes the connection when either direction ends, for any reason.
         async Task PumpAsync(Task copying, Action<Exception?> complete)
         {
             await copying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

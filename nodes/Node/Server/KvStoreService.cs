@@ -7,7 +7,9 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Server;
 
-/// <summary>The service <c>testbed.v1.KvStore</c>: unary calls, and streams that carry the load.</summary>
+/// <summary>
+/// Implements <c>testbed.v1.KvStore</c>: the unary calls, and the streams that carry benchmark traffic.
+/// </summary>
 internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
 {
     private const int DefaultScanLimit = 100;
@@ -95,18 +97,21 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
     public static RpcException AsStatus(StreamEndedException ended) =>
         new(new Status((StatusCode)ended.End, ended.Message));
 
-    /// <summary>Carries a stream until one side ends it; throws the reason where this side does.</summary>
+    /// <summary>
+    /// Serves a stream until either side closes it. If this node closes it, throws an exception with the reason.
+    /// </summary>
     public async Task CarryAsync(IFrameStream frames, StreamCaller caller)
     {
         var endpoint = await HandshakeAsync(frames, caller).ConfigureAwait(false);
 
-        // Before the answer, because a client that sees it may rely on the node being ready.
+        // Check before replying to the handshake, because the client treats the reply as a sign that the node is ready.
         var loop = node.Loop ?? throw NotReady();
         (var traffic, caller.Incoming.Room) = endpoint.Kind == EndpointKind.Peer
             ? (node.PeerTraffic, node.PeerFrames) : (node.ClientTraffic, node.ClientFrames);
         using var stream = new ServerStream(endpoint, frames, node, caller.Gone);
 
-        // Before the answer, too: once a peer's process has it, nothing that an earlier one said is handled.
+        // Replace the old stream before replying. Once a peer has the reply, no message from its earlier process may be
+        // handled.
         node.Replace(stream);
         try
         {
@@ -118,7 +123,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         catch (Exception broken) when (
             broken is OperationCanceledException or IOException or InvalidOperationException)
         {
-            // This side or the other ended the stream; which one is sorted out below.
+            // One side closed the stream. The code below determines which.
         }
         finally
         {
@@ -153,7 +158,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
             ? new(true) : HoldBackAsync(stream);
     }
 
-    // No further frame while the loop is behind, or the client does not read its answers.
+    // Applies backpressure while the loop is behind or the client is not reading its responses.
     private static async ValueTask<bool> HoldBackAsync(ServerStream stream)
     {
         await stream.Unhandled.WaitAsync().ConfigureAwait(false);
@@ -165,7 +170,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         return true;
     }
 
-    // Who does not read would otherwise keep the call, and the frame on its way, for as long as it likes.
+    // Without the timeout, a client that stops reading could hold the call and its pending frame indefinitely.
     private async Task CloseAsync(Outbox outbox, StreamCaller caller)
     {
         var closing = outbox.CloseAsync();
@@ -204,8 +209,8 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
             throw new StreamEndedException(StreamEnd.Refused, mismatch);
         }
 
-        // Who did not wait for us, as while this process stood still, has another stream by now: that one
-        // must not be replaced.
+        // A caller that gave up, for example while this process was paused, has opened a newer stream by now. This
+        // stale stream must not replace it.
         if (caller.Gone.IsCancellationRequested)
         {
             throw new StreamEndedException(StreamEnd.Cancelled, "the caller has given up");

@@ -5,9 +5,8 @@ using Microsoft.Extensions.Logging.Console;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// One line per entry: time in UTC, level, category, message and, where there is one, the exception. What a
-/// caller caused, by giving up or by a request that is none, is left out: the caller is told, and under load
-/// there are many.
+/// Formats each log entry as one line with the UTC time, level, category, message and any exception. Cancelled calls
+/// and malformed requests are not logged, because the caller already gets the error and they are frequent under load.
 /// </summary>
 internal sealed class LogFormatter() : ConsoleFormatter(FormatterName)
 {

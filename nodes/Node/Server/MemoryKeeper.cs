@@ -1,15 +1,19 @@
 namespace Testbed.Node.Server;
 
-/// <summary>Collects garbage that .NET would leave where it is for many minutes.</summary>
+/// <summary>Forces garbage collections to free memory that .NET would otherwise keep for many minutes.</summary>
 internal sealed class MemoryKeeper : IDisposable
 {
     private const int PeriodsPerFullCollection = 12;
     private const long SpikeBytes = 64 * 1024 * 1024;
 
-    /// <summary>Tries are 1, 2, 4, 8 and 16 periods after a spike: connections may end late.</summary>
+    /// <summary>
+    /// Collection is attempted 1, 2, 4, 8 and 16 periods after a spike, because connections may close late.
+    /// </summary>
     private const int LastTry = 16;
 
-    /// <summary>Memory that a spike has left goes back to the system after one or two.</summary>
+    /// <summary>
+    /// The check interval. Memory from a spike is normally returned to the OS within one or two periods.
+    /// </summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
     private readonly NodeRuntime _node;
@@ -26,9 +30,9 @@ internal sealed class MemoryKeeper : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    // A log kept for a member that was away, and checkpoints, outlive the young generations, and a node's
-    // memory is a metric that is compared: all is collected once a minute. Go does the same. What unread
-    // answers and unfinished frames leave is much more, so memory is also given back once they are gone.
+    // Runs a full collection once a minute, much as Go does. Checkpoints and log entries kept for an unavailable member
+    // survive the young generations, and would distort the memory metric that benchmarks compare. Spikes of unread
+    // responses and partial frames leave far more garbage, so they trigger extra collections.
     private void Look()
     {
         var spike = _node.Answers.TakePeak() + _node.ClientFrames.TakeSpike() + _node.PeerFrames.TakeSpike();

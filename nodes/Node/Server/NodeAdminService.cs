@@ -6,7 +6,7 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Server;
 
-/// <summary>The service <c>testbed.v1.NodeAdmin</c>.</summary>
+/// <summary>Implements the gRPC service <c>testbed.v1.NodeAdmin</c>.</summary>
 internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBase
 {
     public override async Task<StatusReply> Status(StatusRequest request, ServerCallContext context)
@@ -51,7 +51,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
 
     public override async Task<PeekReply> Peek(PeekRequest request, ServerCallContext context)
     {
-        // The node answers nobody else meanwhile.
+        // Limit the work, because the node handles no other requests while this runs.
         const int maxKeys = 1024, maxBytes = 64 << 20, headBytes = 32;
         var (reply, bytes) = (new PeekReply(), 0);
         var loop = node.Loop ?? throw new RpcException(new Status(StatusCode.Unavailable, "the node recovers its log"));

@@ -7,7 +7,7 @@ using Testbed.Protos.V1;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// gRPC's health service: the whole node under the empty name, and each service that it names to clients.
+/// The gRPC health service. It reports each advertised service by name, and the whole node under the empty name.
 /// </summary>
 internal sealed class NodeHealth : HealthServiceImpl
 {

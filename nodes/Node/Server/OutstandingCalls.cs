@@ -5,22 +5,22 @@ using Testbed.Wire;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Requests of the host itself that wait for the core's answer. Made for many short ones: threads and timers
-/// cost more than the store does.
+/// Tracks the host's requests that are waiting for a reply from the core. It is optimised for many short calls, where a
+/// thread switch or timer per call would cost more than the store operation.
 /// </summary>
 internal sealed class OutstandingCalls : IFrameSink, IDisposable
 {
-    /// <summary>The host's own client endpoint; streams count from 1.</summary>
+    /// <summary>The client ID of the host itself. Stream IDs start at 1.</summary>
     public const int ClientId = 0;
 
     private const int MaxCalls = 4096;
     private const long MaxBytes = 64 * 1024 * 1024;
     private const int SmallBytes = 4 * 1024;
 
-    // Answers that one worker passes on: each saved worker is a thread less to wake.
+    // The number of replies per work item. Batching them wakes fewer threads.
     private const int AnswersPerWorker = 16;
 
-    // One timer looks after the deadlines of all, while there are any.
+    // A single timer checks all deadlines, and runs only while calls are pending.
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeLoop _loop;
@@ -34,7 +34,7 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
     private long _lastId;
     private int _looks;
 
-    /// <summary>Calls that wait when the node stops end soon after.</summary>
+    /// <summary>Registers with the loop. Pending calls are cancelled shortly after the node begins to stop.</summary>
     public OutstandingCalls(NodeLoop loop, NodeRuntime node)
     {
         _loop = loop;
@@ -46,14 +46,13 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
         loop.Register(ClientId, new Outbox(node.Pool, this, long.MaxValue, new ByteCounters(), _room));
     }
 
-    /// <summary>A correlation id, never used twice.</summary>
+    /// <summary>Returns a unique correlation ID.</summary>
     public ulong NextId() => (ulong)Interlocked.Increment(ref _lastId);
 
     /// <summary>
-    /// Brings a frame to the core. The task ends with the answer, in a <see cref="TimeoutException"/> when
-    /// there is none in time, or cancelled when the node stops. Bytes of a large answer are counted into the
-    /// node's <see cref="AnswerRoom"/>: see <see cref="CountedBytes"/>. Null, and nothing is done, at the
-    /// limit of calls or their bytes.
+    /// Submits a frame to the core and returns a task for the reply. The task fails with <see cref="TimeoutException"/>
+    /// on timeout, and is cancelled if the node stops. Large replies are charged to the node's <see cref="AnswerRoom"/>
+    /// (see <see cref="CountedBytes"/>). Returns null without submitting if too many calls or bytes are pending.
     /// </summary>
     public Task<KvReply>? TryAsk(ulong id, TimeSpan timeout, ReadOnlyMemory<byte> frame)
     {
@@ -74,8 +73,8 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
     }
 
     /// <summary>
-    /// Bytes of an answer that who receives it must count out of the node's <see cref="AnswerRoom"/>. Small
-    /// ones are not counted: the transport takes them at once.
+    /// Returns the number of bytes that the reply's receiver must release from the node's <see cref="AnswerRoom"/>.
+    /// Small replies are not charged, because the transport accepts them immediately.
     /// </summary>
     public static int CountedBytes(in KvReply reply)
     {
@@ -84,8 +83,8 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
     }
 
     /// <summary>
-    /// Takes answers from the core. What lies in a buffer that is used again is copied; large values, many of
-    /// which may wait to be read, are not.
+    /// Receives replies from the core. Data in pooled buffers is copied. Large values are not, because many of them may
+    /// be waiting to be read.
     /// </summary>
     public Task WriteAsync(StreamFrame frame)
     {
@@ -123,12 +122,12 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
 
     public void Abort()
     {
-        // Answers are taken at once: there is no stream that could stop reading.
+        // Replies are consumed immediately, so there is no stream to abort.
     }
 
     public void Dispose() => _look.Dispose();
 
-    // Whoever takes a call out ends it, nobody else.
+    // Only the thread that removes a call may complete it.
     private Call? TakeOut(ulong id)
     {
         if (!_calls.TryRemove(id, out var call))
@@ -151,7 +150,7 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
 
     private void EndLate()
     {
-        // A call that comes from now on sets the timer again itself.
+        // Clear the flag first, so that any new call restarts the timer.
         Interlocked.Exchange(ref _looks, 0);
         var now = _time.GetTimestamp();
         var stops = _stopping.IsCancellationRequested;
@@ -180,7 +179,7 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
         public int RequestBytes { get; } = requestBytes;
     }
 
-    /// <summary>Answers that came together, passed on by one worker.</summary>
+    /// <summary>A batch of replies that one thread pool work item completes.</summary>
     private sealed class Answers : List<(Call Call, KvReply Reply)>, IThreadPoolWorkItem
     {
         public void Execute() => ForEach(answer => answer.Call.SetResult(answer.Reply));

@@ -9,34 +9,37 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Raw streams, on gRPC's port. HTTP/2 and gRPC take longer over a message than the store does. Connections
-/// that begin otherwise are left to them, and with <c>--transport grpc</c> all are. TLS lies around both.
+/// Serves raw streams on the gRPC port, because HTTP/2 and gRPC cost more per message than the store itself.
+/// Connections without the raw preamble go to HTTP/2, as do all connections with <c>--transport grpc</c>. TLS wraps
+/// both kinds.
 /// </summary>
 internal sealed class RawStreams(NodeRuntime node)
 {
-    // A client whose machine is gone closes nothing.
+    // An idle timeout is needed because a client whose machine fails never closes its connection.
     private const int SilenceSeconds = 30;
 
     private static readonly TimeSpan TlsTimeout = TimeSpan.FromSeconds(10);
 
-    // Who is told why the stream ends closes the connection within this time, or does not read.
+    // How long a client has to read the closing status and disconnect.
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(5);
 
     private readonly KvStoreService _service = new(node);
 
-    /// <summary>Takes them out of what comes to an address of <see cref="DirectSockets"/>.</summary>
+    /// <summary>
+    /// Installs the middleware that intercepts raw streams on a <see cref="DirectSockets"/> listener.
+    /// </summary>
     public void TakeFrom(ListenOptions listen)
     {
-        // The server does not know of the TLS around its calls.
+        // Kestrel is unaware of the TLS layer, so it must be told to accept the https scheme.
         listen.KestrelServerOptions.AllowAlternateSchemes = node.Certificate is not null;
         listen.Use(next => connection =>
             ServeAsync(connection, next, listen.KestrelServerOptions.Limits.KeepAliveTimeout));
     }
 
-    /// <summary>Carries a connection's stream to its end, or hands the connection on.</summary>
-    /// <param name="connection">Of which nothing was read.</param>
-    /// <param name="next">Who takes what is no such stream.</param>
-    /// <param name="timeout">For how long it may say nothing.</param>
+    /// <summary>Serves the connection as a raw stream, or passes it to the next handler.</summary>
+    /// <param name="connection">A new connection from which nothing has been read.</param>
+    /// <param name="next">The handler for connections that are not raw streams.</param>
+    /// <param name="timeout">How long to wait for the client's opening bytes.</param>
     internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, TimeSpan timeout)
     {
         try
@@ -53,7 +56,7 @@ internal sealed class RawStreams(NodeRuntime node)
         catch (Exception broken) when (broken is OperationCanceledException or IOException or SocketException
                                            or InvalidOperationException or AuthenticationException)
         {
-            // Nobody is left who could be told. A network that is gone has an exception of its own.
+            // The client is gone, so the error cannot be reported. A network outage raises a separate exception type.
         }
     }
 

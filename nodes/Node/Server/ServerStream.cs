@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Server;
 
-/// <summary>One incoming stream, of a client or of a peer that sends to this node.</summary>
+/// <summary>An incoming stream from a client or a peer.</summary>
 internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
 {
     private const long UnhandledLimitBytes = 4 * 1024 * 1024;
@@ -29,21 +29,21 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
         }
     }
 
-    /// <summary>Who is at the other end.</summary>
+    /// <summary>The remote client or peer.</summary>
     public Endpoint Endpoint { get; }
 
     /// <summary>
-    /// Answers to a client; null for a peer, which gets its messages over this node's own link to it.
+    /// The outbox for responses to a client. Null for a peer, which receives messages over this node's outgoing link.
     /// </summary>
     public Outbox? Outbox { get; }
 
     /// <summary>Bytes received that the loop has not handled.</summary>
     public ByteGate Unhandled { get; } = new(UnhandledLimitBytes);
 
-    /// <summary>Cancelled when the stream shall end from this side or has ended.</summary>
+    /// <summary>Cancelled when the stream has closed or this node wants to close it.</summary>
     public CancellationToken Ended { get; }
 
-    /// <summary>Why this side ends the stream; null while it does not.</summary>
+    /// <summary>The reason why this node is closing the stream, or null if it has not failed.</summary>
     public string? Failure => Volatile.Read(ref _failure);
 
     long IAnswerReader.WaitingBytes => Outbox!.Waiting.Bytes;
@@ -52,14 +52,14 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
 
     bool IAnswerReader.IsCutOff => Outbox!.IsClosed;
 
-    /// <summary>Ends the stream with a status that says why. Any thread; the first reason counts.</summary>
+    /// <summary>Closes the stream with an error. Thread-safe. Only the first reason is kept.</summary>
     public void Fail(string reason)
     {
         if (Interlocked.CompareExchange(ref _failure, reason, null) is null)
         {
             lock (_ended)
             {
-                // From the pool: what the token wakes must not run on the loop's owner.
+                // Cancel on the thread pool, so that the token's callbacks do not run on the loop.
                 if (!Ended.IsCancellationRequested)
                 {
                     _ended.CancelAfter(0);
@@ -79,7 +79,7 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
 
     void IAnswerReader.CutOff()
     {
-        // What waits is free at once; the frame on its way when the stream has ended.
+        // Queued responses are freed immediately. The frame being written is freed when the stream closes.
         _ = Outbox!.CloseAsync();
         Abort();
     }

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Blocks for what is on its way between sockets and HTTP. The server's own pools would keep what clients had
-/// left unread for many minutes: they give back one or five percent every ten seconds.
+/// A buffer pool for HTTP connections that can be emptied on demand. Kestrel's own pools release only one or five
+/// percent every ten seconds, so they would keep the memory of unread responses for many minutes.
 /// </summary>
 internal sealed class SocketMemory : MemoryPool<byte>, IMemoryPoolFeature
 {
@@ -25,12 +25,12 @@ internal sealed class SocketMemory : MemoryPool<byte>, IMemoryPoolFeature
         return _free.TryDequeue(out var block) ? block : new Block(_free);
     }
 
-    /// <summary>Leaves all blocks that nobody uses to the next collection of garbage.</summary>
+    /// <summary>Drops all free blocks so that the garbage collector can reclaim them.</summary>
     public void GiveBack() => _free.Clear();
 
     protected override void Dispose(bool disposing) => GiveBack();
 
-    /// <summary>Pinned, so that the collector does not move it about.</summary>
+    /// <summary>A pooled buffer, pinned so that the garbage collector does not move it.</summary>
     private sealed class Block(ConcurrentQueue<Block> free) : IMemoryOwner<byte>
     {
         public Memory<byte> Memory { get; } = MemoryMarshal.CreateFromPinnedArray(

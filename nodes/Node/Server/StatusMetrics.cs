@@ -8,9 +8,7 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Server;
 
-/// <summary>
-/// A node's metrics at one moment: the core's, and the host's own about process, network and log.
-/// </summary>
+/// <summary>A snapshot of the core's metrics and the host's process, network and log metrics.</summary>
 internal sealed class StatusMetrics : IStatusSink
 {
     private readonly SortedDictionary<string, (long Value, bool IsCounter)> _numbers =
@@ -19,7 +17,7 @@ internal sealed class StatusMetrics : IStatusSink
 
     private readonly SortedDictionary<string, TimeBuckets> _times = new(StringComparer.Ordinal);
 
-    /// <summary>The commit this node was built from, marked when the source differed from it.</summary>
+    /// <summary>The commit that this node was built from, marked if the working tree had changes.</summary>
     public static readonly string Source =
         typeof(StatusMetrics).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion.Split('+') is [_, var commit] ? commit : "unknown";
@@ -29,7 +27,7 @@ internal sealed class StatusMetrics : IStatusSink
         !RuntimeFeature.IsDynamicCodeSupported ? "aot" : IsReadyToRun() ? "readytorun" : "jit";
 
     /// <summary>
-    /// Asks host and core. While the node recovers its log there are the host's metrics only.
+    /// Collects metrics from the host and the core. During log recovery, only host metrics are available.
     /// </summary>
     public static async Task<StatusMetrics> CollectAsync(NodeRuntime node, CancellationToken cancel)
     {
@@ -93,7 +91,7 @@ internal sealed class StatusMetrics : IStatusSink
     private void Times(string name, TimeBuckets times) => _times[name] = times;
 
     /// <summary>
-    /// Everything as words, for the admin service; of distributions there is number and sum.
+    /// Returns all metrics as strings for the admin service. Histograms are reduced to their count and sum.
     /// </summary>
     public IEnumerable<KeyValuePair<string, string>> ByName() => _texts
         .Concat(_numbers.Select(number => Word(number.Key, number.Value.Value)))
@@ -102,7 +100,9 @@ internal sealed class StatusMetrics : IStatusSink
             Word(times.Key + "_count", times.Value.Count), Word(times.Key + "_sum", times.Value.SumMicros),
         }));
 
-    /// <summary>Prometheus text form, version 0.0.4; words become labels of one constant metric.</summary>
+    /// <summary>
+    /// Formats the metrics in Prometheus text format 0.0.4. Text values become labels of <c>testbed_info</c>.
+    /// </summary>
     public string ToPrometheus()
     {
         var text = new StringBuilder();
@@ -123,7 +123,7 @@ internal sealed class StatusMetrics : IStatusSink
         return text.Append("} 1\n").ToString();
     }
 
-    /// <summary>A number of a file in /proc/self; null where the system does not tell.</summary>
+    /// <summary>Reads a numeric field from a file in /proc/self. Returns null if it is unavailable.</summary>
     internal static long? OfProcess(string file, string name)
     {
         try

@@ -7,22 +7,19 @@ using Testbed.Wire;
 
 namespace Testbed.Node.Server;
 
-/// <summary>
-/// Words for calls that the gRPC server ends before they reach a service of ours, and that it would end
-/// without saying what is wrong.
-/// </summary>
+/// <summary>Provides clear error messages for calls that the gRPC server rejects before they reach a service.</summary>
 internal static class StatusText
 {
     private const string Status = "grpc-status";
     private const string Message = "grpc-message";
 
-    // The server's own words, by which the cause is known.
+    // The gRPC server's own messages, which are matched to identify the cause.
     private const string TooLarge = "Received message exceeds the maximum configured message size.";
     private const string Thrown = "Exception was thrown by handler. ";
     private const string Unreadable = $"{Thrown}{nameof(InvalidDataException)}: ";
     private const string NoProtobuf = $"{Thrown}{nameof(InvalidProtocolBufferException)}: ";
 
-    /// <summary>Says what is wrong with a request that could not be read, and names the limit.</summary>
+    /// <summary>Rewrites the status of an oversized or unreadable request to explain the problem.</summary>
     public static async Task ExplainAsync(HttpContext context, RequestDelegate next)
     {
         await next(context).ConfigureAwait(false);
@@ -55,7 +52,7 @@ internal static class StatusText
         }
     }
 
-    /// <summary>Answers what asks for nothing that is there.</summary>
+    /// <summary>Responds to a request for an unknown path or method.</summary>
     public static Task UnknownAsync(HttpContext context)
     {
         if (context.Request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) != true)
@@ -66,7 +63,7 @@ internal static class StatusText
 
         context.Response.ContentType = "application/grpc";
         context.Response.Headers[Status] = Code(StatusCode.Unimplemented);
-        // In the form of a URI, which is also the form of this header.
+        // The grpc-message header uses percent-encoding, like a URI.
         context.Response.Headers[Message] = $"this node has no method {context.Request.Path.ToUriComponent()}";
         return Task.CompletedTask;
     }

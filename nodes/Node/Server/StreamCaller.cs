@@ -2,8 +2,8 @@ using Testbed.Transport;
 
 namespace Testbed.Node.Server;
 
-/// <summary>Who has opened a stream to this node, whatever it comes over.</summary>
-/// <param name="Cluster">Name of its cluster; empty: none.</param>
+/// <summary>Describes the caller of an incoming stream, independently of the transport.</summary>
+/// <param name="Cluster">The caller's cluster name, or empty if it has none.</param>
 /// <param name="Gone">Cancelled when the connection or the call has ended.</param>
-/// <param name="Incoming">Its unfinished frame, and the way to abort it.</param>
+/// <param name="Incoming">Tracks the partially received frame and can abort the stream.</param>
 internal sealed record StreamCaller(string Cluster, CancellationToken Gone, IncomingFrame Incoming);

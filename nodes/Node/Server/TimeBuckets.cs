@@ -4,8 +4,8 @@ using System.Text;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// How long something took, counted in fixed buckets of microseconds. One writer at a time; readers see each
-/// count whole, not all of one moment.
+/// A histogram of durations in microseconds, with fixed buckets. It allows one writer at a time. Readers see each count
+/// atomically, but not a consistent snapshot of all counts.
 /// </summary>
 internal sealed class TimeBuckets
 {
@@ -35,7 +35,7 @@ internal sealed class TimeBuckets
 
     public void Record(long micros)
     {
-        // Most times are short: the search ends in the first buckets.
+        // A linear search is enough, because most durations fall into the first buckets.
         var bucket = 0;
         while (bucket < UpperMicros.Length && micros > UpperMicros[bucket])
         {

@@ -3,9 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Testbed.Node.Server;
 
-/// <summary>
-/// The large answer of a unary call, from the moment the core has given it until the client has read it.
-/// </summary>
+/// <summary>Tracks a large unary response from when the core produces it until the client has read it.</summary>
 internal sealed class UnaryAnswer : IAnswerReader
 {
     private readonly Lock _ending = new();
@@ -20,7 +18,7 @@ internal sealed class UnaryAnswer : IAnswerReader
         {
             lock (_ending)
             {
-                // The server uses it again, for another call.
+                // Kestrel reuses the context for another call.
                 _call = null;
             }
 
@@ -36,7 +34,7 @@ internal sealed class UnaryAnswer : IAnswerReader
 
     public bool IsCutOff => _isCutOff;
 
-    /// <summary>Watches over bytes that the room has counted in, and counts them out at the end.</summary>
+    /// <summary>Releases the response's bytes from the memory budget when the call completes.</summary>
     public static void Watch(AnswerRoom room, ServerCallContext call, int bytes, TimeProvider time)
     {
         if (bytes > 0)
@@ -47,8 +45,8 @@ internal sealed class UnaryAnswer : IAnswerReader
     }
 
     /// <summary>
-    /// Keeps a call open until its large answer has left. Kestrel calls a response completed as soon as it is
-    /// buffered, so the room would count out bytes that a client has never read.
+    /// Keeps a call open until its large response has been flushed. Kestrel completes a response as soon as it is
+    /// buffered, which would release the memory budget before the client has read it.
     /// </summary>
     public static async Task AroundAsync(HttpContext context, RequestDelegate next)
     {
@@ -64,7 +62,7 @@ internal sealed class UnaryAnswer : IAnswerReader
         }
         catch (InvalidOperationException)
         {
-            // gRPC has ended the response already, at its deadline.
+            // gRPC has already completed the response because the deadline passed.
         }
     }
 

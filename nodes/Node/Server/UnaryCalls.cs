@@ -5,8 +5,8 @@ using Testbed.Wire;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Unary calls in the core's terms: requests of one client, the host itself, told apart by correlation id.
-/// For people and other clients; load goes over streams.
+/// Translates unary calls into core requests. The host acts as a single client and matches replies by correlation ID.
+/// Unary calls are meant for manual use and third-party clients. Benchmarks use streams.
 /// </summary>
 internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
 {
@@ -14,8 +14,8 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Has the core carry out one operation; throws <see cref="RpcException"/> unless it has a definite
-    /// answer. Without a session: nothing is sent again.
+    /// Runs one operation on the core, without a session or retries. Throws <see cref="RpcException"/> if it fails or
+    /// its outcome is unknown.
     /// </summary>
     public async Task<KvReply> CallAsync(KvRequest call, ServerCallContext context)
     {
@@ -29,7 +29,9 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         return Checked(call.Kind, reply, effect);
     }
 
-    /// <summary>Returns what the core says; throws <see cref="RpcException"/> unless it agrees.</summary>
+    /// <summary>
+    /// Requests a membership change and returns the core's message. Throws <see cref="RpcException"/> on failure.
+    /// </summary>
     public async Task<string> ChangeMembersAsync(
         byte change, uint member, ReadOnlyMemory<byte> address, ServerCallContext context)
     {
@@ -50,7 +52,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         };
     }
 
-    /// <summary>Has the core give up what it holds; throws <see cref="RpcException"/> unless it did.</summary>
+    /// <summary>Asks the core to discard its data. Throws <see cref="RpcException"/> on failure.</summary>
     public async Task ResetAsync(uint incarnation, ServerCallContext context)
     {
         var id = outstanding.NextId();
@@ -63,7 +65,8 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         }
     }
 
-    // Nobody notices a caller that goes away: its answer comes by the deadline, and the server drops it.
+    // Cancellation by the caller is not monitored. The call completes by its deadline, and the server discards the
+    // reply.
     private async ValueTask<KvReply> AskAsync(ulong id, TimeSpan timeout, ReadOnlyMemory<byte> frame, string effect)
     {
         try

@@ -3,14 +3,16 @@ using System.Threading.Tasks.Sources;
 namespace Testbed.Node.Sockets;
 
 /// <summary>
-/// One direction of a socket: attempts a read, or a write, after each event until it succeeds. One at a time.
+/// Retries a non-blocking read or write after each readiness event until it succeeds. An instance serves one direction
+/// of a socket, one operation at a time.
 /// </summary>
-/// <param name="attempt">Returns its result, or <see cref="NotReady"/>.</param>
+/// <param name="attempt">Performs the I/O and returns its result, or <see cref="NotReady"/> if it would block.</param>
 internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThreadPoolWorkItem
 {
     public const int NotReady = -1;
 
-    // Whether something has happened since the last attempt began, and if not, whether one waits for that.
+    // News means that an event arrived since the last attempt began. Otherwise the state is Waiting if an operation is
+    // blocked, and NoNews if not.
     private const int News = 0;
     private const int NoNews = 1;
     private const int Waiting = 2;
@@ -18,11 +20,12 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
     private ManualResetValueTaskSourceCore<int> _result;
     private int _state;
 
-    // Most callers bring the same token each time, so it stays registered. It ends with the connection.
+    // Most callers pass the same token every time, so it stays registered. The token lives only as long as the
+    // connection.
     private CancellationToken _token;
     private CancellationTokenRegistration _registration;
 
-    /// <summary>The result of the first attempt that has one. None is made while there is no news.</summary>
+    /// <summary>Returns the result of the first successful attempt. Each attempt waits for a readiness event.</summary>
     public ValueTask<int> RunAsync(CancellationToken cancel)
     {
         if (cancel != _token)
@@ -42,7 +45,7 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
         return result;
     }
 
-    /// <summary>Another attempt is worth it. If one waits, it and its caller go on on this thread.</summary>
+    /// <summary>Signals readiness. A waiting operation and its continuation run on the calling thread.</summary>
     public void Tell()
     {
         if (Wakes())
@@ -51,7 +54,9 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
         }
     }
 
-    /// <summary>The same on a worker of the pool, for a thread that may hold locks.</summary>
+    /// <summary>
+    /// Signals readiness and resumes any waiting operation on the thread pool. Safe to call while holding locks.
+    /// </summary>
     public void TellElsewhere()
     {
         if (Wakes())
@@ -74,7 +79,7 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
         }
         catch (Exception failed)
         {
-            // The news may have been more than a cancellation: they are kept for the next caller.
+            // A socket event may have coincided with the cancellation, so preserve it for the next caller.
             Volatile.Write(ref _state, News);
             _result.SetException(failed);
             return;
@@ -94,7 +99,7 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _result.OnCompleted(continuation, state, token, flags);
 
-    // Begins to wait, or else takes the news.
+    // Consumes a pending event and returns false, or enters the waiting state and returns true.
     private bool Waits()
     {
         if (Interlocked.CompareExchange(ref _state, Waiting, NoNews) == NoNews)
@@ -106,7 +111,7 @@ internal sealed class Attempts(Func<int> attempt) : IValueTaskSource<int>, IThre
         return false;
     }
 
-    // Ends the wait, or else leaves the news.
+    // Returns true if a waiting operation must be resumed. Otherwise records the event as pending.
     private bool Wakes()
     {
         while (Volatile.Read(ref _state) is not News and var seen)

@@ -1,6 +1,6 @@
 namespace Testbed.Node.Sockets;
 
-/// <summary>A stream without position, length or buffer.</summary>
+/// <summary>The base class for unbuffered, non-seekable streams.</summary>
 internal abstract class ConnectionStream : Stream
 {
     public override bool CanRead => true;

@@ -4,18 +4,20 @@ using System.Runtime.InteropServices;
 
 namespace Testbed.Node.Sockets;
 
-/// <summary>What has changed for a socket, in the numbers of <c>sys/epoll.h</c>.</summary>
+/// <summary>Socket event flags, with the values from <c>sys/epoll.h</c>.</summary>
 [Flags]
 internal enum SocketEvents
 {
     Readable = 0x1,
     Writable = 0x4,
 
-    /// <summary>Urgent data, an error, the end of both directions, or of the other side's.</summary>
+    /// <summary>Urgent data, an error, a hang-up or a half-close (EPOLLPRI, EPOLLERR, EPOLLHUP, EPOLLRDHUP).</summary>
     Unusual = 0x2 | 0x8 | 0x10 | 0x2000,
 }
 
-/// <summary>A thread that waits for the events of sockets, on Linux, as long as the process lives.</summary>
+/// <summary>
+/// A Linux epoll instance with a thread that dispatches socket events for the lifetime of the process.
+/// </summary>
 internal sealed class Epoll
 {
     private const int CloseOnExec = 0x80000;
@@ -23,12 +25,12 @@ internal sealed class Epoll
     private const int EdgeTriggered = 1 << 31;
     private const int MaxEvents = 64;
 
-    // An event is four bytes of flags and eight for the caller, which only on x64 follow without a gap.
+    // An epoll_event has four bytes of flags and eight bytes of user data. It is packed only on x64.
     private static readonly int s_numberAt =
         RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 1 : 2;
     private static readonly int s_eventInts = s_numberAt + 2;
 
-    // By numbers of our own: a descriptor may be another socket's by the time its event is looked at.
+    // Keyed by registration number, because a file descriptor may be reused before its event is handled.
     private readonly ConcurrentDictionary<int, Action<SocketEvents>> _watched = new();
     private readonly int _epoll = Create(CloseOnExec) is >= 0 and var made ? made : throw Failure();
     private int _lastNumber;
@@ -36,16 +38,16 @@ internal sealed class Epoll
     private Epoll() => new Thread(Run) { IsBackground = true, Name = "testbed sockets" }.UnsafeStart();
 
     /// <summary>
-    /// Those of this process; none on other systems. With one for each CPU a node did no more, since
-    /// one thread at a time runs its core.
+    /// The epoll threads of this process, or empty on other operating systems. One thread per CPU gave no more
+    /// throughput, because only one thread at a time runs the core.
     /// </summary>
     public static IReadOnlyList<Epoll> All { get; } = OperatingSystem.IsLinux()
         ? [.. Enumerable.Range(0, Math.Max(1, Environment.ProcessorCount / 2)).Select(_ => new Epoll())]
         : [];
 
     /// <summary>
-    /// Tells of a socket's events until it is closed, on this thread, which serves others, too. The number is
-    /// for <see cref="Forget"/>.
+    /// Invokes the callback on the shared epoll thread for each event until the socket is closed. Returns a
+    /// registration number for <see cref="Forget"/>.
     /// </summary>
     public int Watch(SafeSocketHandle socket, Action<SocketEvents> tell)
     {
@@ -67,8 +69,8 @@ internal sealed class Epoll
     public void Forget(int number) => _watched.TryRemove(number, out _);
 
     /// <summary>
-    /// It is pinned during every wait. Among young objects it would keep their 4 MiB from being given back,
-    /// and an empty node would seem that much larger.
+    /// Allocates the event buffer on the pinned heap. It is pinned during every wait, so in the young generation it
+    /// would prevent a 4 MiB region from being released and inflate an empty node's memory usage.
     /// </summary>
     internal static int[] RoomForEvents() => GC.AllocateArray<int>(MaxEvents * s_eventInts, pinned: true);
 
@@ -77,7 +79,7 @@ internal sealed class Epoll
         var events = RoomForEvents();
         while (true)
         {
-            // -1 when a signal has come, the only failure that these arguments leave.
+            // Returns -1 if interrupted by a signal, which is the only possible error with these arguments.
             var count = Wait(_epoll, events, MaxEvents, Timeout.Infinite);
             for (var at = 0; at < count * s_eventInts; at += s_eventInts)
             {

@@ -4,8 +4,8 @@ using Testbed.Transport;
 namespace Testbed.Node.Sockets;
 
 /// <summary>
-/// A connected socket that counts its bytes and hears of its events from an <see cref="Epoll"/>. Beside
-/// .NET's way to wait this saves, for each message, a read that finds nothing and several layers of code.
+/// A byte-counting socket stream driven by an <see cref="Epoll"/>. Compared with .NET's asynchronous sockets, it saves
+/// one empty read and several layers of code per message.
 /// </summary>
 internal sealed class PolledSocket : ConnectionStream
 {
@@ -18,10 +18,12 @@ internal sealed class PolledSocket : ConnectionStream
     private Memory<byte> _room;
     private ReadOnlyMemory<byte> _unsent;
 
-    // A read that leaves room has taken all there is, unless the connection ends or has had urgent data.
+    // A short read means that the socket is drained, unless the connection is closing or has received urgent data.
     private volatile bool _isUnusual;
 
-    /// <summary>Takes over a socket that .NET has never waited for: it would go on to do so.</summary>
+    /// <summary>
+    /// Takes ownership of a socket. It must not have been used for asynchronous I/O, or .NET would keep polling it too.
+    /// </summary>
     public PolledSocket(Socket socket, ByteCounters counters, Epoll epoll)
     {
         (_socket, _counters, _epoll) = (socket, counters, epoll);
@@ -33,7 +35,7 @@ internal sealed class PolledSocket : ConnectionStream
     public override ValueTask<int> ReadAsync(
         Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        // TLS asks for zero bytes before it takes a buffer. That must not use up the socket's event.
+        // TLS issues a zero-byte read before it rents a buffer. That read must not consume the readiness event.
         _room = buffer;
         return buffer.IsEmpty ? new(0) : _reads.RunAsync(cancellationToken);
     }
@@ -48,7 +50,7 @@ internal sealed class PolledSocket : ConnectionStream
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <summary>Never waits. TLS may say its last word to a stranger this way.</summary>
+    /// <summary>Writes without blocking. TLS may use this to send an alert to a rejected client.</summary>
     public override void Write(byte[] buffer, int offset, int count)
     {
         _counters.AddSent(count);
