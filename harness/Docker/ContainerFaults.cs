@@ -128,7 +128,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
                 $"{node.Name} exited when its memory ran out, but was not killed by the OOM killer: {exit}");
         }
 
-        return (exit.OutOfMemory ? exit : exit.Then("killed by the OOM killer, according to the kernel's counter"))
+        return (exit.OutOfMemory ? exit : exit.Then("killed for memory (OOM), according to the kernel's counter"))
             .Then(Invariant($"under a limit of {lowest / 1e6:F1} MB"));
 
         async Task LowerAsync()

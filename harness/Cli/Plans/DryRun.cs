@@ -73,7 +73,7 @@ internal static class DryRun
         var trials = Enumerable.Range(0, shown).Select(_ => order.Next(new StoreKnowledge())).ToList();
         var first = await PreparedRun.OfAsync(options.RunOf(trials[0]), cancel).ConfigureAwait(false);
         Write(context, [.. trials.Select(trial => ("runs", trial.ToString())), ("runs", "and so on; the plan adapts to the results of the trial and of earlier runs"),
-            .. HuntReport.NotGiven(options.Refused).Select(line => ("not given", line)),
+            .. HuntReport.NotGiven(options.Refused).Select(line => ("skipped", line)),
             ("directory", Path.Combine(options.Run.ResultsRoot, "hunt-TIME"))]);
         return await JudgeAsync(first, context, cancel).ConfigureAwait(false);
     }
