@@ -147,7 +147,7 @@ internal static class ClusterCommands
         var (state, (_, statuses)) = (cluster.State, await cluster.LookAsync(cancel).ConfigureAwait(false));
         var table = new ScreenTable(
             "node", "address", "pid", "state", "role", "leader", "term", "commit", "applied", "lag", "keys", "bytes",
-            "caught up", "recovery", "slots ready", "bytes rebuilt", "bytes fetched", "rebuild");
+            "caught up", "standing", "slots ready", "bytes rebuilt", "bytes fetched", "rebuild");
         var leader = NodeStatus.Leader(statuses);
         foreach (var (i, member) in state.Members.Index())
         {
