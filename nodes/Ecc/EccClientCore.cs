@@ -12,7 +12,7 @@ public sealed class EccClientCore : IClientCore
 {
     /// <summary>The error message for a compare-and-set request.</summary>
     internal const string NoCompareAndSet =
-        "ecc has no compare-and-set: a coded register cannot know what its key held before a write, nor whether it "
+        "ecc has no compare-and-set: an erasure-coded write cannot determine the key's previous value or whether it "
         + "existed; use raft";
 
     private readonly OperationEngine _engine;

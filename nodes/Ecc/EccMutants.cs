@@ -108,5 +108,5 @@ public static class EccPlants
     /// </summary>
     internal static EccMutants Parse(string? name) => name is null ? EccMutants.None
         : Names.Contains(name) ? Enum.Parse<EccMutants>(name)
-        : throw new ArgumentException($"'{name}' is not a planted bug of ecc: {string.Join(", ", Names)}");
+        : throw new ArgumentException($"'{name}' is not a planted bug of ecc; choose from {string.Join(", ", Names)}");
 }

@@ -30,7 +30,7 @@ public sealed class EccNodeCore : INodeCore
     private const long RestWithNarrowKeysMicros = 20_000;
 
     private static readonly byte[] s_otherIncarnation =
-        "the reset names another incarnation of this node: ask for its status again"u8.ToArray();
+        "the reset is for another incarnation of this node; query its status and retry"u8.ToArray();
 
     private readonly EccOptions _options;
     private readonly Replica _replica;

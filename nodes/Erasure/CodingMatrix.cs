@@ -74,7 +74,7 @@ internal static class CodingMatrix
 
         if (!TryInvert(inverse, size))
         {
-            throw new ArgumentException("the sources are not different elements", nameof(sources));
+            throw new ArgumentException("the source elements must be distinct", nameof(sources));
         }
 
         var rows = new CoefficientMatrix(wanted.Length, size);

@@ -55,7 +55,7 @@ public abstract class Kernel
             }
         }
 
-        throw new ArgumentException($"no kernel '{name}' here: this CPU has "
+        throw new ArgumentException($"kernel '{name}' is not available; this CPU supports "
             + string.Join(", ", Available.Select(kernel => kernel.Name)));
     }
 

@@ -240,7 +240,7 @@ public sealed class ReedSolomon
     {
         if (BitOperations.PopCount(set) < DataElements)
         {
-            throw new ArgumentException("k different elements are needed");
+            throw new ArgumentException("decoding requires k distinct elements");
         }
 
         var lowest = new byte[DataElements];
@@ -291,5 +291,5 @@ public sealed class ReedSolomon
     // A separate throw helper lets the check be inlined.
     [DoesNotReturn]
     private static void ThrowIndex(int index) =>
-        throw new ArgumentOutOfRangeException(nameof(index), index, "an element index is 0 to n-1");
+        throw new ArgumentOutOfRangeException(nameof(index), index, "the element index must be between 0 and n-1");
 }

@@ -17,7 +17,7 @@ internal static class FormatReport
 
     public static void Write(IReadOnlyList<string> args, Stream output)
     {
-        NodeOptionsException.ThrowIf(args is not [Option], $"{Option} stands alone");
+        NodeOptionsException.ThrowIf(args is not [Option], $"{Option} cannot be combined with other arguments");
 
         // Each list contains all readable versions. The last entry is the version that this build writes.
         var stored = KnownCores.All.Select(core => Pair(core.Name, new JsonObject(

@@ -28,7 +28,7 @@ internal static class HealthQuery
         if (args.Count != (directory is null ? 2 : 4) || args[0] != Option || NodeOptions.PortOf(args[1]) is null)
         {
             throw new NodeOptionsException(
-                $"{Option} takes host:port and stands alone, but for {NodeOptions.CertificatesOption} DIR behind it");
+                $"{Option} takes host:port, optionally followed by {NodeOptions.CertificatesOption} DIR, and no other options");
         }
 
         var certificate = NodeRuntime.CertificateOf(directory);
@@ -51,11 +51,11 @@ internal static class HealthQuery
                 new HealthCheckRequest(), deadline: deadline);
             var answer = await call.ConfigureAwait(false);
             return answer.Status == HealthCheckResponse.Types.ServingStatus.Serving
-                ? NodeExit.Ok : NodeExit.With(Unhealthy, $"{args[1]} is up but does not serve");
+                ? NodeExit.Ok : NodeExit.With(Unhealthy, $"{args[1]} is up but not serving");
         }
         catch (RpcException refused)
         {
-            return NodeExit.With(Unhealthy, $"{args[1]} does not answer ({refused.StatusCode})");
+            return NodeExit.With(Unhealthy, $"{args[1]} is not responding ({refused.StatusCode})");
         }
     }
 }

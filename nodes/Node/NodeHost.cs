@@ -101,7 +101,7 @@ internal sealed class NodeHost : IAsyncDisposable
         DirectoryRefusedException => $"data directory {directory} {e.Message}",
         LogFormatException =>
             $"data directory {directory}: {e.Message}; nothing was changed: {DirectoryRefusedException.OtherVersion}",
-        InvariantViolation => $"the log in {directory} cannot be taken back: {e.Message}",
+        InvariantViolation => $"the log in {directory} cannot be replayed: {e.Message}",
         LogCorruptException => e.Message,
         IOException or UnauthorizedAccessException => $"data directory {directory}: {e.Message}",
         _ => null,

@@ -9,8 +9,8 @@ internal static partial class NodeLog
         long records);
 
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
-        Message = "listening on {Address} without authentication: everybody who "
-            + "reaches it can read and write")]
+        Message = "listening on {Address} without authentication: anyone who "
+            + "can connect can read and write")]
     public static partial void NoAuthentication(this ILogger log, string address);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Information, Message = "link to {Peer} is up")]
@@ -20,36 +20,36 @@ internal static partial class NodeLog
     public static partial void PeerDown(this ILogger log, string peer, string reason);
 
     [LoggerMessage(EventId = 6, Level = LogLevel.Warning,
-        Message = "{Damage}; the log was put aside in {Directory}, the node starts with an empty one")]
+        Message = "{Damage}; the log was moved to {Directory}, and the node starts with an empty one")]
     public static partial void PutAside(this ILogger log, string damage, string directory);
 
     [LoggerMessage(EventId = 20, Level = LogLevel.Warning,
-        Message = "log file {File} was cut at byte {Offset}: a torn write followed record {Record}")]
+        Message = "log file {File} was truncated at byte {Offset}: a torn write followed record {Record}")]
     public static partial void CutTornTail(this ILogger log, string file, long offset, ulong record);
 
-    [LoggerMessage(EventId = 7, Level = LogLevel.Warning, Message = "{Peer} refuses this node: {Reason}")]
+    [LoggerMessage(EventId = 7, Level = LogLevel.Warning, Message = "{Peer} rejected this node: {Reason}")]
     public static partial void PeerRefuses(this ILogger log, string peer, string reason);
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Information,
-        Message = "the data directory did not say whose it is; from now on it is that of {Identity}")]
+        Message = "the data directory had no recorded owner; it now belongs to {Identity}")]
     public static partial void Adopted(this ILogger log, string identity);
 
     [LoggerMessage(EventId = 9, Level = LogLevel.Error,
-        Message = "LOST: more nodes than are tolerated have lost their memory; nothing is served")]
+        Message = "LOST: more nodes have lost their data than the cluster tolerates; refusing requests")]
     public static partial void Lost(this ILogger log);
 
     [LoggerMessage(EventId = 10, Level = LogLevel.Information,
-        Message = "no longer LOST: enough nodes that remember are back, or the cluster was begun anew")]
+        Message = "no longer LOST: enough nodes returned with their data, or the cluster was reset")]
     public static partial void FoundAgain(this ILogger log);
 
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning,
-        Message = "for tests only (--allow-faults): everybody who reaches this node can slow its disk, "
-            + "change its clocks and take its power")]
+        Message = "for tests only (--allow-faults): anyone who can connect to this node can slow its disk, "
+            + "change its clocks and simulate a power failure")]
     public static partial void AllowsFaults(this ILogger log);
 
     [LoggerMessage(EventId = 12, Level = LogLevel.Information, Message = "term {Term}, led by {Leader}")]
     public static partial void NewReign(this ILogger log, ulong term, string leader);
 
-    [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "stops: {Reason}")]
+    [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "stopping: {Reason}")]
     public static partial void Stops(this ILogger log, string reason);
 }

@@ -132,7 +132,7 @@ internal sealed partial record NodeOptions
         return string.IsNullOrEmpty(name) && given is null ? null
             : name is { Length: > 0 and <= MaxNameChars } && !name.Any(char.IsControl) ? name
             : throw new NodeOptionsException(
-                $"{(given is null ? ClusterVariable : "--cluster")}: a name has 1 to {MaxNameChars} characters "
+                $"{(given is null ? ClusterVariable : "--cluster")}: the name must be 1 to {MaxNameChars} characters "
                 + "on one line");
     }
 

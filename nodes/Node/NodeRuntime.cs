@@ -76,7 +76,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
     /// </summary>
     public string? Refusal(in FrameHello hello, string cluster) =>
         Hello.Refusal(hello) ?? (cluster.Length > 0 && Cluster is { } ours && cluster != ours
-            ? $"this is a node of cluster '{ours}', the caller belongs to '{cluster}'"
+            ? $"this node belongs to cluster '{ours}', but the caller belongs to '{cluster}'"
             : null);
 
     /// <summary>

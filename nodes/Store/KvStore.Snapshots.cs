@@ -23,7 +23,7 @@ public sealed partial class KvStore
         ArgumentNullException.ThrowIfNull(sink);
         if (IsSnapshotting)
         {
-            throw new InvalidOperationException("another snapshot is under way");
+            throw new InvalidOperationException("another snapshot is in progress");
         }
 
         _index.BeginRound();
@@ -40,7 +40,7 @@ public sealed partial class KvStore
     {
         if (!IsSnapshotting)
         {
-            throw new InvalidOperationException("no snapshot is under way");
+            throw new InvalidOperationException("no snapshot is in progress");
         }
 
         var place = _index.Home(_snapshotHash);

@@ -315,7 +315,7 @@ internal sealed class SlabAllocator(int maxSegments)
             number = _memory.Length;
             if (number == maxSegments)
             {
-                throw new InsufficientMemoryException("the store is full: who writes has to ask first");
+                throw new InsufficientMemoryException("the store is full: check HasRoomFor before writing");
             }
 
             ResizeTables(Math.Min(number * 2, maxSegments));

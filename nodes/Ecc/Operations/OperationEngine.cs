@@ -14,10 +14,10 @@ internal sealed class OperationEngine
     /// <summary>
     /// The error when too few nodes have capacity for a write. Nodes use the same text for their other limits.
     /// </summary>
-    internal const string NoRoom = "a limit is reached; nothing was done, try again";
+    internal const string NoRoom = "a resource limit was reached; nothing was done, try again";
 
     /// <summary>The error returned while more than f nodes are empty.</summary>
-    internal const string Lost = "LOST: more nodes than are tolerated are empty";
+    internal const string Lost = "LOST: more nodes are empty than the cluster tolerates";
     private const long TimerGrainMicros = 1_000;
 
     private readonly OperationTable _table;

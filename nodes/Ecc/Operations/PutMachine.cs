@@ -353,8 +353,8 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
             {
                 Outcome = Outcome.Unknown,
                 Reason = slot.EvidenceNode >= 0
-                    ? "the write took so long that the nodes gave it up"
-                    : "the nodes that held the write have lost their memory",
+                    ? "the write took so long that the nodes abandoned it"
+                    : "the nodes that held the write have lost their data",
             });
         }
     }
@@ -409,7 +409,7 @@ internal sealed class PutMachine(OperationTable table, Rounds rounds, TagClock c
             table.Finish(slot, new ClientResult
             {
                 Outcome = Outcome.Unknown,
-                Reason = "a node went away",
+                Reason = "a node became unavailable",
             });
             return;
         }

@@ -414,8 +414,8 @@ internal sealed class Replica
             if (element.Version.Width > _code.DataElements)
             {
                 throw new InvariantViolation(
-                    $"it holds values in {element.Version.Width} data elements, this node has "
-                    + $"k = {_code.DataElements}: nodes and code of an ecc cluster are fixed");
+                    $"it holds values with {element.Version.Width} data elements, but this node has "
+                    + $"k = {_code.DataElements}; n and k of an ecc cluster are fixed");
             }
 
             var hash = EccCode.HashOf(key.Span);
@@ -447,7 +447,7 @@ internal sealed class Replica
     }
 
     private static InvariantViolation Foreign(byte type) =>
-        new($"record type {type} is not ECC's: the data directory belongs to another kind of node");
+        new($"record type {type} is not an ECC record; the data directory belongs to another kind of node");
 
     private void RecoverKey(byte type, ReadOnlySpan<byte> key, EccVersion first, EccVersion second)
     {

@@ -74,7 +74,7 @@ internal sealed class StandingLog(
         if (!reader.Complete)
         {
             throw new InvariantViolation(
-                $"it is not that of a cluster of {code.Nodes} nodes: nodes and code of an ecc cluster are "
+                $"it was not written by a cluster of {code.Nodes} nodes; n and k of an ecc cluster are "
                 + "fixed");
         }
 

@@ -12,14 +12,14 @@ internal sealed class EccDescription : CoreDescription
     public override string Name => "ecc";
 
     public override string Help => """
-          --width HOW           how unary puts code a value: adaptive, as wide as the nodes that answer allow
-                                (default); fixed, at k or not at all; ecc only
-          --hedge-after MILLIS  least time before a unary call asks further nodes or codes narrower (default: as
-                                response times say); ecc only
-          --rebuild-rate BYTES  most bytes per second that this node reads from others to rebuild what it lost
+          --width HOW           code width of unary puts: adaptive (default) narrows it when nodes are unavailable;
+                                fixed always uses k; ecc only
+          --hedge-after MILLIS  minimum delay before a unary call tries more nodes or a narrower code (default: based
+                                on response times); ecc only
+          --rebuild-rate BYTES  maximum bytes per second read from peers while rebuilding lost data
                                 (default 134217728); ecc only
-          --orphan-age SECONDS  age from which a write that was begun and never ended counts as left behind by its client
-                                and is dropped once all nodes agree (default 60); more than any write takes; ecc only
+          --orphan-age SECONDS  age at which an unfinished write counts as abandoned and is dropped once all nodes
+                                agree (default 60); must exceed the duration of any write; ecc only
         """;
 
     public override IReadOnlyList<string> Plants => [.. EccPlants.Names];
@@ -30,7 +30,7 @@ internal sealed class EccDescription : CoreDescription
     };
 
     public override string KeepsMembers =>
-        "the nodes of a coded cluster are fixed; a node that lost its data rebuilds it";
+        "the nodes of an ecc cluster are fixed; a node that loses its data rebuilds it automatically";
 
     public static EccOptions OptionsOf(NodeOptions options) => new EccOptions
     {
@@ -53,10 +53,10 @@ internal sealed class EccDescription : CoreDescription
 
     public override void RefuseOwnOptions(Arguments given)
     {
-        NodeOptionsException.ThrowIf(IsFixedWidth(given), "--width fixed: raft keeps full copies");
+        NodeOptionsException.ThrowIf(IsFixedWidth(given), "--width fixed is for ecc: raft keeps full copies");
         NodeOptionsException.ThrowIf(given.Has("--rebuild-rate"), "--rebuild-rate is for ecc: raft sends snapshots");
         NodeOptionsException.ThrowIf(
-            given.Has("--orphan-age"), "--orphan-age is for ecc: raft's clients leave nothing behind");
+            given.Has("--orphan-age"), "--orphan-age is for ecc: raft has no orphaned writes");
         _ = HedgeMillis(given);
     }
 

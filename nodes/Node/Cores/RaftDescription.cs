@@ -9,8 +9,8 @@ internal sealed class RaftDescription : CoreDescription
     public override string Name => "raft";
 
     public override string Help => """
-          --reads HOW           index: a leader asks its followers before it answers (default); lease: it may answer
-                                at once for a while after they were heard; raft only, the same on every node
+          --reads HOW           index: the leader confirms reads with a quorum (default); lease: it reads locally
+                                while it holds a lease; raft only, must be the same on every node
         """;
 
     public override IReadOnlyList<string> Plants => [.. RaftPlants.Names];
@@ -21,7 +21,7 @@ internal sealed class RaftDescription : CoreDescription
     };
 
     public override string KeepsData =>
-        "a raft cluster is not reset: stop all nodes, empty their directories, start them again";
+        "a raft cluster cannot be reset online: stop all nodes, empty their directories and restart them";
 
     public override void RefuseOwnOptions(Arguments given) =>
         NodeOptionsException.ThrowIf(HasLeases(given), "--reads lease: ecc has no leader that could hold a lease");

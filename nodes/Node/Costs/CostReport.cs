@@ -38,7 +38,7 @@ internal static class CostReport
     {
         string[] more = [.. args.Where(arg => arg != Option)];
         var other = more.FirstOrDefault(arg => !arg.StartsWith("--test-", StringComparison.Ordinal));
-        NodeOptionsException.ThrowIf(other is not null, $"{Option} stands alone, without {other}");
+        NodeOptionsException.ThrowIf(other is not null, $"{Option} cannot be combined with {other}");
         var costs = new List<JsonNode>();
         foreach (var core in KnownCores.All)
         {
@@ -100,7 +100,7 @@ internal static class CostReport
             {
                 return i == 0 && result.Outcome == Outcome.Failed ? null
                     : throw new InvalidOperationException(
-                        $"a {kind} of a healthy cluster ended {result.Outcome}: {result.Reason}");
+                        $"a {kind} on a healthy cluster returned {result.Outcome}: {result.Reason}");
             }
 
             present[key] = kind == KvKind.Get ? present[key] : value;

@@ -93,7 +93,7 @@ internal sealed class LockstepCluster : IClientOutput
         {
             if (tick == MaxTicks)
             {
-                throw new InvalidOperationException($"a {kind} of a healthy cluster never ends");
+                throw new InvalidOperationException($"a {kind} on a healthy cluster did not complete");
             }
 
             Advance(TickMicros);
@@ -124,7 +124,7 @@ internal sealed class LockstepCluster : IClientOutput
             _client.Tick(_now, this);
             var isRead = _client.Receive(new NodeId((byte)letter.From), letter.Message, this);
             _mail.Leave();
-            _ = isRead ? true : throw new InvalidOperationException($"the client cannot read n{letter.From}");
+            _ = isRead ? true : throw new InvalidOperationException($"the client cannot parse a message from n{letter.From}");
         }
     }
 }

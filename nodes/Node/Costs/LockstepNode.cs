@@ -51,7 +51,7 @@ internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICo
         var isRead = _core.Receive(from, letter.Message, this);
         EndBatch();
         mail.Leave();
-        _ = isRead ? true : throw new InvalidOperationException($"{options.Id} cannot read {from}");
+        _ = isRead ? true : throw new InvalidOperationException($"{options.Id} cannot parse a message from {from}");
     }
 
     Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes) =>

@@ -15,10 +15,10 @@ internal sealed record DirectoryIdentity
     public const string FileName = "node.json";
 
     /// <summary>The advice given when a directory from level <c>memory</c> is opened at a durable level.</summary>
-    public const string IsOver = "what it had ended with its process, an empty --data begins anew";
+    public const string IsOver = "its data was never persisted; use an empty --data directory";
 
     /// <summary>The reason given when a directory that contains a log is opened at level <c>memory</c>.</summary>
-    public const string HidesLog = "level memory would leave aside what is stored there";
+    public const string HidesLog = "level memory would ignore the stored data";
 
     private const string CurrentSchema = "testbed.node/1";
 
@@ -77,15 +77,15 @@ internal sealed record DirectoryIdentity
             var schema = json.RootElement.GetProperty("schema").GetString();
             return schema != CurrentSchema
                 ? throw new DirectoryRefusedException(
-                    $"holds a {FileName} of the form '{schema}', this program reads '{CurrentSchema}': "
+                    $"holds a {FileName} with schema '{schema}', but this program reads '{CurrentSchema}': "
                     + DirectoryRefusedException.OtherVersion)
                 : json.Deserialize(DirectoryIdentityJson.Default.DirectoryIdentity) ?? throw new JsonException();
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
         {
             throw new DirectoryRefusedException(
-                $"holds a damaged {FileName}, so that it is not known whose it is: restore that file, or "
-                + "remove it if you are sure");
+                $"holds a damaged {FileName}, so its owner is unknown: restore that file, or "
+                + "remove it if you are sure that the directory belongs to this node");
         }
     }
 
@@ -98,20 +98,20 @@ internal sealed record DirectoryIdentity
     /// </summary>
     public void Admit(DirectoryIdentity asked)
     {
-        var advice = Strategy != asked.Strategy ? "name another --data"
-            : Node != asked.Node ? "is the order of the directories right?"
+        var advice = Strategy != asked.Strategy ? "use another --data directory"
+            : Node != asked.Node ? "check that --id and --data match"
             : DataElements != asked.DataElements || (HasFixedMembers && Founders != asked.Founders)
-                ? $"nodes and code of an {Strategy} cluster are fixed"
-            : Founders > asked.Founders ? $"name all {Founders} founders in --nodes, removed ones too"
+                ? $"n and k of an {Strategy} cluster are fixed"
+            : Founders > asked.Founders ? $"list all {Founders} founders in --nodes, including removed ones"
             : Founders < asked.Founders
-                ? $"--founders {Founders} says that the further nodes join, see `harness cluster add`"
+                ? $"pass --founders {Founders} so that the additional nodes join; see `harness cluster add`"
             : Cluster is not null && asked.Cluster is not null && Cluster != asked.Cluster
-                ? "name another --data"
+                ? "use another --data directory"
             : IsVolatile != asked.IsVolatile ? IsVolatile ? IsOver : HidesLog
             : null;
         if (advice is not null)
         {
-            throw new DirectoryRefusedException($"holds {this}; asked for was {asked}: {advice}");
+            throw new DirectoryRefusedException($"holds {this}, but the options specify {asked}: {advice}");
         }
 
         foreach (var (name, version) in Formats)
@@ -119,7 +119,7 @@ internal sealed record DirectoryIdentity
             if (asked.Formats.GetValueOrDefault(name) is var ours && ours != version)
             {
                 throw new DirectoryRefusedException(
-                    $"holds {name} of format {version}, this program reads "
+                    $"holds {name} in format {version}, but this program reads "
                     + $"{(ours > 0 ? $"format {ours}" : "none")}: {DirectoryRefusedException.OtherVersion}");
             }
         }
@@ -143,7 +143,7 @@ internal sealed class DirectoryRefusedException(string message) : Exception(mess
 {
     /// <summary>The advice given for a directory written by another version.</summary>
     public const string OtherVersion =
-        "start the version of testbed-node that wrote it, or name another --data";
+        "start the version of testbed-node that wrote it, or use another --data directory";
 }
 
 [JsonSourceGenerationOptions(WriteIndented = true, NewLine = "\n", RespectNullableAnnotations = true,

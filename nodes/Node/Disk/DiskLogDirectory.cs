@@ -41,7 +41,7 @@ internal sealed class DiskLogDirectory : ILogDirectory, IDisposable
         }
         catch (IOException refused) when (s_lockedCodes.Contains(refused.HResult))
         {
-            throw new IOException("another node is at work there; each node needs a directory of its own");
+            throw new IOException("another node is using it; each node needs a directory of its own");
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class DiskLogFile(SafeFileHandle handle) : ILogFile
             if (error != Interrupted)
             {
                 throw new IOException(
-                    $"cannot sync a file of the log: {Marshal.GetPInvokeErrorMessage(error)}");
+                    $"cannot sync a log file: {Marshal.GetPInvokeErrorMessage(error)}");
             }
         }
 

@@ -93,14 +93,14 @@ internal sealed class NodeDirectory : IDisposable
         if (asked.IsVolatile && hasLog)
         {
             throw new DirectoryRefusedException(
-                $"holds the log of a node at level os or fsync; asked for was {asked}: "
+                $"holds the log of a node at level os or fsync, but the options specify {asked}: "
                 + DirectoryIdentity.HidesLog);
         }
 
         if (!asked.IsVolatile && !hasLog && new PartSign(directory).IsThere)
         {
             throw new DirectoryRefusedException(
-                $"was that of a node at level memory; asked for was {asked}: {DirectoryIdentity.IsOver}");
+                $"belonged to a node at level memory, but the options specify {asked}: {DirectoryIdentity.IsOver}");
         }
 
         return (asked, null);

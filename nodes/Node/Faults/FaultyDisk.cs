@@ -176,7 +176,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         if (_isOff)
         {
             Monitor.Wait(_gate, timeout);
-            throw new IOException("the power of its disk was taken away");
+            throw new IOException("the disk lost power (injected fault)");
         }
     }
 
@@ -185,7 +185,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
         if (left > 0)
         {
             left--;
-            throw new IOException($"a {what} failed, as this node was told");
+            throw new IOException($"a {what} failed (injected fault)");
         }
     }
 

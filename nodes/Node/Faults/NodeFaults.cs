@@ -38,14 +38,14 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
             || request.WallAheadMicros is < -FarthestMicros or > FarthestMicros)
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument,
-                "at most a sync takes a minute, power fails within one, and a clock is wrong by ten years or half "
-                + "its speed"));
+                "fault out of range: the limits are one minute for sync and power-off delays, ten years for clock offset "
+                + "and 50 % for clock drift"));
         }
 
         if (_disk is null && IsAboutDisk(request))
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition,
-                "this node writes to no disk: it recovers its log, or its level is memory"));
+                "cannot inject a disk fault: the node is recovering its log, or its level is memory"));
         }
 
         Clock.Set(

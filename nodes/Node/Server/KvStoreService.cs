@@ -142,7 +142,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
 
         if (node.Stopping.IsCancellationRequested)
         {
-            throw new StreamEndedException(StreamEnd.Unavailable, "the node stops");
+            throw new StreamEndedException(StreamEnd.Unavailable, "the node is shutting down");
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         }
         catch (Exception late) when (late is OperationCanceledException or IOException)
         {
-            throw new StreamEndedException(StreamEnd.TimedOut, "no handshake in time");
+            throw new StreamEndedException(StreamEnd.TimedOut, "the handshake timed out");
         }
 
         if (!FrameHello.TryReadFrame(first, out var hello))
@@ -221,5 +221,5 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
             : Endpoint.Client(node.NextClientId());
     }
 
-    private static StreamEndedException NotReady() => new(StreamEnd.Unavailable, "the node recovers its log");
+    private static StreamEndedException NotReady() => new(StreamEnd.Unavailable, "the node is recovering its log");
 }

@@ -37,7 +37,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
         if (!request.HasIncarnation)
         {
             throw new RpcException(new Status(
-                StatusCode.InvalidArgument, "a reset names the node's incarnation, as its status shows it"));
+                StatusCode.InvalidArgument, "a reset must specify the node's incarnation, as shown in its status"));
         }
 
         await Unary.ResetAsync(request.Incarnation, context).ConfigureAwait(false);
@@ -54,7 +54,7 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
         // Limit the work, because the node handles no other requests while this runs.
         const int maxKeys = 1024, maxBytes = 64 << 20, headBytes = 32;
         var (reply, bytes) = (new PeekReply(), 0);
-        var loop = node.Loop ?? throw new RpcException(new Status(StatusCode.Unavailable, "the node recovers its log"));
+        var loop = node.Loop ?? throw new RpcException(new Status(StatusCode.Unavailable, "the node is recovering its log"));
         await loop.VisitAsync(core =>
         {
             foreach (var key in request.Keys.Take(maxKeys).TakeWhile(_ => bytes < maxBytes))
@@ -85,5 +85,5 @@ internal sealed class NodeAdminService(NodeRuntime node) : NodeAdmin.NodeAdminBa
     }
 
     private UnaryCalls Unary =>
-        node.Unary ?? throw new RpcException(new Status(StatusCode.Unavailable, "the node recovers its log"));
+        node.Unary ?? throw new RpcException(new Status(StatusCode.Unavailable, "the node is recovering its log"));
 }

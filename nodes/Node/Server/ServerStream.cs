@@ -75,7 +75,7 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
     }
 
     public void Abort() =>
-        Fail($"too many answers wait to be read (limit of the node: {AnswerRoom.LimitBytes >> 20} MiB)");
+        Fail($"too many unread responses (node limit: {AnswerRoom.LimitBytes >> 20} MiB)");
 
     void IAnswerReader.CutOff()
     {

@@ -33,7 +33,7 @@ internal static class StatusText
 
         if (words == TooLarge)
         {
-            end[Message] = $"the request is too large: a value has at most {Limits.ValueBytes} bytes";
+            end[Message] = $"the request is too large: a value may be at most {Limits.ValueBytes} bytes";
         }
         else if (words.StartsWith(Unreadable, StringComparison.Ordinal))
         {
@@ -48,7 +48,7 @@ internal static class StatusText
         else if (words.StartsWith(Thrown, StringComparison.Ordinal))
         {
             end[Status] = Code(StatusCode.Internal);
-            end[Message] = $"a fault of the node, see its log: {words[Thrown.Length..]}";
+            end[Message] = $"internal error, see the node's log: {words[Thrown.Length..]}";
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         var id = outstanding.NextId();
         var reply = await AskAsync(
             id, TimeoutOf(context), node.Options.Core.AskMembers(id, change, member, address),
-            ": whether the change is made is unknown").ConfigureAwait(false);
+            ": the change may or may not have been applied").ConfigureAwait(false);
         return reply.Status switch
         {
             KvStatus.Busy => throw Refused(StatusCode.ResourceExhausted, TextOf(reply)),
@@ -58,7 +58,7 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         var id = outstanding.NextId();
         var reply = await AskAsync(
             id, TimeoutOf(context), node.Options.Core.AskReset(id, incarnation),
-            ": whether the node was reset is unknown").ConfigureAwait(false);
+            ": the node may or may not have been reset").ConfigureAwait(false);
         if (reply.Status != KvStatus.Ok)
         {
             throw Refused(StatusCode.FailedPrecondition, TextOf(reply));
@@ -77,11 +77,11 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         }
         catch (TimeoutException)
         {
-            throw Refused(StatusCode.DeadlineExceeded, "no answer in time" + effect);
+            throw Refused(StatusCode.DeadlineExceeded, "the request timed out" + effect);
         }
         catch (OperationCanceledException)
         {
-            throw Refused(StatusCode.Unavailable, "the node stops" + effect);
+            throw Refused(StatusCode.Unavailable, "the node is shutting down" + effect);
         }
     }
 
@@ -119,21 +119,21 @@ internal sealed class UnaryCalls(NodeRuntime node, OutstandingCalls outstanding)
         KvStatus.NotLeader =>
             throw Refused(StatusCode.FailedPrecondition, reply.LeaderHint switch
             {
-                KvReply.NoLeader => "this node does not lead, and no leader is known",
+                KvReply.NoLeader => "this node is not the leader, and no leader is known",
                 var leader when leader < node.Options.Nodes.Count =>
-                    $"this node does not lead; n{leader} does, at {node.Options.Nodes[leader]}",
-                var added => $"this node does not lead; n{added} does, which was added later",
+                    $"this node is not the leader; the leader is n{leader} at {node.Options.Nodes[leader]}",
+                var added => $"this node is not the leader; the leader is n{added}, which was added later",
             }),
         KvStatus.Busy when !reply.Value.IsEmpty =>
             throw Refused(StatusCode.FailedPrecondition, TextOf(reply) + "; nothing was done"),
         KvStatus.Busy =>
-            throw Refused(StatusCode.ResourceExhausted, "a limit is reached; nothing was done, try again"),
+            throw Refused(StatusCode.ResourceExhausted, "a resource limit was reached; nothing was done, try again"),
         KvStatus.Rejected when reply.IsFull =>
             throw Refused(StatusCode.ResourceExhausted, KvReply.StoreFull + "; nothing was done"),
         KvStatus.Rejected when kind == KvKind.CompareAndSet =>
             throw Refused(StatusCode.Unimplemented, TextOf(reply)),
         KvStatus.Rejected =>
-            throw Refused(StatusCode.InvalidArgument, "the node cannot carry this out; nothing was done"),
+            throw Refused(StatusCode.InvalidArgument, "the node rejected the request; nothing was done"),
         _ => throw Refused(StatusCode.Unavailable, "the node gave up" + effect),
     };
 

@@ -57,7 +57,7 @@ internal sealed class PolledSocket : ConnectionStream
         _unsent = buffer.AsMemory(offset, count);
         if (Send() == Attempts.NotReady)
         {
-            throw new IOException("the other end does not read");
+            throw new IOException("the remote end is not reading");
         }
     }
 
