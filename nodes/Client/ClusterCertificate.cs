@@ -81,10 +81,10 @@ public static class ClusterCertificate
         var ours = SharedCertificate.Load(certificates);
         var shown = await ShownAsync(address, cancel).ConfigureAwait(false);
         return shown is null || (ours is null && !shown.Value.IsSecure) ? null
-            : !shown.Value.IsSecure ? $"{address} speaks without TLS: leave --certificates out"
+            : !shown.Value.IsSecure ? $"{address} does not use TLS: omit --certificates"
             : ours is null ? $"{address} refuses clients without its cluster's certificate: add --certificates DIR"
             : ours.IsShownBy(shown.Value.Certificate) ? null
-            : $"{address} is of another cluster than the certificate in {certificates}";
+            : $"{address} belongs to a different cluster than the certificate in {certificates}";
     }
 
     /// <summary>What a node shows at the begin of a connection; null: there was none.</summary>

@@ -250,7 +250,7 @@ public sealed class NodeProbe : IDisposable
     private static string Why(RpcException refused) =>
         refused.Status.Detail is { Length: > 0 } detail ? detail
         : refused.StatusCode == StatusCode.DeadlineExceeded ? "no answer in time"
-        : $"the call ended as {refused.StatusCode}";
+        : $"the call failed with status {refused.StatusCode}";
 
     private static HarmRequest Request(FaultCommand fault)
     {

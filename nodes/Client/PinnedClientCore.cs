@@ -96,7 +96,7 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
                 break;
             case KvStatus.NotLeader:
             case KvStatus.Busy when reply.Value.IsEmpty:
-                (it.SentTo, it.Refusal) = (null, "no node took it before the deadline");
+                (it.SentTo, it.Refusal) = (null, "no node accepted it before the deadline");
                 break;
             case KvStatus.Busy or KvStatus.Rejected:
                 it.SentTo = null;

@@ -74,6 +74,6 @@ internal static class RawOpening
             }
         }
 
-        throw new IOException("the first line does not end");
+        throw new IOException("the first line is too long");
     }
 }

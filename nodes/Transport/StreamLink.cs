@@ -188,7 +188,7 @@ internal sealed class StreamLink
             ? "handshake not understood"
             : welcome.Version != _hello.Version
             ? FrameHello.VersionRefusal(_hello.Version, welcome.Version)
-            : welcome.Target != Target ? $"{welcome.Target} answers in place of {Target}"
+            : welcome.Target != Target ? $"{welcome.Target} responded instead of {Target}"
             : null;
 
     private async ValueTask<bool> HandleAsync(ReadOnlyMemory<byte> frame)
