@@ -10,22 +10,22 @@ using Testbed.Transport;
 namespace Testbed.Client;
 
 /// <summary>
-/// The certificate of a cluster that speaks TLS: a directory with <c>cert.pem</c> and <c>key.pem</c>. Whoever
-/// has it belongs to the cluster; nodes, clients and the harness show it to each other and refuse all others.
+/// Manages a cluster's TLS certificate, stored in a directory as <c>cert.pem</c> and <c>key.pem</c>. Holding these
+/// files proves membership: nodes, clients and the harness all present this certificate and reject any other.
 /// </summary>
 public static class ClusterCertificate
 {
     private const int ValidYears = 10;
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Makes one. Only the user who did can read the directory.</summary>
+    /// <summary>Creates a self-signed certificate in a directory that only the current user can read.</summary>
     public static void Make(string directory)
     {
         var now = TimeProvider.System.GetUtcNow();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=testbed", key, HashAlgorithmName.SHA256);
 
-        // Our own programs look at no name; those of others on this machine may.
+        // Testbed does not check host names, but third-party tools on this machine may.
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("localhost");
         names.AddDnsName("testbed");
@@ -48,11 +48,11 @@ public static class ClusterCertificate
     }
 
     /// <summary>
-    /// Connects to a part of the cluster that speaks no gRPC. Throws <see cref="SocketException"/>,
-    /// <see cref="IOException"/> or <see cref="AuthenticationException"/> where that fails.
+    /// Connects to a non-gRPC endpoint of the cluster. Throws <see cref="SocketException"/>, <see cref="IOException"/>
+    /// or <see cref="AuthenticationException"/> on failure.
     /// </summary>
     /// <param name="address">host:port.</param>
-    /// <param name="directory">Directory with the cluster's certificate; null: no TLS.</param>
+    /// <param name="directory">The directory with the cluster's certificate, or null to disable TLS.</param>
     public static async Task<Stream> ConnectAsync(string address, string? directory, CancellationToken cancel)
     {
         var certificate = SharedCertificate.Load(directory);
@@ -63,18 +63,18 @@ public static class ClusterCertificate
     }
 
     /// <summary>
-    /// What the side that is connected to shows and wants to see. Throws <see cref="IOException"/> with one
-    /// line where the directory holds no certificate.
+    /// Returns the server options for mutual TLS. Throws <see cref="IOException"/> if the directory contains no
+    /// certificate.
     /// </summary>
     public static SslServerAuthenticationOptions ServerOptions(string directory) =>
         SharedCertificate.Load(directory)!.ToServer();
 
     /// <summary>
-    /// Why a node does not speak with who has this certificate, or none, in one line; null where it does, or
-    /// was not reached. For those who got no answer and wonder why.
+    /// Diagnoses a failed connection. Returns a one-line explanation if the node's TLS setup does not match the
+    /// client's, or null if it matches or the node is unreachable.
     /// </summary>
     /// <param name="address">host:port of the node.</param>
-    /// <param name="certificates">The directory; null: in plain text.</param>
+    /// <param name="certificates">The client's certificate directory, or null for plaintext.</param>
     public static async Task<string?> RefusalAsync(
         string address, string? certificates, CancellationToken cancel)
     {
@@ -87,7 +87,9 @@ public static class ClusterCertificate
             : $"{address} belongs to a different cluster than the certificate in {certificates}";
     }
 
-    /// <summary>What a node shows at the begin of a connection; null: there was none.</summary>
+    /// <summary>
+    /// Returns whether a node uses TLS and which certificate it presents. Returns null if it is unreachable.
+    /// </summary>
     private static async Task<(bool IsSecure, X509Certificate? Certificate)?> ShownAsync(
         string address, CancellationToken cancel)
     {
@@ -113,7 +115,7 @@ public static class ClusterCertificate
                 TargetHost = "testbed",
                 RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                 {
-                    // Seen, and that is all: nothing is said over this connection.
+                    // Only capture the certificate. No data is sent over this connection.
                     shown = certificate is null ? null
                         : X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
                     return false;
@@ -124,7 +126,7 @@ public static class ClusterCertificate
         catch (Exception e) when (e is AuthenticationException or IOException
             || (e is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            // Refused by us, or the node does not understand.
+            // Expected: either the callback rejected the certificate, or the node does not use TLS.
         }
 
         return (shown is not null, shown);

@@ -1,39 +1,39 @@
 namespace Testbed.Client;
 
-/// <summary>What a node is to suffer on purpose, for tests; what is null stays as it is.</summary>
+/// <summary>Faults to inject into a node. A null property leaves that setting unchanged.</summary>
 public sealed record FaultCommand
 {
-    /// <summary>Least time of a sync of its log; zero: what the disk takes.</summary>
+    /// <summary>The minimum duration of a log sync. Zero adds no delay.</summary>
     public TimeSpan? SyncTime { get; init; }
 
-    /// <summary>Maximum syncs in a second; 0: as many as come.</summary>
+    /// <summary>The maximum number of syncs per second, or 0 for no limit.</summary>
     public int? SyncsPerSecond { get; init; }
 
-    /// <summary>So many of the next writes to its log fail.</summary>
+    /// <summary>The number of upcoming log writes that will fail.</summary>
     public int? FailingWrites { get; init; }
 
-    /// <summary>So many of the next syncs fail.</summary>
+    /// <summary>The number of upcoming syncs that will fail.</summary>
     public int? FailingSyncs { get; init; }
 
-    /// <summary>How far its wall clock is ahead.</summary>
+    /// <summary>The offset added to the node's wall clock.</summary>
     public TimeSpan? Ahead { get; init; }
 
-    /// <summary>How much faster its clocks run, in millionths.</summary>
+    /// <summary>How much faster the node's clocks run, in parts per million.</summary>
     public int? FasterPpm { get; init; }
 
     /// <summary>
-    /// Its power fails within this time, in which no sync ends any more; then it is to be killed.
+    /// Simulates a power failure within this time, during which no sync completes. The caller must then kill the node.
     /// </summary>
     public TimeSpan? PowerOff { get; init; }
 }
 
 /// <summary>The state of a node after a fault was injected.</summary>
-/// <param name="Uptime">What its monotonic clock shows.</param>
-/// <param name="HeldSyncs">Syncs that took longer because they were told to.</param>
-/// <param name="LostBytes">Of its log, gone with the power.</param>
-/// <param name="TornBytes">Of a write that the loss of power cut short so many have arrived.</param>
+/// <param name="Uptime">The reading of the node's monotonic clock.</param>
+/// <param name="HeldSyncs">The number of syncs that were deliberately delayed.</param>
+/// <param name="LostBytes">The log bytes lost in the power failure.</param>
+/// <param name="TornBytes">The bytes of a torn write that reached the disk before the power failed.</param>
 public sealed record NodeFaultState(
     DateTimeOffset WallTime, TimeSpan Uptime, long HeldSyncs, long LostBytes, long TornBytes);
 
-/// <summary>A node did not do what was asked; the message is one line that says why.</summary>
+/// <summary>Thrown when a node does not inject a requested fault. The message gives the reason in one line.</summary>
 public sealed class FaultRefusedException(string message) : Exception(message);

@@ -8,8 +8,8 @@ using Testbed.Wire;
 namespace Testbed.Client;
 
 /// <summary>
-/// A thin client: each operation is a unary call to one node, which carries it out for the caller. Any node
-/// of a coded cluster does; of a Raft cluster the leader does, and the others name it.
+/// A thin client that sends each operation as a unary call to one node, which executes it. Any ECC node can do so. In a
+/// Raft cluster only the leader can, and followers respond with the leader's name.
 /// </summary>
 internal sealed class GatewayClient : IKvClient
 {
@@ -65,7 +65,7 @@ internal sealed class GatewayClient : IKvClient
                 && await ClusterCertificate.RefusalAsync(_address, _certificates, CancellationToken.None)
                     .ConfigureAwait(false) is { } refusal)
             {
-                // Not a word of the request was taken.
+                // The TLS mismatch means that the node never received the request.
                 operation.Outcome = Outcome.Failed;
                 operation.Reason = refusal;
             }
@@ -74,7 +74,7 @@ internal sealed class GatewayClient : IKvClient
         operation.OnCompleted();
     }
 
-    // The codes with which a node says that nothing was done, see testbed.proto.
+    // These status codes guarantee that the request had no effect. See testbed.proto.
     private static bool IsRefusal(StatusCode code) => code
         is StatusCode.InvalidArgument or StatusCode.FailedPrecondition or StatusCode.ResourceExhausted
         or StatusCode.Unimplemented;
@@ -114,7 +114,7 @@ internal sealed class GatewayClient : IKvClient
         }
     }
 
-    /// <summary>Goes on behind the last key while the node says that more follows.</summary>
+    /// <summary>Scans page by page, continuing after the last key while the node reports more results.</summary>
     private async Task<List<KvEntry>> ScanAsync(ByteString start, int limit, CallOptions options)
     {
         var entries = new List<KvEntry>();

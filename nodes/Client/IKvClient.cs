@@ -1,14 +1,14 @@
 namespace Testbed.Client;
 
 /// <summary>
-/// A client of a key-value cluster, whichever strategy it uses. Thread-safe. At most
-/// <see cref="KvClientOptions.MaxInFlight"/> operations are outstanding; one more ends at once as failed,
-/// "client full".
+/// A thread-safe client for a key-value cluster of any strategy. At most <see cref="KvClientOptions.MaxInFlight"/>
+/// operations may be outstanding. Further operations fail immediately with "client full".
 /// </summary>
 public interface IKvClient : IAsyncDisposable
 {
     /// <summary>
-    /// Why the client is of no use any more, such as a bug in it; null while it works. Operations still end.
+    /// The error that made the client unusable, such as an internal bug, or null while it works. Operations still
+    /// complete after such an error.
     /// </summary>
     string? Fault => null;
 
@@ -22,8 +22,7 @@ public interface IKvClient : IAsyncDisposable
 public sealed record KvClientOptions
 {
     /// <summary>
-    /// Values of up to this many bytes an ECC client keeps whole on every node, unless puts have a fixed
-    /// width.
+    /// An ECC client replicates values up to this size in full on every node, unless the width is fixed.
     /// </summary>
     public const int WholeValueBytes = 64;
 
@@ -33,47 +32,46 @@ public sealed record KvClientOptions
     /// <summary>host:port of every node, in node order.</summary>
     public required IReadOnlyList<string> Nodes { get; init; }
 
-    /// <summary>The node that is asked first, whatever becomes of it; null: the client chooses.</summary>
+    /// <summary>The node that is always tried first, even after it fails. If null, the client chooses.</summary>
     public int? PinnedNode { get; init; }
 
     /// <summary>
-    /// The first so many nodes founded the cluster, the others were added to it; 0: all. Nodes that are added
-    /// after the client has connected are not found by it.
+    /// The number of initial members at the start of <c>Nodes</c>. The others joined later. Zero means all nodes.
     /// </summary>
     public int Founders { get; init; }
 
     /// <summary>
-    /// Kernel of the codec by its name, see <see cref="Testbed.Erasure.Kernel"/>; null or empty: the best.
+    /// The name of the codec's <see cref="Testbed.Erasure.Kernel"/>. Null or empty selects the best available.
     /// </summary>
     public string? CodecKernel { get; init; }
 
     /// <summary>
-    /// Directory with the certificate of the cluster, see <see cref="ClusterCertificate"/>; null: it speaks
-    /// without TLS.
+    /// The directory with the cluster's certificate, or null to disable TLS. See <see cref="ClusterCertificate"/>.
     /// </summary>
     public string? Certificates { get; init; }
 
-    /// <summary>True: streams are gRPC calls. False: only those to nodes that speak nothing else.</summary>
+    /// <summary>True to always use gRPC. Otherwise gRPC is used only for nodes that lack the raw transport.</summary>
     public bool UsesGrpc { get; init; }
 
     /// <summary>Data elements k of the ECC strategy; ignored for Raft.</summary>
     public int DataElements { get; init; } = 3;
 
     /// <summary>
-    /// ECC only: puts always code at width k, wait for f + k nodes and never step down; a baseline.
+    /// ECC only. If true, puts always encode at width k and wait for f + k nodes. This is a baseline for comparison
+    /// with adaptive width.
     /// </summary>
     public bool FixedWidth { get; init; }
 
     /// <summary>
-    /// ECC only: least time before an operation asks further nodes or codes narrower; zero: as response times
-    /// say.
+    /// ECC only. The minimum delay before an operation hedges to more nodes or reduces its width. If zero, the delay
+    /// depends only on observed response times.
     /// </summary>
     public TimeSpan MinHedge { get; init; }
 
-    /// <summary>The isolation level that transactions are held to, by its word; null: there will be none.</summary>
+    /// <summary>The name of the isolation level required for transactions, or null if the workload has none.</summary>
     public string? Isolation { get; init; }
 
-    /// <summary>The longest value that the workload writes; null: not known.</summary>
+    /// <summary>The size of the largest value that the workload writes, or null if unknown.</summary>
     public long? MaxValueBytes { get; init; }
 
     /// <summary>Maximum operations outstanding.</summary>
@@ -84,6 +82,6 @@ public sealed record KvClientOptions
     /// </summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Test only: name of a bug planted in the client's core; null: none.</summary>
+    /// <summary>The name of a bug to plant in the client core, or null for none. Used only by tests.</summary>
     public string? TestPlant { get; init; }
 }

@@ -7,21 +7,20 @@ using Testbed.Wire;
 namespace Testbed.Client;
 
 /// <summary>
-/// Drives one client core: submissions from any thread, frames from one stream per node, time. See
-/// <see cref="OwnerLoop"/> for who runs it; submissions from outside go to the loop's own thread, so that a
-/// load generator's schedule never pays for the answers of others.
+/// Drives a client core with operations submitted from any thread, frames from one stream per node, and timer ticks.
+/// See <see cref="OwnerLoop"/> for the threading model. External submissions are handed to the loop's dedicated thread,
+/// so that a load generator is never delayed by processing responses.
 /// </summary>
 internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 {
     private const int FramesPerBatch = 64;
     private const int SubmissionsPerBatch = 1024;
 
-    // Once so many operations wait to begin they do, before further answers are handled: the nodes would have
-    // nothing to do meanwhile.
+    // Once this many operations are queued, start them before handling more responses, so that nodes do not sit idle.
     private const int MaxWaiting = 64;
     private const long OutgoingLimitBytes = 256L * 1024 * 1024;
 
-    // The own thread ticks when the core has something due, but neither sooner nor later than this.
+    // The dedicated thread ticks when the core's next timer is due, clamped to this range.
     private const long ShortestRestMicros = 1_000;
     private const long LongestRestMicros = 1_000_000;
 
@@ -33,13 +32,13 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private readonly KvClientOptions _options;
     private readonly LinkSettings _linkSettings;
 
-    // Locked; at most Limits.Nodes. Nodes that were added to the cluster come to it while it runs.
+    // Guarded by its own lock. Grows as nodes are added to the cluster, up to Limits.Nodes.
     private readonly List<Task> _links = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<Input> _inbox = new();
     private readonly ConcurrentQueue<KvOperation> _submitted = new();
 
-    // Owner only, from here on.
+    // The fields below are accessed only by the loop's owner.
     private readonly Queue<KvOperation> _waiting = new();
     private readonly KvOperation?[] _slots;
     private readonly Stack<int> _freeSlots;
@@ -48,7 +47,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     private byte[] _scratch = new byte[4096];
     private Outbox? _writing;
 
-    // Whose frame was handled last. An answer of a coded cluster is no one node's, unless that is its gateway.
+    // The sender of the last handled frame. Null for ECC without a gateway, where a result comes from several nodes.
     private int? _answering;
     private long _framesReceived;
     private bool _closed;
@@ -93,7 +92,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         operation.DeadlineMicros = NowMicros() + operation.TimeoutMicros;
         if (IsOwner)
         {
-            // From a completion: begun before the owner leaves, without any fence.
+            // Called from a completion callback. The owner will start the operation, so no synchronization is needed.
             _waiting.Enqueue(operation);
             return;
         }
@@ -101,8 +100,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         _submitted.Enqueue(operation);
         if (Volatile.Read(ref _disposed) != 0)
         {
-            // The client's thread has ended or is ending, so the submitting thread ends what is left, as
-            // failed.
+            // The client's thread is stopping or has stopped, so fail the remaining operations on this thread.
             RunHere();
             return;
         }
@@ -224,8 +222,8 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             : Math.Clamp(_core.DueMicros - begunMicros, ShortestRestMicros, LongestRestMicros)));
     }
 
-    // The process may be somebody's test runner, so only the client ends. The core is not called again, and
-    // what it wrote in this batch is not sent.
+    // Close only the client, because the process may be a user's test runner. The core is not called again, and its
+    // output from this batch is not sent.
     protected override bool Survives(Exception fault)
     {
         var where = fault.StackTrace?.Split('\n')[0].Trim();
@@ -240,7 +238,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
     {
         lock (_links)
         {
-            // An operator may have given the cluster something that is no address.
+            // An operator may have added a member with an invalid address.
             if (_stop.IsCancellationRequested
                 || !Uri.IsWellFormedUriString("http://" + address, UriKind.Absolute))
             {
@@ -351,7 +349,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
         operation.OnCompleted();
     }
 
-    // What is outstanding may or may not have reached a node; a read has no effect either way.
+    // Outstanding writes may have reached a node, so their outcome is unknown. Reads have no effect, so they fail.
     private void Close()
     {
         _closed = true;
@@ -414,7 +412,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 
         public void Text(string name, string value)
         {
-            // The client's counters are numbers; words are for nodes.
+            // The client reports only numeric counters. Text fields are used by nodes.
         }
     }
 }

@@ -3,8 +3,8 @@ using Testbed.Operations;
 namespace Testbed.Client;
 
 /// <summary>
-/// Awaitable operations, for commands and tests; load uses <see cref="IKvClient.Submit"/>, which allocates
-/// nothing.
+/// Awaitable operations for commands and tests. Load generators use <see cref="IKvClient.Submit"/>, which does not
+/// allocate.
 /// </summary>
 public static class KvClientExtensions
 {
@@ -12,7 +12,7 @@ public static class KvClientExtensions
         TimeSpan? timeout = null) =>
         Start(client, RequestKind.Get, key, default, 0, timeout);
 
-    /// <summary>A get with <see cref="KvOperation.ReadsReplica"/>.</summary>
+    /// <summary>Reads a key with <see cref="KvOperation.ReadsReplica"/> set.</summary>
     public static Task<KvResult> ReadReplicaAsync(this IKvClient client, ReadOnlyMemory<byte> key, TimeSpan timeout) =>
         Submit(client, new AwaitedOperation { Key = key, ReadsReplica = true }, timeout);
 
@@ -42,13 +42,13 @@ public static class KvClientExtensions
         Start(client, RequestKind.CompareAndSet, key, value, 0, timeout);
 
     /// <summary>
-    /// Reads up to <paramref name="limit"/> present keys in byte order, from <paramref name="start"/> on.
+    /// Reads up to <paramref name="limit"/> keys in byte order, starting at <paramref name="start"/>.
     /// </summary>
     public static Task<KvResult> ScanAsync(this IKvClient client, ReadOnlyMemory<byte> start, int limit,
         TimeSpan? timeout = null) =>
         Start(client, RequestKind.Scan, start, default, limit, timeout);
 
-    /// <summary>A transaction; the result says only what became of it.</summary>
+    /// <summary>Runs a transaction. The result contains only its outcome, not the values read.</summary>
     public static Task<KvResult> TransactAsync(
         this IKvClient client, IReadOnlyList<ListStep> steps, TimeSpan? timeout = null) =>
         Submit(client, new AwaitedOperation { Kind = RequestKind.Transaction, Steps = steps }, timeout);

@@ -8,8 +8,8 @@ namespace Testbed.Client;
 public static class KvClients
 {
     /// <summary>
-    /// A client of the cluster that <paramref name="options"/> describe. Returns at once and connects in the
-    /// background; operations submitted before a node is reached wait within their timeout.
+    /// Creates a client for a cluster. Returns immediately and connects in the background. Operations submitted before
+    /// a node is reached wait up to their timeout.
     /// </summary>
     public static IKvClient Connect(KvClientOptions options)
     {
@@ -26,9 +26,8 @@ public static class KvClients
     }
 
     /// <summary>
-    /// A client that hands each operation to the node at <paramref name="address"/> (host:port), which
-    /// carries it out. Of a Raft cluster that must be the leader. For people and tools; load uses
-    /// <see cref="Connect"/>.
+    /// Creates a client that sends every operation to the node at <paramref name="address"/> (host:port), which must be
+    /// the leader in a Raft cluster. Intended for interactive use and tools; load generators use <see cref="Connect"/>.
     /// </summary>
     public static IKvClient ConnectTo(string address, string? certificates = null)
     {
@@ -37,13 +36,14 @@ public static class KvClients
     }
 
     /// <summary>
-    /// The kernel that clients with this <see cref="KvClientOptions.CodecKernel"/> use. Throws
-    /// <see cref="ArgumentException"/> with one line when this CPU has none of that name.
+    /// Resolves a <see cref="KvClientOptions.CodecKernel"/> setting to a kernel name. Throws
+    /// <see cref="ArgumentException"/> if that kernel is not available on this CPU.
     /// </summary>
     public static string CodecKernel(string? name) => Kernel.Named(name).Name;
 
     /// <summary>
-    /// The core of a strategy, and the data elements by which nodes know a client of their own: 0 for copies.
+    /// Creates a strategy's client core. Also returns the data element count that nodes expect in the handshake, which
+    /// is 0 for replication.
     /// </summary>
     private static (IClientCore Core, int DataElements) Core(KvClientOptions options) =>
         options.Strategy switch

@@ -2,13 +2,13 @@ using Testbed.Operations;
 
 namespace Testbed.Client;
 
-/// <summary>How one awaited operation ended.</summary>
-/// <param name="Outcome">What is known about its effect.</param>
-/// <param name="Value">The value of a get that is ok; immutable, may be kept.</param>
-/// <param name="Entries">The answer of a scan that is ok; null otherwise.</param>
-/// <param name="Reason">A constant phrase that says why it failed or is unknown; null when neither.</param>
-/// <param name="Degraded">True when the answer needed a parity element, or the write was stored narrower than
-/// k.</param>
+/// <summary>The result of an awaited operation.</summary>
+/// <param name="Outcome">Whether the operation took effect, if known.</param>
+/// <param name="Value">The value returned by a successful get. It is immutable and may be retained.</param>
+/// <param name="Entries">The entries returned by a successful scan, otherwise null.</param>
+/// <param name="Reason">A constant phrase that explains a failed or unknown outcome. Null for other outcomes.</param>
+/// <param name="Degraded">True if a read needed a parity element, or a write was stored with fewer than k data
+/// elements.</param>
 public readonly record struct KvResult(
     Outcome Outcome, ReadOnlyMemory<byte> Value, IReadOnlyList<KvEntry>? Entries, string? Reason,
     byte Rounds, bool Degraded, int? Node)

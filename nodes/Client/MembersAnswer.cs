@@ -1,34 +1,34 @@
 namespace Testbed.Client;
 
-/// <summary>What an operator asks of the members of a Raft cluster.</summary>
+/// <summary>The membership changes that an operator can request from a Raft cluster.</summary>
 public enum MembersChange : byte
 {
-    /// <summary>A node that is no member may join as a learner.</summary>
+    /// <summary>Adds a non-member as a learner.</summary>
     AddLearner = 1,
 
-    /// <summary>A learner that has caught up votes.</summary>
+    /// <summary>Promotes a learner that has caught up to a voter.</summary>
     Promote = 2,
 
     Remove = 3,
 
-    /// <summary>A voter is asked to lead.</summary>
+    /// <summary>Transfers leadership to a voter.</summary>
     Transfer = 4,
 }
 
-/// <summary>How a node took what was asked of it.</summary>
+/// <summary>The outcome of a membership change request.</summary>
 public enum MembersOutcome : byte
 {
     /// <summary>The change is under way, or there is nothing left to change.</summary>
     Agreed,
 
-    /// <summary>The node does not lead, or is not there.</summary>
+    /// <summary>The node is not the leader, or is unreachable.</summary>
     AskAnother,
 
-    /// <summary>Not now: another change is under way, or no answer came. Asking again is safe.</summary>
+    /// <summary>Another change is in progress, or the request timed out. Retrying is safe.</summary>
     AskLater,
 
     Refused,
 }
 
-/// <summary>A node's answer to a change of the members.</summary>
+/// <summary>A node's response to a membership change request.</summary>
 public readonly record struct MembersAnswer(MembersOutcome Outcome, string Text);

@@ -8,7 +8,7 @@ using Testbed.Wire;
 
 namespace Testbed.Client;
 
-/// <summary>Asks one node how it is, over one connection that is kept. Thread-safe.</summary>
+/// <summary>Sends health, status and admin requests to one node over a persistent connection. Thread-safe.</summary>
 public sealed class NodeProbe : IDisposable
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(1);
@@ -21,10 +21,10 @@ public sealed class NodeProbe : IDisposable
     private readonly NodeAdmin.NodeAdminClient _admin;
 
     /// <summary>
-    /// A probe of the node at <paramref name="address"/> (host:port); connects when first asked.
+    /// Creates a probe for the node at <paramref name="address"/> (host:port). Connects on first use.
     /// </summary>
-    /// <param name="certificates">As <see cref="KvClientOptions.Certificates"/>.</param>
-    /// <param name="time">The clock from which deadlines are counted; null: the system's.</param>
+    /// <param name="certificates">See <see cref="KvClientOptions.Certificates"/>.</param>
+    /// <param name="time">The clock for deadlines, or null for the system clock.</param>
     public NodeProbe(string address, string? certificates = null, TimeProvider? time = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(address);
@@ -50,8 +50,8 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Role, positions, counters and byte accounting by name; null when the node does not answer within a
-    /// second.
+    /// Returns the node's role, log positions, counters and byte counts by name. Returns null if it does not respond
+    /// within one second.
     /// </summary>
     public async Task<IReadOnlyDictionary<string, string>?> StatusAsync(CancellationToken cancel)
     {
@@ -67,13 +67,13 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// One line with both versions when the node speaks another wire version than this program; null when it
-    /// speaks the same or does not answer. Asked of a node that serves: a busy one gets ten seconds. Unary
-    /// calls work in either case.
+    /// Returns a one-line error with both versions if the node uses a different wire version. Returns null if they
+    /// match or the node does not respond. The node should already be serving, and gets ten seconds in case it is busy.
+    /// Unary calls work regardless of the wire version.
     /// </summary>
     public async Task<string?> WireRefusalAsync(CancellationToken cancel)
     {
-        // Versions are compared first: who opens for no cluster at all learns that they agree.
+        // The node checks the version first, so a handshake without cluster parameters is enough.
         var hello = new FrameHello(
             FrameHello.CurrentVersion, "", 0, 0, EndpointKind.Client, default, default);
         try
@@ -81,7 +81,7 @@ public sealed class NodeProbe : IDisposable
             using var call = new KvStore.KvStoreClient(_channel).Stream(Options(CommandTimeout, cancel));
             var stream = new GrpcStream(call.ResponseStream, call.RequestStream);
 
-            // A node may refuse before it has taken all bytes: its reason comes with the read.
+            // The node may reject the stream before the write completes. The read then reports the reason.
             await stream.WriteAsync(StreamFrame.Of(hello.ToFrame()))
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var first = await stream.ReadAsync(cancel).ConfigureAwait(false);
@@ -96,8 +96,8 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Has the node collect its garbage, so that its metrics of memory say what it holds. False when it does
-    /// not answer within half a minute.
+    /// Forces a garbage collection on the node, so that its memory metrics reflect live data. Returns false if it does
+    /// not respond within 30 seconds.
     /// </summary>
     public async Task<bool> CollectGarbageAsync(CancellationToken cancel)
     {
@@ -118,8 +118,8 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Asks the node to change the members or hand over the leadership; it must lead. Never throws for what
-    /// the node or the network can cause.
+    /// Asks the leader to change the membership or transfer leadership. Node and network errors are returned, not
+    /// thrown.
     /// </summary>
     /// <param name="address">host:port of a node to be added; empty otherwise.</param>
     public async Task<MembersAnswer> ChangeMembersAsync(
@@ -149,12 +149,11 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Has the node of an ECC cluster give up all that it holds; null when it did, else one line that says
-    /// why not or that it is not known. Never throws for what the node or the network can cause.
+    /// Tells an ECC node to discard all its data. Returns null on success, or a one-line message if the reset failed or
+    /// its outcome is unknown. Node and network errors are not thrown.
     /// </summary>
-    /// <param name="incarnation">
-    /// The node's, as its status shows it: another process keeps what it has.
-    /// </param>
+    /// <param name="incarnation">The incarnation from the node's status. A different incarnation keeps its
+    /// data.</param>
     public async Task<string?> ResetAsync(uint incarnation, CancellationToken cancel)
     {
         try
@@ -170,8 +169,8 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Injects a fault into the node and says how it is then; it must have been started with
-    /// <c>--allow-faults</c>. Throws <see cref="FaultRefusedException"/> where it refuses or does not answer.
+    /// Injects a fault and returns the node's resulting state. The node must have been started with
+    /// <c>--allow-faults</c>. Throws <see cref="FaultRefusedException"/> if it refuses or does not respond.
     /// </summary>
     public async Task<NodeFaultState> InjectAsync(FaultCommand fault, CancellationToken cancel)
     {
@@ -196,8 +195,8 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// What the node itself holds of these keys, see <c>Peek</c> in testbed.proto. Null when it does not answer, as
-    /// those of 0.1.0 do not.
+    /// Returns the node's local state for these keys; see <c>Peek</c> in testbed.proto. Returns null if the call fails,
+    /// as it does on 0.1.0 nodes.
     /// </summary>
     public async Task<(ulong Mark, ReadOnlyMemory<byte> Head)[]?> PeekAsync(
         IReadOnlyList<byte[]> keys, bool repair, CancellationToken cancel)
@@ -217,13 +216,11 @@ public sealed class NodeProbe : IDisposable
 
     public void Dispose() => _channel.Dispose();
 
-    /// <summary>A connection for unary calls, made when first used.</summary>
+    /// <summary>Creates a channel for unary calls, which connects on first use.</summary>
     /// <param name="address">host:port of the node.</param>
-    /// <param name="certificates">As <see cref="KvClientOptions.Certificates"/>.</param>
-    /// <param name="pings">
-    /// Finds out when a machine is gone, which closes no connection, and makes another one then. Not for
-    /// calls that carry much: their bytes would hold up the pings.
-    /// </param>
+    /// <param name="certificates">See <see cref="KvClientOptions.Certificates"/>.</param>
+    /// <param name="pings">Enables keepalive pings, to reconnect if a machine disappears without closing the
+    /// connection. Unsuitable for large calls, whose data would delay the pings.</param>
     internal static GrpcChannel Open(string address, string? certificates, bool pings = false)
     {
         var certificate = SharedCertificate.Load(certificates);
@@ -239,14 +236,13 @@ public sealed class NodeProbe : IDisposable
                 KeepAlivePingDelay = pings ? QueryTimeout : Timeout.InfiniteTimeSpan,
                 KeepAlivePingTimeout = CommandTimeout,
                 KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
-                // A node that is killed and comes back must be seen as soon as it listens: no connection
-                // back-off.
+                // Bypass gRPC's reconnect backoff, so that a restarted node is detected as soon as it listens.
                 ConnectCallback = CountingStream.ConnectAsync,
             },
         });
     }
 
-    // gRPC has no words of its own for a deadline that has passed.
+    // gRPC provides no detail message for an exceeded deadline.
     private static string Why(RpcException refused) =>
         refused.Status.Detail is { Length: > 0 } detail ? detail
         : refused.StatusCode == StatusCode.DeadlineExceeded ? "no answer in time"

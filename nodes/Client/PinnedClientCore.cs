@@ -5,8 +5,9 @@ using Testbed.Wire;
 namespace Testbed.Client;
 
 /// <summary>
-/// A thin client that hands every operation to one node. A coded node carries it out; a Raft follower names the
-/// leader, and the operation goes there. It has no Raft session, so a write is sent again only after a refusal.
+/// A thin client core that sends every operation to one node. An ECC node executes it. A Raft follower returns a leader
+/// hint, and the operation is resent to the leader. There is no Raft session to deduplicate writes, so they are retried
+/// only after an explicit rejection.
 /// </summary>
 internal sealed class PinnedClientCore(int pinned) : IClientCore
 {
@@ -142,7 +143,9 @@ internal sealed class PinnedClientCore(int pinned) : IClientCore
 
     private sealed record Pending(int Slot, ClientOperation Operation)
     {
-        /// <summary>The node whose answer is due; null while the operation waits to be sent, or sent again.</summary>
+        /// <summary>
+        /// The node whose response is awaited, or null while the operation waits to be sent or retried.
+        /// </summary>
         public int? SentTo { get; set; }
 
         public ulong CorrelationId { get; set; }

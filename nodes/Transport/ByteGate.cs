@@ -1,9 +1,9 @@
 namespace Testbed.Transport;
 
 /// <summary>
-/// Counts bytes that wait somewhere and lets who brings more wait until there are few enough. The bound is
-/// the limit plus what one bringer brings at once. What is counted here is counted in the whole as well,
-/// where this is a part of one. Any thread may call anything.
+/// Provides backpressure by counting queued bytes and making producers wait while the count exceeds a limit. The count
+/// can overshoot by the amount that a producer adds at once. Bytes are also counted in the parent gate <c>whole</c>, if
+/// there is one. Thread-safe.
 /// </summary>
 internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
 {
@@ -13,7 +13,7 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
 
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>True while nobody has to wait.</summary>
+    /// <summary>True if producers can proceed without waiting.</summary>
     public bool IsPassable => Bytes <= limitBytes || Volatile.Read(ref _open);
 
     public void Enter(long bytes)
@@ -22,7 +22,7 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
         whole?.Enter(bytes);
     }
 
-    /// <summary>Counts bytes out and lets the waiting go on when few enough are left.</summary>
+    /// <summary>Subtracts bytes, and releases the waiters if the count is within the limit.</summary>
     public void Leave(long bytes)
     {
         whole?.Leave(bytes);
@@ -34,7 +34,7 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
         }
     }
 
-    /// <summary>Never lets anybody wait again: the stream is over.</summary>
+    /// <summary>Opens the gate permanently, because the stream has ended.</summary>
     public void Open()
     {
         Volatile.Write(ref _open, true);
@@ -42,7 +42,7 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
         Interlocked.Exchange(ref _waiter, null)?.TrySetResult();
     }
 
-    /// <summary>Ends when few enough bytes wait.</summary>
+    /// <summary>Completes when the count is within the limit.</summary>
     public ValueTask WaitAsync()
     {
         if (IsPassable)
@@ -54,7 +54,7 @@ internal sealed class ByteGate(long limitBytes, ByteGate? whole = null)
         var waiter = Interlocked.CompareExchange(ref _waiter, fresh, null) ?? fresh;
         if (IsPassable)
         {
-            // Taken back before it is completed: a completed waiter left in place would let everybody pass.
+            // Remove the waiter before completing it, or later callers would find it and pass without waiting.
             Interlocked.CompareExchange(ref _waiter, null, waiter);
             waiter.TrySetResult();
         }

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace Testbed.Transport;
 
-/// <summary>Bytes that crossed sockets; written by many threads.</summary>
+/// <summary>Thread-safe counters of the bytes sent and received on sockets.</summary>
 internal sealed class ByteCounters
 {
     private long _received;
@@ -22,17 +22,19 @@ internal sealed class ByteCounters
 internal sealed class CountingStream(Socket socket, ByteCounters counters)
     : NetworkStream(socket, ownsSocket: true)
 {
-    /// <summary>A connect callback whose bytes nobody wants to know.</summary>
+    /// <summary>An HTTP connect callback that discards the byte counts.</summary>
     public static ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context,
         CancellationToken cancel) =>
         ConnectAsync(context.DnsEndPoint, new ByteCounters(), cancel);
 
-    /// <summary>Connects without Nagle's delay.</summary>
+    /// <summary>Connects with Nagle's algorithm disabled.</summary>
     public static ValueTask<Stream> ConnectAsync(
         DnsEndPoint endpoint, ByteCounters counters, CancellationToken cancel) =>
         ConnectAsync(endpoint, counters, onEventThread: false, cancel);
 
-    /// <summary>The same, if so wished for a reader that runs on the <see cref="EventThread"/>.</summary>
+    /// <summary>
+    /// Connects with Nagle's algorithm disabled, optionally running completions on the <see cref="EventThread"/>.
+    /// </summary>
     public static async ValueTask<Stream> ConnectAsync(
         DnsEndPoint endpoint, ByteCounters counters, bool onEventThread, CancellationToken cancel)
     {
@@ -56,20 +58,22 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters)
     }
 
     /// <summary>
-    /// Throws where the socket has reached itself: nobody listens, and the system has given it the very port
-    /// as its own. It would hear what it says, and keep the port from the node that comes back.
+    /// Throws if the socket connected to itself, which happens when nothing is listening and the OS picks the target
+    /// port as the source port. Such a socket would read its own output and block the node from rebinding the port.
     /// </summary>
     public static void RefuseItself(Socket socket, int port)
     {
         if (socket.LocalEndPoint is IPEndPoint own && own.Port == port && own.Equals(socket.RemoteEndPoint))
         {
-            // The port is free at once then.
+            // Close with a reset, so that the port is freed immediately.
             socket.LingerState = new LingerOption(true, 0);
             throw new SocketException((int)SocketError.ConnectionRefused);
         }
     }
 
-    /// <summary>Never throws: a socket that is closed has none.</summary>
+    /// <summary>
+    /// Returns true if the socket has unread data. Returns false instead of throwing if it is closed.
+    /// </summary>
     public bool HasUnread()
     {
         try
@@ -82,7 +86,7 @@ internal sealed class CountingStream(Socket socket, ByteCounters counters)
         }
     }
 
-    // In a derived class, NetworkStream's overloads for spans call this and the next.
+    // In a derived class, NetworkStream's span overloads call these array overloads of Read and Write.
     public override int Read(byte[] buffer, int offset, int count)
     {
         var read = base.Read(buffer, offset, count);

@@ -4,16 +4,17 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Transport;
 
 /// <summary>
-/// Lets the thread that sees a socket's event go on with whoever waits for it. To wake a worker of the pool
-/// for that takes longer than a node needs to answer, and a load generator would count it as the store's.
+/// Runs a socket's continuations inline on the socket event thread. Waking a thread pool worker takes longer than a
+/// node takes to respond, and a load generator would attribute that delay to the store.
 /// </summary>
-/// <remarks>
-/// .NET offers this in public only for all sockets of a process, and the harness has others, whose readers
-/// may block. So the socket's own switch is set, which is internal; a test says if it is gone.
-/// </remarks>
+/// <remarks>The public .NET setting applies to all sockets in a process, and the harness has other sockets whose
+/// readers may block. This class therefore sets an internal per-socket property. A test fails if .NET removes
+/// it.</remarks>
 internal static class EventThread
 {
-    /// <summary>From now on. Who reads or writes the socket must never wait for another socket.</summary>
+    /// <summary>
+    /// Enables inline completions. The socket's readers and writers must then never block on another socket.
+    /// </summary>
     public static void Serves(Socket socket)
     {
         try
@@ -22,7 +23,7 @@ internal static class EventThread
         }
         catch (MissingMethodException)
         {
-            // A runtime without it, as on Windows: workers do it.
+            // The property does not exist on some platforms, such as Windows. The thread pool runs completions there.
         }
     }
 

@@ -1,9 +1,8 @@
 namespace Testbed.Transport;
 
 /// <summary>
-/// Buffers for outgoing frames, in five sizes. One thread rents and others return, a case that the shared
-/// array pool's per-thread caches serve badly. What exceeds the largest size is left to the garbage
-/// collector.
+/// Pools buffers for outgoing frames in five size classes. One thread rents and others return, a pattern that the
+/// shared array pool's per-thread caches handle poorly. Larger buffers are not pooled.
 /// </summary>
 internal sealed class FrameBuffers
 {
@@ -11,18 +10,18 @@ internal sealed class FrameBuffers
     private const int Classes = 5;
     private const int LargestBytes = SmallestBytes << (2 * (Classes - 1));
 
-    // 4 KiB, 16 KiB, 64 KiB, 256 KiB, 1 MiB: at most about 16 MiB lie idle here.
+    // Limits for 4 KiB, 16 KiB, 64 KiB, 256 KiB and 1 MiB buffers. The pool holds at most 17 MiB.
     private static readonly int[] MaxKept = [256, 128, 96, 16, 4];
 
     private readonly Stack<byte[]>[] _kept =
         [.. Enumerable.Range(0, Classes).Select(_ => new Stack<byte[]>())];
 
     /// <summary>
-    /// False for a buffer so large that it is never rented again: who was given a part of it may keep that.
+    /// Returns false if the buffer is too large to be pooled, in which case slices of it may safely be retained.
     /// </summary>
     public static bool IsRentedAgain(byte[] buffer) => buffer.Length <= LargestBytes;
 
-    /// <summary>A buffer of at least the size, with old contents.</summary>
+    /// <summary>Returns an uncleared buffer of at least the given size.</summary>
     public byte[] Rent(int bytes)
     {
         var size = SmallestBytes;
@@ -48,7 +47,7 @@ internal sealed class FrameBuffers
         return GC.AllocateUninitializedArray<byte>(bytes);
     }
 
-    /// <summary>Takes a buffer back; nobody may touch it any more.</summary>
+    /// <summary>Returns a buffer to the pool. It must not be used afterwards.</summary>
     public void Return(byte[] buffer)
     {
         var size = SmallestBytes;

@@ -3,18 +3,17 @@ using Testbed.Wire;
 namespace Testbed.Transport;
 
 /// <summary>
-/// The memory of frames that have begun to arrive, bounded for many streams together. A frame reserves its
-/// whole length first, so whoever is let in can finish. While room is wanted, a frame that has stalled loses
-/// its connection. Any thread may call anything.
+/// Limits the memory of partially received frames across all streams. A frame reserves its full length up front, so
+/// every admitted frame can complete. When memory is needed, connections with stalled frames are aborted. Thread-safe.
 /// </summary>
 internal sealed class FrameRoom(TimeProvider time)
 {
     public const long LimitBytes = 128L * 1024 * 1024;
 
-    /// <summary>A call that waits still fills its HTTP/2 window, so their number is bounded.</summary>
+    /// <summary>The maximum number of waiting calls. Each still buffers up to a full HTTP/2 window.</summary>
     public const int MaxWaiting = 128;
 
-    /// <summary>A frame has stalled when less than 64 KiB of it came within this time.</summary>
+    /// <summary>A frame is stalled if less than 64 KiB of it arrives within this time.</summary>
     public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(5);
@@ -31,10 +30,12 @@ internal sealed class FrameRoom(TimeProvider time)
 
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>Bytes of frames that are unfinished, or have ended so since this was asked last.</summary>
+    /// <summary>
+    /// Returns the bytes reserved by incomplete frames, plus those of frames abandoned since the last call.
+    /// </summary>
     public long TakeSpike() => Bytes + Interlocked.Exchange(ref _abandonedBytes, 0);
 
-    /// <summary>Waits for room; large frames take turns, so that none starves.</summary>
+    /// <summary>Waits until the bytes can be reserved. Large frames queue up, so that none starves.</summary>
     public async ValueTask ReserveAsync(IncomingFrame frame, int bytes, CancellationToken cancel)
     {
         var skipsQueue = bytes <= Limits.FrameTargetBytes || Volatile.Read(ref _waiting) == 0;
@@ -96,12 +97,12 @@ internal sealed class FrameRoom(TimeProvider time)
                     return false;
                 }
 
-                // Under the lock: once its frame is released, a call's context may serve another call.
+                // Abort under the lock, because once the frame is released its context may be reused for another call.
                 Release(slowest, isAbandoned: true);
                 slowest.Abort();
             }
 
-            // Left to itself, .NET lets abandoned frames pile up to several times the limit.
+            // Without a forced collection, abandoned frames accumulate to several times the limit.
             if (_uncollectedBytes >= LimitBytes / 2)
             {
                 _uncollectedBytes = 0;

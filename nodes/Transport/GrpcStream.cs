@@ -8,16 +8,18 @@ using Testbed.Wire;
 
 namespace Testbed.Transport;
 
-/// <summary>Frames as the messages of the gRPC call <c>testbed.v1.KvStore/Stream</c>; either end.</summary>
+/// <summary>Carries frames as messages of the gRPC call <c>testbed.v1.KvStore/Stream</c>. Used at both ends.</summary>
 internal sealed class GrpcStream(IAsyncStreamReader<Frame> input, IAsyncStreamWriter<Frame> output)
     : IFrameStream
 {
-    /// <summary>The payload, its tag and length, and room for unknown fields.</summary>
+    /// <summary>
+    /// The maximum message size: the payload, its tag and length, and an allowance for unknown fields.
+    /// </summary>
     public const int MaxMessageBytes = Limits.FrameBytes + 64;
 
     private byte[] _joined = [];
 
-    /// <summary>Opens a stream on a connection of its own; <paramref name="end"/> closes both.</summary>
+    /// <summary>Opens a stream on a dedicated connection. Canceling <paramref name="end"/> closes both.</summary>
     public static GrpcStream Open(
         DnsEndPoint node, SharedCertificate? certificate, string cluster, ByteCounters network,
         CancellationToken end)
@@ -33,7 +35,7 @@ internal sealed class GrpcStream(IAsyncStreamReader<Frame> input, IAsyncStreamWr
                 UseProxy = false,
                 UseCookies = false,
                 ActivityHeadersPropagator = null,
-                // A frozen or unplugged node keeps its connection: pings find out.
+                // A frozen or unplugged node does not close its connection, so detect that with pings.
                 KeepAlivePingDelay = TimeSpan.FromSeconds(1),
                 KeepAlivePingTimeout = TimeSpan.FromSeconds(2),
                 InitialHttp2StreamWindowSize = 16 * 1024 * 1024,

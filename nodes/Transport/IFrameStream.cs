@@ -1,24 +1,24 @@
 namespace Testbed.Transport;
 
-/// <summary>Handles a well-formed frame, and may keep it. True asks for the next one.</summary>
+/// <summary>Handles a well-formed frame, which it may retain. Returns true to continue reading.</summary>
 internal delegate ValueTask<bool> FrameHandler(ReadOnlyMemory<byte> frame);
 
 /// <summary>
-/// One end of a stream of frames: a <see cref="RawStream"/> or a <see cref="GrpcStream"/>. One reader and one
-/// writer at a time. Both throw <see cref="StreamEndedException"/> for an end that has a reason.
+/// One end of a frame stream: a <see cref="RawStream"/> or a <see cref="GrpcStream"/>. Supports one reader and one
+/// writer at a time. Both throw <see cref="StreamEndedException"/> if the stream ends with an error status.
 /// </summary>
 internal interface IFrameStream
 {
-    /// <summary>Hands on frame after frame, until the handler wants no more or the stream ends.</summary>
+    /// <summary>Passes frames to the handler until it returns false or the stream ends.</summary>
     Task ReadWhileAsync(FrameHandler handle, CancellationToken cancel);
 
-    /// <summary>Sends a frame; its buffers are free when this has ended without an exception.</summary>
+    /// <summary>Sends a frame. Its buffers may be reused once the task completes successfully.</summary>
     Task WriteAsync(StreamFrame frame);
 }
 
 internal static class FrameStreams
 {
-    /// <summary>The next frame; empty at the stream's end.</summary>
+    /// <summary>Returns the next frame, or an empty buffer at the end of the stream.</summary>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
         this IFrameStream stream, CancellationToken cancel)
     {

@@ -3,23 +3,26 @@ using Testbed.Wire;
 namespace Testbed.Transport;
 
 /// <summary>
-/// What one stream or call holds of a <see cref="FrameRoom"/>, for the frame that is arriving. Used by its
-/// reader alone.
+/// A stream's or call's reservation in a <see cref="FrameRoom"/> for the frame being received. Used only by that
+/// stream's reader.
 /// </summary>
-/// <param name="abort">Ends the connection or the call at once. Any thread; must not block.</param>
+/// <param name="abort">Aborts the connection or call. May be called from any thread and must not block.</param>
 internal sealed class IncomingFrame(Action abort) : IDisposable
 {
-    // No more than a stream costs anyway.
+    // Frames up to this size need no reservation, since every stream already uses that much memory.
     private const int FreeBytes = 4 * 1024;
 
     private long _lastProgress;
     private long _bytesAtProgress;
     private bool _isReserved;
 
-    /// <summary>Null until the handshake has said who speaks: no frame is longer than a handshake.</summary>
+    /// <summary>
+    /// The memory budget. Null until the handshake identifies the sender; until then, frames are limited to the size of
+    /// a handshake.
+    /// </summary>
     public FrameRoom? Room { get; set; }
 
-    /// <summary>When it was let in, or last grew by 64 KiB. The room reads it from any thread.</summary>
+    /// <summary>The time at which the frame was admitted or last grew by 64 KiB. May be read from any thread.</summary>
     public long LastProgress
     {
         get => Volatile.Read(ref _lastProgress);
@@ -28,7 +31,10 @@ internal sealed class IncomingFrame(Action abort) : IDisposable
 
     public void Abort() => abort();
 
-    /// <summary>A part of a frame has come. Ends when the rest may be read, or throws.</summary>
+    /// <summary>
+    /// Reports that part of a frame has arrived. Completes when the rest may be read, or throws if the frame is
+    /// rejected.
+    /// </summary>
     public async ValueTask GoOnAsync(int bytes, long cameBytes, CancellationToken cancel)
     {
         if (Room is not { } room)

@@ -1,6 +1,6 @@
 namespace Testbed.Transport;
 
-/// <summary>The two times that a core may see, in whole microseconds.</summary>
+/// <summary>The monotonic and wall clocks that are passed to a protocol core, in whole microseconds.</summary>
 internal static class LoopClock
 {
     /// <summary>Microseconds since an arbitrary start; never decreases.</summary>

@@ -3,57 +3,53 @@ using Testbed.Wire;
 
 namespace Testbed.Transport;
 
-/// <summary>Where an <see cref="Outbox"/> sends: one end of a stream, or the host itself.</summary>
+/// <summary>The destination of an <see cref="Outbox"/>: a stream, or the local host.</summary>
 internal interface IFrameSink
 {
-    /// <summary>
-    /// Sends one frame; the next call comes only after this one has ended. Throws when the stream is broken.
-    /// </summary>
+    /// <summary>Sends one frame. Calls never overlap. Throws if the stream is broken.</summary>
     Task WriteAsync(StreamFrame frame);
 
     /// <summary>
-    /// Breaks the stream: the other end does not read. Called by the loop's owner; must not block.
+    /// Aborts the stream because the receiver is not reading. Called by the loop's owner, so it must not block.
     /// </summary>
     void Abort();
 }
 
-/// <summary>What several outboxes share: the memory of all that waits in them.</summary>
+/// <summary>A memory budget shared by several outboxes for their queued messages.</summary>
 internal interface IOutboxRoom
 {
     ByteGate Waiting { get; }
 
-    /// <summary>Whether there is room for one more message; may make some.</summary>
+    /// <summary>Returns true if a message of this size fits. May free memory to make it fit.</summary>
     bool Has(int bytes);
 }
 
 /// <summary>
-/// Messages on their way to one endpoint. The loop's owner writes messages in place (<see cref="Begin"/>,
-/// <see cref="End"/>) and publishes them once per batch; a pump sends what is published whenever the frame
-/// before it is gone. So nothing waits when the stream is idle, and frames grow by themselves under load.
+/// Queues messages for one endpoint. The loop's owner writes messages in place (<see cref="Begin"/>, <see cref="End"/>)
+/// and publishes them once per batch. A pump sends the published messages as soon as the previous frame is written. An
+/// idle stream therefore adds no delay, and frames grow naturally under load.
 /// </summary>
-/// <remarks>
-/// Ownership: fields under "owner" are touched by the loop's owner only; those under "shared" with
-/// <c>_ready</c> locked. One outbox serves one stream and dies with it.
-/// </remarks>
+/// <remarks>Only the loop's owner accesses the first group of fields. The second group is guarded by the lock on
+/// <c>_ready</c>. An outbox belongs to one stream and is discarded with it.</remarks>
 internal sealed class Outbox(
     FrameBuffers pool, IFrameSink sink, long limitBytes, ByteCounters traffic, IOutboxRoom? room = null)
 {
-    // Messages of this size always have room, so that one which has none can be answered with a word.
+    // Messages up to this size are always accepted, so that a short error can replace a reply that does not fit.
     private const int SmallBytes = 1024;
 
-    // The count is shared with other threads, and a count for each answer is felt at full load.
+    // Update the shared byte count in chunks, since an atomic update per reply is measurable at full load.
     private const int MaxUncountedBytes = 32 * 1024;
 
-    // Who makes answers to what this endpoint sends should pause beyond this; only the limit ends the stream.
+    // Above this backlog, handling of the endpoint's requests should pause. Only limitBytes aborts the stream.
     private const long PauseBytes = 1024 * 1024;
 
-    // Owner.
+    // Accessed only by the loop's owner.
     private readonly Builder _plain = new(pool);
     private Builder? _held;
     private bool _writingHeld;
     private int _uncounted;
 
-    // Shared.
+    // Shared between the owner and the pump.
     private readonly Queue<FramePart> _ready = new();
     private readonly StreamFrame _frame = new();
     private bool _pumping;
@@ -64,29 +60,30 @@ internal sealed class Outbox(
     /// <summary>True while the owner has messages that it has not published.</summary>
     public bool IsDirty { get; set; }
 
-    /// <summary>True while the transport has not taken a frame.</summary>
+    /// <summary>True while a frame is being written to the transport.</summary>
     public bool IsWriting => _isWriting;
 
-    /// <summary>True once nothing is sent any more.</summary>
+    /// <summary>True once the outbox has stopped sending.</summary>
     public bool IsClosed => _closed;
 
     /// <summary>
-    /// Bytes written and not yet sent, held ones included; the last 32 KiB of a batch once it is published.
+    /// The bytes written but not yet sent, including held messages. Up to 32 KiB of a batch are not counted until it is
+    /// published.
     /// </summary>
     public ByteGate Waiting { get; } = new(PauseBytes, room?.Waiting);
 
-    /// <summary>False when a message of this size must not be begun.</summary>
+    /// <summary>Returns true if a message of this size may be written.</summary>
     public bool HasRoom(int maxBytes) =>
         !_closed && (room is null || maxBytes <= SmallBytes || room.Has(maxBytes));
 
-    /// <summary>Room for one message, to be followed by <see cref="End"/>.</summary>
+    /// <summary>Returns a buffer for one message. The caller must then call <see cref="End"/>.</summary>
     public Span<byte> Begin(int maxBytes, bool held)
     {
         _writingHeld = held;
         return held ? (_held ??= new Builder(pool)).Begin(maxBytes) : _plain.Begin(maxBytes);
     }
 
-    /// <summary>Ends the message begun last; 0 takes it back.</summary>
+    /// <summary>Completes the current message. A length of 0 discards it.</summary>
     public void End(int writtenBytes)
     {
         _uncounted += writtenBytes > 0 ? FrameReader.PrefixBytes + writtenBytes : 0;
@@ -105,10 +102,7 @@ internal sealed class Outbox(
         }
     }
 
-    /// <summary>
-    /// Makes the plain messages written so far ready and starts the pump when it rests and has something to
-    /// send.
-    /// </summary>
+    /// <summary>Queues all written messages that are not held, and starts the pump if it is idle.</summary>
     public void Publish()
     {
         Count();
@@ -128,10 +122,7 @@ internal sealed class Outbox(
 
     public void Abort() => sink.Abort();
 
-    /// <summary>
-    /// Hands the held messages written so far over to the caller, who gives them to <see cref="Release"/>
-    /// later.
-    /// </summary>
+    /// <summary>Moves the held messages to the caller, which later passes them to <see cref="Release"/>.</summary>
     public void TakeHeld(List<FramePart> destination)
     {
         if (_held is null)
@@ -144,7 +135,7 @@ internal sealed class Outbox(
         _held.Sealed.Clear();
     }
 
-    /// <summary>Makes one formerly held part ready; <see cref="Publish"/> follows.</summary>
+    /// <summary>Queues a previously held part for sending. The caller must then call <see cref="Publish"/>.</summary>
     public void Release(FramePart part)
     {
         lock (_ready)
@@ -177,9 +168,7 @@ internal sealed class Outbox(
         _ = PumpAsync();
     }
 
-    /// <summary>
-    /// Forgets what was not sent and sends no more; ends when the write in flight has ended.
-    /// </summary>
+    /// <summary>Discards unsent messages and stops sending. Completes when any write in flight has finished.</summary>
     public Task CloseAsync()
     {
         lock (_ready)
@@ -237,9 +226,8 @@ internal sealed class Outbox(
         }
         catch (Exception)
         {
-            // Whatever broke the stream also ends its reader, which reports it; here it only ends the
-            // sending. The buffers of the broken frame are left to the collector: the transport may still
-            // look at them.
+            // Just stop sending: the stream's reader sees the same failure and reports it. The frame's buffers are not
+            // returned to the pool, because the transport may still be using them.
             Waiting.Leave(bytes);
             lock (_ready)
             {
@@ -251,7 +239,7 @@ internal sealed class Outbox(
         }
     }
 
-    // Takes what is ready, up to the target size, as the next frame; false puts the pump to rest.
+    // Builds the next frame from queued parts, up to the target size. Returns false if the pump should stop.
     private bool TakeFrame()
     {
         lock (_ready)
@@ -288,7 +276,7 @@ internal sealed class Outbox(
         Waiting.Leave(part.Length);
     }
 
-    /// <summary>Lays messages one after another into pooled buffers of about the target size.</summary>
+    /// <summary>Packs messages into pooled buffers of about the target frame size.</summary>
     private sealed class Builder(FrameBuffers pool)
     {
         private byte[]? _buffer;

@@ -1,14 +1,14 @@
 namespace Testbed.Transport;
 
 /// <summary>
-/// One owner at a time for a state that many threads feed. A thread that brings input tries to become the
-/// owner and then handles everything that waits, so that nothing is handed between threads on the way from
-/// socket to socket. If it fails, the present owner handles its input. The loop's own thread ticks, and takes
-/// over work that would hold up a borrowed thread.
+/// Serializes access to state that many threads supply with input, in the style of flat combining. A thread that queues
+/// input tries to become the owner and then processes all pending input, which avoids a thread handoff between
+/// receiving and sending. If another thread is the owner, that thread processes the input. A dedicated thread runs
+/// timer ticks, and takes over if a calling thread would be occupied for too long.
 /// </summary>
 internal abstract class OwnerLoop : IThreadPoolWorkItem
 {
-    // A borrowed thread (a socket's reader) is given back after this many batches.
+    // A calling thread, such as a socket reader, is released after this many batches.
     private const int MaxBorrowedBatches = 8;
 
     private readonly object _sleep = new();
@@ -20,7 +20,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
     private bool _awake;
     private bool _stopping;
 
-    // When the next tick is due, written by the owner; until when the own thread sleeps, written by it.
+    // The time of the next tick, written by the owner, and the dedicated thread's wake-up time, written by that thread.
     private long _dueMicros;
     private long _sleepsUntilMicros;
 
@@ -30,19 +30,21 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         _time = time;
     }
 
-    /// <summary>True on the thread that is the owner now.</summary>
+    /// <summary>True if the current thread is the owner.</summary>
     protected bool IsOwner => Volatile.Read(ref _ownerThread) == Environment.CurrentManagedThreadId;
 
-    /// <summary>Starts the loop's own thread.</summary>
+    /// <summary>Starts the loop's dedicated thread.</summary>
     protected void StartThread() => _thread.Start();
 
-    /// <summary>True when input waits. Asked by any thread.</summary>
+    /// <summary>True if input is pending. May be read from any thread.</summary>
     protected abstract bool HasInput { get; }
 
     /// <summary>Handles a bounded part of the input. Called by the owner only.</summary>
     protected abstract void RunBatch();
 
-    /// <summary>A batch has thrown. True: the loop goes on. False: it stays owned for good.</summary>
+    /// <summary>
+    /// Called when a batch throws. Returns true to continue, or false to stop the loop by never releasing ownership.
+    /// </summary>
     protected abstract bool Survives(Exception fault);
 
     /// <summary>
@@ -51,8 +53,8 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
     protected void RunHere() => Run(MaxBorrowedBatches, tick: false);
 
     /// <summary>
-    /// The same, but after what the pool has to do already. That may bring more input, which then is handled
-    /// in the same batch; with nothing left to do there is nothing to wait for.
+    /// Handles pending input after the thread pool's queued work, which may add more input to the same batch. Runs
+    /// immediately if the pool has no queued work.
     /// </summary>
     protected void RunAfterOthers()
     {
@@ -62,21 +64,21 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         }
         else if (Interlocked.Exchange(ref _isQueued, 1) == 0)
         {
-            // Behind all others: a worker begins with those of its own queue.
+            // Use the global queue to run last, since workers drain their local queues first.
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
     }
 
     void IThreadPoolWorkItem.Execute()
     {
-        // A full fence before the look at the input: whoever brings some later queues the loop again.
+        // Clear the flag with a full fence before checking for input, so that later input queues the loop again.
         Interlocked.Exchange(ref _isQueued, 0);
         RunHere();
     }
 
     /// <summary>
-    /// Says when the own thread is to run a batch though no input has come, in monotonic time. Called by the
-    /// owner at the end of each batch.
+    /// Schedules a batch on the dedicated thread at a monotonic time, even if no input arrives. Called by the owner at
+    /// the end of each batch.
     /// </summary>
     protected void TickAt(long dueMicros)
     {
@@ -87,7 +89,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Lets the own thread handle the input that waits.</summary>
+    /// <summary>Wakes the dedicated thread to handle pending input.</summary>
     protected void Wake()
     {
         if (Volatile.Read(ref _awake))
@@ -103,7 +105,7 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Ends the own thread and waits for it, unless called on it. Input brought later is not handled by it.
+    /// Stops the dedicated thread and joins it, unless called from that thread. It will not handle later input.
     /// </summary>
     protected void StopThread()
     {
@@ -120,7 +122,9 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Becomes the owner for good: the batch in progress ends, and no other begins.</summary>
+    /// <summary>
+    /// Waits for the current batch to finish and takes ownership permanently, so that no further batch runs.
+    /// </summary>
     protected void TakeForGood()
     {
         var wait = new SpinWait();
@@ -154,7 +158,8 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
 
     private int SleepMillis()
     {
-        // An owner that finds an earlier time meanwhile wakes this thread, which may not have seen it.
+        // Publish an infinite wake-up time first, so that an owner that changes the due time concurrently wakes this
+        // thread.
         Interlocked.Exchange(ref _sleepsUntilMicros, long.MaxValue);
         var due = Volatile.Read(ref _dueMicros);
         Volatile.Write(ref _sleepsUntilMicros, due);
@@ -192,8 +197,8 @@ internal abstract class OwnerLoop : IThreadPoolWorkItem
             tick = false;
             Volatile.Write(ref _ownerThread, 0);
 
-            // A full fence between giving up ownership and looking again, because input that arrived in
-            // between found the loop owned.
+            // Release ownership with a full fence before checking for input again. A thread that has just queued input
+            // may have found the loop owned, and relies on this check.
             Interlocked.Exchange(ref _owned, 0);
             if (batches >= maxBatches)
             {

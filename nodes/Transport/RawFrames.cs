@@ -5,15 +5,15 @@ using Testbed.Wire;
 namespace Testbed.Transport;
 
 /// <summary>
-/// Cuts the bytes of a <see cref="RawStream"/> into frames. Its reader takes all that is whole, reads into
-/// <see cref="Free"/>, says how much came, and begins again.
+/// Splits the bytes of a <see cref="RawStream"/> into frames. The reader repeatedly takes all complete frames, reads
+/// into <see cref="Free"/>, and reports the number of bytes read.
 /// </summary>
 internal sealed class RawFrames
 {
-    /// <summary>What stands before each frame.</summary>
+    /// <summary>The size of each frame's length prefix.</summary>
     public const int LengthBytes = sizeof(int);
 
-    /// <summary>A buffer that makes a frame of the usual size one read, or one write.</summary>
+    /// <summary>A buffer size that lets a typical frame be read or written in one call.</summary>
     public const int BufferBytes = LengthBytes + Limits.FrameTargetBytes;
 
     private const int MaxReasonBytes = 64 * 1024;
@@ -22,20 +22,22 @@ internal sealed class RawFrames
     private int _start;
     private int _end;
 
-    // The length that stood before the unfinished frame; 0: there is none. The rest of that frame is read to
-    // where it stays.
+    // The length prefix of the incomplete frame, or 0 if there is none. The rest of that frame is read directly into
+    // its final buffer.
     private int _length;
     private byte[]? _begun;
     private int _begunBytes;
     private bool _isPastHandshake;
 
-    /// <summary>Length of the unfinished frame, and how much of it has come; else zeros.</summary>
+    /// <summary>The total and received sizes of the incomplete frame, or zeros if there is none.</summary>
     public (int Bytes, int Came) Unfinished => (Math.Abs(_length), _begunBytes);
 
-    /// <summary>Where the next bytes go. Only here does an unfinished frame get its memory.</summary>
+    /// <summary>
+    /// Returns the buffer for the next read. An incomplete frame's memory is not allocated until this call.
+    /// </summary>
     public Memory<byte> Free() => _length == 0 ? _buffer.AsMemory(_end) : Begun().AsMemory(_begunBytes);
 
-    /// <summary>So many bytes were read into <see cref="Free"/>.</summary>
+    /// <summary>Records that bytes were read into <see cref="Free"/>.</summary>
     public void Came(int bytes)
     {
         if (_begun is null)
@@ -49,8 +51,8 @@ internal sealed class RawFrames
     }
 
     /// <summary>
-    /// The frames that have come whole, end to end: that is one frame again. Null where there is none. Throws
-    /// the reason with which the other end has ended the stream.
+    /// Returns all complete frames concatenated into one, or null if there are none. Throws <c>StreamEndedException</c>
+    /// if the peer ended the stream with a reason.
     /// </summary>
     public byte[]? Take()
     {
@@ -79,10 +81,10 @@ internal sealed class RawFrames
             : payload;
     }
 
-    /// <summary>Lets go of the unfinished frame.</summary>
+    /// <summary>Discards the incomplete frame.</summary>
     public void Forget() => (_length, _begun, _begunBytes) = (0, null, 0);
 
-    // Heartbeats are skipped. The handshake, which comes first, is joined with nothing.
+    // Concatenates the complete frames, skipping heartbeats. The first frame, the handshake, is returned on its own.
     private byte[]? Joined()
     {
         var (next, bytes) = (_start, 0);
@@ -93,7 +95,7 @@ internal sealed class RawFrames
             next += LengthBytes + length;
         }
 
-        // An array of exactly the size: cores keep slices of it for as long as they like.
+        // Allocate an exact-size array, because cores may retain slices of it indefinitely.
         var payload = bytes > 0 ? GC.AllocateUninitializedArray<byte>(bytes) : null;
         for (var copied = 0; copied < bytes;)
         {
@@ -107,7 +109,7 @@ internal sealed class RawFrames
         return payload;
     }
 
-    // No whole frame is left in the buffer.
+    // Starts a partial frame. Called when the buffer has no complete frame left.
     private void Begin()
     {
         var waiting = _buffer.AsSpan(_start.._end);

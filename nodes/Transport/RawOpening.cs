@@ -4,25 +4,25 @@ using System.Text;
 namespace Testbed.Transport;
 
 /// <summary>
-/// How a connection begins that carries a <see cref="RawStream"/>: the opener says a line that ends with the
-/// name of its cluster, the node says it back without a name, and then both speak in frames.
+/// Implements the connection preface of a <see cref="RawStream"/>. The initiator sends a line that ends with its
+/// cluster name, the node echoes the line without the name, and then both switch to frames.
 /// </summary>
 internal static class RawOpening
 {
     private const int MaxLineBytes = 1024;
 
-    // A frozen or unplugged node keeps its connection.
+    // A frozen or unplugged node does not close its connection, so time out after this much silence.
     private const int SilenceSeconds = 3;
 
-    // No shorter than the 24 bytes with which HTTP/2 begins: its servers wait for them before they answer.
+    // Must be at least as long as HTTP/2's 24-byte preface, because HTTP/2 servers read that much before responding.
     private static readonly byte[] s_line = "testbed messages, version 1:"u8.ToArray();
 
-    /// <summary>The line, with the name of a cluster or without.</summary>
+    /// <summary>Returns the preface line. The cluster name may be empty.</summary>
     public static byte[] Line(string cluster) => [.. s_line, .. Encoding.UTF8.GetBytes(cluster), (byte)'\n'];
 
     /// <summary>
-    /// Opens a stream to a node; null if it speaks gRPC alone. Cancel <paramref name="end"/> in the end, also
-    /// where this throws: it closes the connection.
+    /// Opens a stream to a node, or returns null if the node supports only gRPC. The caller must eventually cancel
+    /// <paramref name="end"/> to close the connection, even if this method throws.
     /// </summary>
     public static async Task<RawStream?> OpenAsync(
         DnsEndPoint node, SharedCertificate? certificate, string cluster, ByteCounters network,
@@ -54,8 +54,8 @@ internal static class RawOpening
     }
 
     /// <summary>
-    /// Reads the line and returns the name in it, empty if there is none, or null as soon as something else
-    /// comes; and all that was read. Byte by byte, since what follows is somebody else's.
+    /// Reads the preface and returns its cluster name, which may be empty, and the bytes consumed. The name is null if
+    /// the input is not a preface. Reads one byte at a time to avoid consuming the data that follows.
     /// </summary>
     public static async Task<(string? Cluster, byte[] Said)> ReadAsync(Stream input, CancellationToken cancel)
     {

@@ -4,15 +4,13 @@ using System.Text;
 namespace Testbed.Transport;
 
 /// <summary>
-/// A stream that has a connection to itself and needs no HTTP: frames lie one behind the other, each behind
-/// its length. A length of zero is a heartbeat, once a second. A negative one is that of the reason why the
-/// stream ends.
+/// A stream of length-prefixed frames on a dedicated connection, without HTTP. A zero length is a heartbeat, sent once
+/// per second. A negative length introduces the reason for ending the stream.
 /// </summary>
 internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
 {
-    // A node's thread that brings what comes serves other connections, too. It would not get to them while
-    // there is always more on this one: after so many reads another thread goes on. Rarely, for to wake it
-    // costs more than a message.
+    // A node's socket thread also serves other connections, which a busy connection could starve. The reader therefore
+    // yields after this many reads. The limit is high because a thread switch costs more than a message.
     private const int MaxReadsInPlace = 256;
 
     private const int LengthBytes = RawFrames.LengthBytes;
@@ -31,12 +29,12 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
     private Task _heartbeat = Task.CompletedTask;
     private int _readsInPlace;
 
-    // Seconds since this end began to wait for the other; far below zero while it does not wait.
+    // The seconds spent waiting in the current read. Far below zero while no read is pending.
     private int _silentSeconds = int.MinValue;
 
-    /// <summary>A stream over a connection that has begun as <see cref="RawOpening"/> says.</summary>
-    /// <param name="silenceSeconds">For how long the other end may be silent.</param>
-    /// <param name="abort">Ends the connection at once. Any thread; more than once.</param>
+    /// <summary>Creates a stream over a connection that has completed the <see cref="RawOpening"/> preface.</summary>
+    /// <param name="silenceSeconds">How long the peer may be silent before the connection is aborted.</param>
+    /// <param name="abort">Aborts the connection. May be called repeatedly and from any thread.</param>
     public RawStream(Stream input, Stream output, int silenceSeconds, Action abort)
     {
         (_input, _output, _silenceSeconds, _abort) = (input, output, silenceSeconds, abort);
@@ -44,12 +42,15 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
             static stream => ((RawStream)stream!).OnHeartbeatTimer(), this, HeartbeatPeriod, HeartbeatPeriod);
     }
 
-    /// <summary>Bounds unfinished frames at a node's end. The opener has one stream for each node.</summary>
+    /// <summary>
+    /// Limits the memory of incomplete frames on the accepting node. The initiator needs no limit, since it has only
+    /// one stream per node.
+    /// </summary>
     public IncomingFrame? Incoming { get; init; }
 
     /// <summary>
-    /// Whether bytes wait in the socket. Then the other end is not silent: this end's thread for events is
-    /// busy, such as with a long batch of the core.
+    /// Checks whether the socket has unread data. If so, the peer is not silent; the local event thread is just busy,
+    /// for example with a long batch.
     /// </summary>
     public Func<bool>? HasUnread { get; init; }
 
@@ -91,7 +92,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
 
     public Task WriteAsync(StreamFrame frame) => WriteAsync(frame, frame.Bytes, CancellationToken.None);
 
-    /// <summary>Says why this end ends the stream, behind the last message. It reads no more.</summary>
+    /// <summary>Stops reading, and sends the reason for ending the stream after the last message.</summary>
     public Task EndAsync(StreamEndedException ended, CancellationToken cancel)
     {
         _frames.Forget();
@@ -100,14 +101,14 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
         return WriteAsync(StreamFrame.Of(reason), -reason.Length, cancel);
     }
 
-    /// <summary>Ends the connection at once.</summary>
+    /// <summary>Aborts the connection.</summary>
     public void Dispose()
     {
         _timer.Dispose();
         _abort();
     }
 
-    /// <summary>Ends the connection at once, and waits until nothing more is written to it.</summary>
+    /// <summary>Aborts the connection and waits for any pending heartbeat write.</summary>
     public async ValueTask DisposeAsync()
     {
         _abort();
@@ -115,7 +116,9 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
         await _heartbeat.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Once a second: says that this end lives, and notices if the other one does not.</summary>
+    /// <summary>
+    /// Runs once per second to send a heartbeat, or to abort the connection if the peer has been silent too long.
+    /// </summary>
     internal void OnHeartbeatTimer()
     {
         if (Interlocked.Increment(ref _silentSeconds) > _silenceSeconds && HasUnread?.Invoke() != true)
@@ -124,7 +127,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
         }
         else if (_heartbeat.IsCompletedSuccessfully)
         {
-            // Not while the last one waits for its turn, nor once it has failed: who reads finds out why.
+            // Send only if the previous heartbeat succeeded. If it failed, the reader reports the error.
             _heartbeat = WriteAsync(new StreamFrame());
         }
     }
@@ -143,7 +146,7 @@ internal sealed class RawStream : IFrameStream, IDisposable, IAsyncDisposable
                 return;
             }
 
-            // A long value is sent from where it lies, and not by the loop's owner, whom that would hold up.
+            // Send a large frame without copying it, and on another thread so as not to delay the loop's owner.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             await _output.WriteAsync(_sending.AsMemory(0, LengthBytes), cancel).ConfigureAwait(false);
             foreach (var part in message.Parts)

@@ -6,9 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Testbed.Transport;
 
 /// <summary>
-/// The certificate by which the parts of one cluster know each other: each shows it, and takes nobody who
-/// shows another. So there is no authority whose key would have to be guarded, and no name that must fit,
-/// whatever address a node is reached at.
+/// The single certificate that a cluster uses for mutual TLS. Every party presents it and rejects any other. There is
+/// therefore no CA key to protect and no host name check, so a node can be reached at any address.
 /// </summary>
 internal sealed class SharedCertificate
 {
@@ -25,7 +24,8 @@ internal sealed class SharedCertificate
     }
 
     /// <summary>
-    /// The certificate in a directory; null for no directory. Throws <see cref="IOException"/> with one line.
+    /// Loads the certificate from a directory, or returns null if the directory is null. Throws
+    /// <see cref="IOException"/> with a one-line message on failure.
     /// </summary>
     public static SharedCertificate? Load(string? directory)
     {
@@ -40,7 +40,7 @@ internal sealed class SharedCertificate
                 Path.Combine(directory, CertificateFile), Path.Combine(directory, KeyFile));
             if (OperatingSystem.IsWindows())
             {
-                // Windows shows no certificate whose key was never in one of its stores.
+                // Windows cannot use an ephemeral key for TLS, so re-import the certificate.
                 using var read = own;
                 own = X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), null);
             }
@@ -55,15 +55,15 @@ internal sealed class SharedCertificate
         }
     }
 
-    /// <summary>What to connect to, with a certificate or in plain text.</summary>
+    /// <summary>Returns an https URL if there is a certificate, and an http URL otherwise.</summary>
     public static string Url(SharedCertificate? certificate, string address) =>
         (certificate is null ? "http://" : "https://") + address;
 
-    /// <summary>True for the very same certificate.</summary>
+    /// <summary>Returns true if the peer presented exactly this certificate.</summary>
     public bool IsShownBy(X509Certificate? other) =>
         other is not null && other.GetRawCertData().AsSpan().SequenceEqual(_own.RawDataMemory.Span);
 
-    /// <summary>How to connect to another part of the cluster.</summary>
+    /// <summary>Returns the TLS options for outgoing connections.</summary>
     public SslClientAuthenticationOptions ToClient() => new()
     {
         ClientCertificateContext = _context,
@@ -72,19 +72,19 @@ internal sealed class SharedCertificate
     };
 
     /// <summary>
-    /// Speaks TLS over a connection that this side has made, and closes it where that fails. Throws
-    /// <see cref="AuthenticationException"/> for a stranger.
+    /// Performs the client TLS handshake, and closes the connection if it fails. Throws
+    /// <see cref="AuthenticationException"/> if the peer has a different certificate.
     /// </summary>
     public Task<Stream> SecureAsync(Stream connection, CancellationToken cancel)
     {
         var options = ToClient();
 
-        // A node's port is gRPC's, too. One that speaks nothing else says so only after this offer.
+        // The port also serves gRPC. A gRPC-only node responds to the preface only if ALPN offered HTTP/2.
         options.ApplicationProtocols = [SslApplicationProtocol.Http2];
         return ShakeHandsAsync(connection, secured => secured.AuthenticateAsClientAsync(options, cancel));
     }
 
-    /// <summary>The same for a connection that has come to a node's port.</summary>
+    /// <summary>Performs the server TLS handshake, and closes the connection if it fails.</summary>
     public Task<Stream> AcceptAsync(Stream connection, CancellationToken cancel)
     {
         var options = ToServer();
@@ -93,14 +93,14 @@ internal sealed class SharedCertificate
         return ShakeHandsAsync(connection, secured => secured.AuthenticateAsServerAsync(options, cancel));
     }
 
-    /// <summary>How to take connections of the others, and of nobody else.</summary>
+    /// <summary>Returns the TLS options for incoming connections, which must present this certificate.</summary>
     public SslServerAuthenticationOptions ToServer() => new()
     {
         ServerCertificateContext = _context,
         ClientCertificateRequired = true,
         CertificateChainPolicy = Alone(),
         RemoteCertificateValidationCallback = (_, shown, _, _) => IsShownBy(shown),
-        // Who comes back shows the certificate again.
+        // Require a reconnecting client to present its certificate again.
         AllowTlsResume = false,
     };
 
@@ -119,7 +119,9 @@ internal sealed class SharedCertificate
         }
     }
 
-    /// <summary>Nothing is looked up elsewhere: the certificate itself is what counts.</summary>
+    /// <summary>
+    /// Returns a chain policy that trusts only this certificate, with no downloads or revocation checks.
+    /// </summary>
     private X509ChainPolicy Alone()
     {
         var policy = new X509ChainPolicy

@@ -10,17 +10,17 @@ internal enum StreamEnd : byte
     TimedOut = 4,
     NoRoom = 8,
 
-    /// <summary>The handshake does not fit the node; trying again will not help.</summary>
+    /// <summary>The node rejected the handshake, so retrying will not help.</summary>
     Refused = 9,
     Unavailable = 14,
 }
 
-/// <summary>This end or the other one ends a stream, and says why.</summary>
+/// <summary>Thrown when either side ends a stream with a status and a reason.</summary>
 internal sealed class StreamEndedException(StreamEnd end, string reason) : Exception(reason)
 {
     public StreamEnd End { get; } = end;
 
-    /// <summary>Returns a frame that consists of whole messages, and throws for any other.</summary>
+    /// <summary>Returns the frame if it consists of complete messages, and throws otherwise.</summary>
     public static ReadOnlyMemory<byte> UnlessWellFormed(ReadOnlyMemory<byte> frame) =>
         FrameReader.Refusal(frame.Span) is { } refusal
             ? throw new StreamEndedException(StreamEnd.Malformed, refusal) : frame;

@@ -5,47 +5,46 @@ using Testbed.Wire;
 
 namespace Testbed.Transport;
 
-/// <summary>
-/// What a <see cref="StreamLink"/> tells its owner, in order and from one thread at a time.
-/// </summary>
+/// <summary>Receives the events of a <see cref="StreamLink"/>, in order and on one thread at a time.</summary>
 internal interface ILinkOwner
 {
     /// <summary>The stream is open and the node has answered the handshake.</summary>
     void LinkUp(StreamLink link, Outbox outbox);
 
     /// <summary>
-    /// One well-formed frame; the owner counts its bytes out of <see cref="StreamLink.Unhandled"/> when done.
+    /// Delivers a well-formed frame. After handling it, the owner must subtract its size from
+    /// <see cref="StreamLink.Unhandled"/>.
     /// </summary>
     void Received(StreamLink link, ReadOnlyMemory<byte> frame);
 
-    /// <summary>The stream broke, or could not be opened; the link tries again by itself.</summary>
+    /// <summary>The stream broke or could not be opened. The link reconnects automatically.</summary>
     void LinkDown(StreamLink link, string reason);
 }
 
-/// <summary>What all links of one client or node share.</summary>
+/// <summary>Settings shared by all links of one client or node.</summary>
 internal sealed record LinkSettings
 {
     public required FrameBuffers Pool { get; init; }
     public required ByteCounters Network { get; init; }
     public required ByteCounters Traffic { get; init; }
 
-    /// <summary>A node that lets more bytes than this wait loses the stream.</summary>
+    /// <summary>The stream is aborted if more than this many bytes are queued for the node.</summary>
     public required long OutgoingLimitBytes { get; init; }
 
     /// <summary>Seed of the jitter between attempts.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Name of the cluster, told to the node; null: none.</summary>
+    /// <summary>The cluster name to send to the node, or null for none.</summary>
     public string? Cluster { get; init; }
 
-    /// <summary>The certificate of the cluster; null: it speaks without TLS.</summary>
+    /// <summary>The cluster's certificate, or null to disable TLS.</summary>
     public SharedCertificate? Certificate { get; init; }
 
-    /// <summary>True: streams are gRPC calls. False: only those to nodes that speak nothing else.</summary>
+    /// <summary>True to always use gRPC. Otherwise gRPC is used only for nodes that lack the raw transport.</summary>
     public bool UsesGrpc { get; init; }
 }
 
-/// <summary>The stream to one node, opened again with growing pauses whenever it breaks.</summary>
+/// <summary>Maintains the stream to one node, reconnecting with exponential backoff whenever it breaks.</summary>
 internal sealed class StreamLink
 {
     private const string Closed = "stream closed by the node";
@@ -76,8 +75,8 @@ internal sealed class StreamLink
     public NodeId Target => _hello.Target;
 
     /// <summary>
-    /// Why the node does not speak with this program, which trying again will not change; null where it does,
-    /// or was not reached. Read when the link is reported up or down.
+    /// The reason why the handshake was rejected, which retrying will not fix. Null if it succeeded or the node was not
+    /// reached. Read it in the <c>LinkUp</c> and <c>LinkDown</c> callbacks.
     /// </summary>
     public string? Refusal { get; private set; }
 
@@ -95,8 +94,8 @@ internal sealed class StreamLink
             pauseMillis = wasUp ? FirstPauseMillis : Math.Min(pauseMillis * 2, LongestPauseMillis);
             try
             {
-                // Between half and the whole pause, so that nodes which lost the same peer do not all
-                // reconnect at once.
+                // Wait a random 50 to 100 % of the backoff, so that nodes that lost the same peer do not all reconnect
+                // at once.
                 await Task.Delay(pauseMillis / 2 + (int)_jitter.Below(pauseMillis / 2 + 1), stop)
                     .ConfigureAwait(false);
             }
@@ -107,13 +106,13 @@ internal sealed class StreamLink
         }
     }
 
-    /// <summary>Breaks the present stream; the link opens another one.</summary>
+    /// <summary>Aborts the current stream. The link then reconnects.</summary>
     public void Drop()
     {
         lock (_sessionLock)
         {
-            // Cancelled from the pool: callbacks of the token must not run on the loop's owner, nor under
-            // this lock.
+            // CancelAfter(0) cancels on the thread pool. The token's callbacks must not run on the loop's owner or
+            // under this lock.
             _session?.CancelAfter(0);
         }
     }
@@ -129,7 +128,7 @@ internal sealed class StreamLink
             session.CancelAfter(HandshakeTimeout);
             var stream = await OpenAsync(session.Token).ConfigureAwait(false);
 
-            // Once more: over a slow link two round trips have passed, and a third one follows.
+            // Restart the timeout for slow links: opening took two round trips, and the handshake needs a third.
             session.CancelAfter(HandshakeTimeout);
             await stream.WriteAsync(StreamFrame.Of(_hello.ToFrame())).ConfigureAwait(false);
             var answer = await stream.ReadAsync(session.Token).ConfigureAwait(false);
@@ -149,7 +148,7 @@ internal sealed class StreamLink
                 _settings.Pool, new Sink(this, stream), _settings.OutgoingLimitBytes, _settings.Traffic);
             _owner.LinkUp(this, outbox);
 
-            // The session's token closes the connection; here it would cost a registration for each read.
+            // The session's token already closes the connection. Passing it here would cost a registration per read.
             await stream.ReadWhileAsync(HandleAsync, CancellationToken.None).ConfigureAwait(false);
             return (Closed, true);
         }
