@@ -191,7 +191,8 @@ internal sealed class NodeHost : IAsyncDisposable
         return NodeExit.Ok;
     }
 
-    // With two Raft nodes, or a code without fault tolerance, the other nodes could not readmit an empty node.
+    // A node that restarts empty depends on its peers to readmit it. This is attempted only with at least three Raft
+    // nodes, or a code with at least two parity elements.
     private bool CanDoWithoutUs => _options.Nodes.Count - Math.Max(1, _options.DataElements) >= 2;
 
     private (INodeCore Core, INodeLog Log, long Recovered) OpenLog(
