@@ -90,7 +90,7 @@ internal sealed class EventQueue
         if (time > LatestMicros || _added == MaxAdded || Count == MaxWaiting)
         {
             throw new InvalidOperationException(
-                "the simulation runs away: it is too late, too much happens, or the cluster piles up messages");
+                "runaway simulation: it exceeded the limit on virtual time, total events or queued events");
         }
 
         _events.Enqueue(new SimEvent(time, kind, a, b, c, subject), (time << OrderBits) | ++_added);

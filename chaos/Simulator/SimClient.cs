@@ -155,7 +155,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         var ended = _slots[slot];
         if (!ended.IsBusy)
         {
-            throw new SimulationViolation($"client {_number} ends an operation twice (R12)");
+            throw new SimulationViolation($"client {_number} completes an operation twice (R12)");
         }
 
         ended.IsBusy = false;
@@ -228,7 +228,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         _core.Tick(now, this);
         if (now.MonotonicMicros < due && _deeds != deeds)
         {
-            throw new SimulationViolation($"client {_number} acts on a tick before it has something due");
+            throw new SimulationViolation($"client {_number} acts on a tick before any timer is due");
         }
     }
 
@@ -341,7 +341,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         {
             if (!_core.Receive(node, message, this))
             {
-                throw new SimulationViolation($"client {_number} takes a message of {node} for malformed");
+                throw new SimulationViolation($"client {_number} rejects a message from {node} as malformed");
             }
         }
     }
@@ -399,7 +399,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         if (RecordValue.Check(value.Span, Cluster.KeyHash(key), out var identity) != RecordCheck.Whole)
         {
             throw new SimulationViolation(
-                $"client {_number} reads a value of key {key} that is not whole (E8): "
+                $"client {_number} reads a corrupt value for key {key} (E8): "
                 + Convert.ToHexString(value.Span[..Math.Min(32, value.Length)]));
         }
 

@@ -62,7 +62,7 @@ internal sealed partial class SimCluster
             if (Now >= end)
             {
                 throw new SimulationViolation(
-                    $"the cluster was reset and is not founded anew: {Checks.Describe()}");
+                    $"the cluster did not bootstrap again after a reset: {Checks.Describe()}");
             }
 
             RunUntil(Now + (RestStepMicros / 100));

@@ -61,7 +61,7 @@ internal sealed partial class SimCluster
             return;
         }
 
-        Note("unborn", "the cluster was founded by too few: all nodes start again");
+        Note("unborn", "too few nodes completed the bootstrap; restarting all nodes");
         foreach (var node in _nodes)
         {
             node.Die(power: false);
@@ -82,7 +82,7 @@ internal sealed partial class SimCluster
 
     private void Heal()
     {
-        Note("heals", "everything heals");
+        Note("heals", "all faults are healed");
         _faults.EndAll();
         Healed = true;
         foreach (var node in _nodes)
@@ -119,7 +119,7 @@ internal sealed partial class SimCluster
             if (failure is not null)
             {
                 throw new SimulationViolation(
-                    $"the cluster does not serve after everything healed: {failure}; {Checks.Describe()}");
+                    $"the cluster is unavailable after all faults were healed: {failure}; {Checks.Describe()}");
             }
         }
     }
@@ -131,7 +131,7 @@ internal sealed partial class SimCluster
         {
             if (Now >= end)
             {
-                throw new SimulationViolation($"the nodes do not come to rest alike: {Checks.Describe()}");
+                throw new SimulationViolation($"the nodes do not converge: {Checks.Describe()}");
             }
 
             RunUntil(Now + RestStepMicros);
@@ -156,7 +156,7 @@ internal sealed partial class SimCluster
 
             if (reader.ServedLate == answered)
             {
-                throw new SimulationViolation($"key {key} cannot be read in the end: {reader.LateFailure}");
+                throw new SimulationViolation($"the final read of key {key} failed: {reader.LateFailure}");
             }
         }
     }

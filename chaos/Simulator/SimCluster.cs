@@ -186,7 +186,7 @@ internal sealed partial class SimCluster
 
     private static long EndOf(FaultPlan plan) => Simulation.Fits(plan)
         ? Math.Max(1_000_000, PhasesInLine.EndMicros(plan))
-        : throw new ArgumentException("the plan lasts longer than a simulation may");
+        : throw new ArgumentException("the fault plan exceeds the maximum duration of a simulation");
 
     private List<SimFault> KeptFaults(SimulationOptions options)
     {
@@ -230,7 +230,7 @@ internal sealed partial class SimCluster
     {
         if (++Events > SimulationLimits.Events || !Queue.TryTake(out var happened))
         {
-            throw new SimulationViolation("the simulation runs away: too many events, or none");
+            throw new SimulationViolation("the simulation exceeded its event limit or ran out of events");
         }
 
         Now = happened.Time;

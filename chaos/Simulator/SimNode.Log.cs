@@ -213,7 +213,7 @@ internal sealed partial class SimNode
 
     private void DieOfDisk(Exception refused)
     {
-        Cluster.Note("disk_deaths", $"n{Index} ends: {refused.Message}");
+        Cluster.Note("disk_deaths", $"n{Index} exits: {refused.Message}");
         Die(power: false);
         PlanBoot(Cluster.Now + 200_000);
     }

@@ -112,7 +112,7 @@ internal sealed partial class SimNode
     {
         if (life == Life && !Cluster.Healed && Ecc is { IsClaiming: true })
         {
-            Cluster.Note("killed_claimants", $"n{Index} dies over its registration");
+            Cluster.Note("killed_claimants", $"n{Index} is killed during registration");
             Cluster.Queue.Add(
                 Cluster.Now + _nonces.Below(LongestClaimMicros), SimEventKind.LateClaim, Index);
             Die(power: false, resets: true);
@@ -132,7 +132,7 @@ internal sealed partial class SimNode
         {
             _claimedLate = true;
             var other = (Index + 1 + (int)_nonces.Below(Cluster.Shape.Nodes - 1)) % Cluster.Shape.Nodes;
-            Cluster.Note("late_claims", $"n{other} hears of a process of n{Index} that was killed");
+            Cluster.Note("late_claims", $"n{other} receives a late registration from a killed process of n{Index}");
             Cluster.Nodes[other].Deliver(new SimInput
             {
                 Kind = SimInputKind.LateClaim, Connection = Index, Epoch = core.Readiness.Incarnation + 1,

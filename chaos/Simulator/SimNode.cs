@@ -65,7 +65,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
         }
         catch (LogCorruptException refused)
         {
-            throw new SimulationViolation($"n{Index} refuses a log that nobody damaged: {refused.Message}");
+            throw new SimulationViolation($"n{Index} rejects an undamaged log: {refused.Message}");
         }
         catch (IOException refused)
         {
@@ -247,7 +247,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
     {
         if (!core.Receive(from, message, this))
         {
-            throw new SimulationViolation($"n{Index} takes a message of {from} for malformed");
+            throw new SimulationViolation($"n{Index} rejects a message from {from} as malformed");
         }
     }
 

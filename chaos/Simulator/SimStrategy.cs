@@ -32,7 +32,7 @@ internal abstract class SimStrategy
     {
         SimulatedStrategy.Raft => Raft,
         SimulatedStrategy.Ecc => Ecc,
-        _ => throw new ArgumentException($"the simulator has no description of strategy {strategy}"),
+        _ => throw new ArgumentException($"the simulator does not support strategy {strategy}"),
     };
 
     public abstract (int Nodes, int DataElements) DrawSize(SimRandom random);

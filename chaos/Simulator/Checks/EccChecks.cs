@@ -65,7 +65,7 @@ internal sealed class EccChecks : IClusterChecks
             if (_records[node][place] != record)
             {
                 throw new SimulationViolation(
-                    $"E5: record {place + 1} that was durable on n{node} is another now");
+                    $"E5: durable record {place + 1} on n{node} has changed");
             }
 
             return;
@@ -152,12 +152,12 @@ internal sealed class EccChecks : IClusterChecks
             && (refused == 0 || refused + empty <= _cluster.Shape.Tolerated))
         {
             throw new SimulationViolation(
-                $"{lost} nodes say LOST, but never were too many empty; {Describe()}");
+                $"{lost} nodes report LOST, but the number of empty nodes never exceeded the tolerance; {Describe()}");
         }
 
         if (lost > 0)
         {
-            _cluster.Note("lost", "the cluster is LOST, and says so");
+            _cluster.Note("lost", "the cluster reports LOST");
         }
 
         return lost > 0;
@@ -306,7 +306,7 @@ internal sealed class EccChecks : IClusterChecks
             return;
         }
 
-        CheckQuorums(_voting, key, "by what is in memory");
+        CheckQuorums(_voting, key, "checked in memory");
         if (!_cluster.Shape.Volatile)
         {
             for (var i = 0; i < _disks.Length; i++)
@@ -314,7 +314,7 @@ internal sealed class EccChecks : IClusterChecks
                 _voting[i] = _standings[i].Votes(hash) ? _disks[i] : null;
             }
 
-            CheckQuorums(_voting, key, "by what is on the disks");
+            CheckQuorums(_voting, key, "checked on disk");
         }
     }
 
@@ -350,7 +350,7 @@ internal sealed class EccChecks : IClusterChecks
         if (behind >= _code.Quorum)
         {
             throw new SimulationViolation(
-                $"E5: {behind} nodes do not know of {_completed[key]} of key {key}, which completed, {by}");
+                $"E5: {behind} nodes are missing completed version {_completed[key]} of key {key} ({by})");
         }
 
         for (var i = 0; i < replicas.Length; i++)
@@ -386,8 +386,8 @@ internal sealed class EccChecks : IClusterChecks
         if (candidates >= _code.Quorum && min < fin.Width)
         {
             throw new SimulationViolation(
-                $"E4: {_code.Quorum} nodes can show {fin} of key {key} and "
-                    + $"hold {min} elements of it, {by}");
+                $"E4: a quorum of {_code.Quorum} nodes can report {fin} of key {key} but "
+                    + $"holds only {min} of its elements ({by})");
         }
     }
 
@@ -403,7 +403,7 @@ internal sealed class EccChecks : IClusterChecks
         if (replica.Store.TryGet(_cluster.Key(key).Span, out var header, out _)
             && (Replica.IsMissing(header) || replica.IsNarrow(header)))
         {
-            throw new SimulationViolation($"E10: n{node.Index} at rest lacks key {key} or holds it narrow");
+            throw new SimulationViolation($"E10: after quiescence, n{node.Index} has no full-width element of key {key}");
         }
     }
 

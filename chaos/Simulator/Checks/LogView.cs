@@ -70,7 +70,7 @@ internal sealed class LogView
 
         if (index <= Base || (!isFirst && index <= Last))
         {
-            throw new SimulationViolation($"R3: entry {index} reaches a log of entries {Base} to {Last}");
+            throw new SimulationViolation($"R3: entry {index} cannot be appended to a log with entries {Base} to {Last}");
         }
 
         CutAfter(index - 1);

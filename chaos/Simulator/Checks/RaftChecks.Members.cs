@@ -118,7 +118,7 @@ internal sealed partial class RaftChecks
         if (raft.IsLost && Remain(_truth.Members, -1, all: false))
         {
             throw new SimulationViolation(
-                $"R16: n{node} says that the cluster is LOST, but a quorum remembers; {Describe()}");
+                $"R16: n{node} reports the cluster as LOST, but a quorum still has its state; {Describe()}");
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed partial class RaftChecks
         var protocols = _cluster.Nodes.Select(node => node.Raft?.Protocol).OfType<RaftProtocol>().ToList();
         if (protocols.Any(raft => raft.IsLost))
         {
-            _cluster.Note("lost", "the cluster is LOST, and says so");
+            _cluster.Note("lost", "the cluster reports LOST");
         }
         else if (_cluster.Shape.KeepsSigns && (_founded != 0 || !_cluster.Shape.Volatile)
             && !Remain(_truth.Members, -1, all: false))
@@ -139,10 +139,10 @@ internal sealed partial class RaftChecks
             var newest = protocols.Max(raft => raft.Note?.AsOf ?? 0);
             if (protocols.All(raft => raft.Note is not null && raft.Note.Logged <= newest))
             {
-                throw new SimulationViolation($"the cluster is lost and does not say so: {Describe()}");
+                throw new SimulationViolation($"the cluster is lost, but no node reports it: {Describe()}");
             }
 
-            _cluster.Note("lost_in_silence", "the cluster is lost while its members changed");
+            _cluster.Note("lost_in_silence", "the cluster was lost during a membership change");
         }
 
         return _cluster.MayBeLost;
@@ -274,7 +274,7 @@ internal sealed partial class RaftChecks
             if (_views[node].Incarnation != 0)
             {
                 throw new SimulationViolation(
-                    $"R15: n{node} is life {incarnation}, but was {_views[node].Incarnation} before");
+                    $"R15: n{node} has incarnation {incarnation}, but had {_views[node].Incarnation} before");
             }
 
             _views[node].Incarnation = incarnation;
@@ -302,7 +302,7 @@ internal sealed partial class RaftChecks
         if (!_users.TryAdd(me, node.Memory) && _users[me] != node.Memory)
         {
             throw new SimulationViolation(
-                $"R15: two memories of n{node.Index} use incarnation {raft.Incarnation}");
+                $"R15: n{node.Index} reuses incarnation {raft.Incarnation} after losing its state");
         }
 
         if (!_cluster.Shape.Volatile)
@@ -322,7 +322,7 @@ internal sealed partial class RaftChecks
         {
             if (view.Votes.Count > 0 || view.Last > 0)
             {
-                throw new SimulationViolation($"R15: n{node} gives up a part in which it has voted");
+                throw new SimulationViolation($"R15: n{node} abandons an incarnation in which it has voted");
             }
 
             _views[node] = new LogView();
@@ -342,7 +342,7 @@ internal sealed partial class RaftChecks
         if (_founded != 0 && _truth.Count > 0)
         {
             throw new SimulationViolation(
-                $"R15: n{node} founds a cluster beside one of {_truth.Count} entries");
+                $"R15: n{node} bootstraps a second cluster, although the first committed {_truth.Count} entries");
         }
 
         _founded = raft.FoundersPromise;
@@ -394,7 +394,7 @@ internal sealed partial class RaftChecks
             && TryRead(raft, before, out _))
         {
             throw new SimulationViolation(
-                $"R11: n{node} proposes change {now} of the members before change {before} is in force");
+                $"R11: n{node} proposes membership change {now} before change {before} is applied");
         }
 
         if (!_open.TryGetValue(now, out var changes))

@@ -57,7 +57,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (upTo >= _views[node].SnapshotRecord)
         {
             throw new SimulationViolation(
-                $"R3: n{node} releases records up to {upTo}, but no whole snapshot follows them");
+                $"R3: n{node} releases records up to {upTo}, but no complete snapshot follows them");
         }
     }
 
@@ -121,7 +121,7 @@ internal sealed partial class RaftChecks : IClusterChecks
             {
                 throw new SimulationViolation(
                     $"R13: n{node.Index} leads term {raft.Term} and commits entry {raft.Commit} of term "
-                    + $"{raft.Log.Term(raft.Commit)} by counting");
+                    + $"{raft.Log.Term(raft.Commit)} by counting replicas");
             }
 
             SeeCommitted(node.Index, raft);
@@ -146,7 +146,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (kind is KvKind.Put or KvKind.CompareAndSet && !_truth.HasWritten(identity))
         {
             throw new SimulationViolation(
-                $"R6: a {kind} of key {key} was acknowledged, but no committed entry made it");
+                $"R6: a {kind} of key {key} was acknowledged, but no committed entry wrote its value");
         }
     }
 
@@ -165,7 +165,7 @@ internal sealed partial class RaftChecks : IClusterChecks
                 if (!_views[node.Index].Holds(index, _truth.Hash(index)))
                 {
                     throw new SimulationViolation(
-                        $"R3: at rest n{node.Index} does not hold entry {index} as it was committed");
+                        $"R3: after quiescence, n{node.Index} does not hold committed entry {index}");
                 }
             }
         }
@@ -180,7 +180,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         {
             text.Append(CultureInfo.InvariantCulture, $"; n{node.Index} ");
             text.Append(node.Raft?.Protocol is { } raft
-                ? $"life {raft.Incarnation} {raft.Role} in term {raft.Term}, leader {raft.Leader}, "
+                ? $"incarnation {raft.Incarnation} {raft.Role} in term {raft.Term}, leader {raft.Leader}, "
                     + $"log {raft.Log.BaseIndex}..{raft.Log.LastIndex}, "
                     + $"durable {raft.Durable}, commit {raft.Commit}, applied {raft.Applied}, {Text(raft.Roster)}"
                 : "down");
@@ -221,7 +221,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         {
             if (!RaftEntryCodec.TryRead(rest, out var entry))
             {
-                throw new SimulationViolation($"R3: the disk of n{node} holds an entry that is none");
+                throw new SimulationViolation($"R3: the disk of n{node} holds a malformed entry");
             }
 
             _views[node].Add(entry.Index, entry.Term, Checksum.Of(rest[..entry.Bytes]), isFirst);
@@ -281,7 +281,7 @@ internal sealed partial class RaftChecks : IClusterChecks
                 if (!entry.SequenceEqual(_truth.Entry(seen)))
                 {
                     throw new SimulationViolation(
-                        $"R5: n{node} commits another entry {seen} than others before");
+                        $"R5: n{node} commits an entry {seen} that differs from the one already committed");
                 }
 
                 continue;
@@ -298,14 +298,14 @@ internal sealed partial class RaftChecks : IClusterChecks
         if (index != _truth.Count + 1)
         {
             throw new SimulationViolation(
-                $"R5: n{node} commits entry {index} before anybody committed those below");
+                $"R5: n{node} commits entry {index} before any node committed the preceding entries");
         }
 
         var hash = Checksum.Of(entry);
         if (!IsQuorum(raft.Roster, view => view.Holds(index, hash), out var held))
         {
             throw new SimulationViolation(
-                $"R6: n{node} takes entry {index} for committed, but only {held} members hold it");
+                $"R6: n{node} considers entry {index} committed, but only {held} members hold it");
         }
 
         _truth.Add(entry, hash, raft.Term);
@@ -331,7 +331,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         {
             var what = is_.Records != should.Records
                 ? "records" : is_.Sessions != should.Sessions ? "sessions" : "members";
-            throw new SimulationViolation($"R5: n{node.Index} has other {what} than {applied} entries make");
+            throw new SimulationViolation($"R5: the {what} on n{node.Index} differ from the result of applying {applied} entries");
         }
     }
 

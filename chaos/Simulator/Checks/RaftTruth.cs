@@ -150,7 +150,7 @@ internal sealed class RaftTruth
         var one = now.Voters.Union(now.VotersOutgoing).Intersect(now.Learners).ToList();
         if (one.Count > 0)
         {
-            throw new SimulationViolation($"R10: entry {index} makes {one[0]} vote and learn");
+            throw new SimulationViolation($"R10: entry {index} makes {one[0]} both a voter and a learner");
         }
 
         var meets = now.VotersOutgoing.Length > 0
@@ -161,7 +161,7 @@ internal sealed class RaftTruth
                 : now.Voters.Except(was.Voters).Count() + was.Voters.Except(now.Voters).Count() <= 1;
         if (!meets || now.Voters.Length == 0)
         {
-            throw new SimulationViolation($"R11: with entry {index} quorums need not meet those before");
+            throw new SimulationViolation($"R11: the quorums before and after entry {index} may not intersect");
         }
     }
 

@@ -36,12 +36,12 @@ internal sealed class FaultActor
         if (!_cluster.MayForget(kind, acting.Node))
         {
             _cluster.Note(
-                "spared_memories", $"fault {acting.Fault} does not act: too few nodes would remember");
+                "spared_memories", $"fault {acting.Fault} skipped: too few nodes would keep their state");
             return;
         }
 
         acting.Begun = true;
-        _cluster.Note("fault_" + kind, $"fault {acting.Fault} meets n{acting.Node}");
+        _cluster.Note("fault_" + kind, $"fault {acting.Fault} hits n{acting.Node}");
         acting.Active = true;
         _cluster.Queue.Add(_cluster.Now + kind.Lasts(acting), SimEventKind.FaultEnd, place);
         kind.Act(acting);

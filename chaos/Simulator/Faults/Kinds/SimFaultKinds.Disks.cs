@@ -74,7 +74,7 @@ internal static partial class SimFaultKinds
             if (acting.Done && Wipe!.Suits(cluster.Shape) && !acting.Random.OneIn(3)
                 && cluster.MayForget(Wipe, node.Index))
             {
-                cluster.Note("logs_put_aside", $"n{node.Index} puts its log aside");
+                cluster.Note("logs_put_aside", $"n{node.Index} sets its damaged log aside");
                 node.Wipe();
                 node.Boot();
             }
@@ -89,7 +89,7 @@ internal static partial class SimFaultKinds
         node.Boot();
         if (node.Disk.IsCorrupt && node.Alive)
         {
-            throw new SimulationViolation($"n{node.Index} runs on a log of which a durable part is damaged");
+            throw new SimulationViolation($"n{node.Index} started although a durable part of its log is damaged");
         }
     }
 
