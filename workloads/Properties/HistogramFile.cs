@@ -58,13 +58,13 @@ internal static class HistogramFile
 
         if (weights.Sum() == 0)
         {
-            errors.Add($"{file.Name}: the histogram has no weight; give at least one bucket a positive one");
+            errors.Add($"{file.Name}: the histogram is empty; give at least one bucket a positive weight");
             return null;
         }
 
         if (weights.Count == 1)
         {
-            warnings.Add($"{file.Name}: from a single bucket YCSB draws empty fields; here it gives its size");
+            warnings.Add($"{file.Name}: with a single bucket, YCSB generates empty fields; Testbed uses the bucket's size");
             return new LengthSpec(LengthDistribution.Histogram, blockSize, blockSize, blockSize, weights);
         }
 

@@ -77,7 +77,7 @@ internal sealed class PropertyBag(string fileName)
                 || value < min || value > max))
         {
             Error(name,
-                $"{name}={line.Value} is not right; give a whole number from {Text(min)} to {Text(max)}");
+                $"{name}={line.Value} is invalid; use a whole number from {Text(min)} to {Text(max)}");
             value = fallback;
         }
 
@@ -96,7 +96,7 @@ internal sealed class PropertyBag(string fileName)
         if (_lines.TryGetValue(name, out var line)
             && (!TryReal(line.Value, ofHundred, out value) || !(value >= min && value <= max)))
         {
-            Error(name, $"{name}={line.Value} is not right; give a number {range}");
+            Error(name, $"{name}={line.Value} is invalid; use a number {range}");
             value = fallback;
         }
 
@@ -119,7 +119,7 @@ internal sealed class PropertyBag(string fileName)
         var value = fallback;
         if (_lines.TryGetValue(name, out var line) && !bool.TryParse(line.Value, out value))
         {
-            Error(name, $"{name}={line.Value} is not right; give true or false");
+            Error(name, $"{name}={line.Value} is invalid; use true or false");
             value = fallback;
         }
 
@@ -138,7 +138,7 @@ internal sealed class PropertyBag(string fileName)
                 var nearest = PropertyNames.Nearest(line.Value, allowed);
                 var hint = nearest is null ? "" : $" (did you mean {nearest}?)";
                 var words = string.Join(", ", allowed);
-                Error(name, $"{name}={line.Value} is not right; give one of {words}{hint}");
+                Error(name, $"{name}={line.Value} is invalid; use one of {words}{hint}");
                 value = fallback;
             }
         }

@@ -35,8 +35,8 @@ internal static class SpecAdvice
         {
             bag.Warn(bag.Has("insertcount") ? "insertcount" : "insertstart",
                 $"records {string.Join(" and ", missing)} will not exist, since only {Text(count)} of "
-                + $"{Text(records)} are loaded; who asks for them finds nothing: leave out insertstart and "
-                + "insertcount to load all");
+                + $"{Text(records)} are loaded; reads of them will find nothing. Remove insertstart and "
+                + "insertcount to load all records");
         }
     }
 
@@ -56,7 +56,7 @@ internal static class SpecAdvice
         else if (spec.ExponentialPercentile < 1)
         {
             bag.Warn("exponential.percentile",
-                "exponential.percentile counts hundredths, as in YCSB: 95 is most requests, 0.95 hardly any");
+                "exponential.percentile is a percentage, as in YCSB: write 95 for 95%, not 0.95");
         }
 
         if (spec.ScanProportion <= 0)
@@ -72,12 +72,12 @@ internal static class SpecAdvice
         var law = spec.Length.Distribution;
         if (spec.LengthIsOfRecord)
         {
-            bag.Unused("valuesize counts",
+            bag.Unused("overridden by valuesize",
                 "fieldlength", "minfieldlength", "fieldlengthdistribution", "fieldlengthhistogram");
         }
         else if (law == LengthDistribution.Histogram)
         {
-            bag.Unused("the histogram counts", "fieldlength", "minfieldlength");
+            bag.Unused("overridden by the histogram", "fieldlength", "minfieldlength");
         }
         else
         {

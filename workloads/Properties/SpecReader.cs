@@ -46,7 +46,7 @@ internal sealed class SpecReader(
             {
                 if (warnOfRepeats && _bag.Has(line.Name))
                 {
-                    _bag.Warnings.Add($"{line.Where}: {line.Name} was given before; the last one counts");
+                    _bag.Warnings.Add($"{line.Where}: {line.Name} is set more than once; the last value is used");
                 }
 
                 _bag.Set(line);
@@ -74,7 +74,7 @@ internal sealed class SpecReader(
         {
             // First: what else is wrong may only be so because the file is for another class.
             _bag.Errors.Insert(0, $"{_bag.Where("workload")}: workload={name} is not supported; "
-                + "only YCSB's CoreWorkload is: remove the line");
+                + "remove the line to use YCSB's CoreWorkload");
         }
 
         return known;
@@ -216,13 +216,13 @@ internal sealed class SpecReader(
         if (length.Max * fields > WorkloadSpec.MaxRecordBytes)
         {
             _bag.Error(
-                "fieldlength", $"fieldcount x fieldlength = {Text(length.Max * fields)} bytes is more than a "
-                + $"record may have ({Text(WorkloadSpec.MaxRecordBytes)}); make one of them smaller");
+                "fieldlength", $"fieldcount x fieldlength = {Text(length.Max * fields)} bytes exceeds the "
+                + $"maximum record size ({Text(WorkloadSpec.MaxRecordBytes)}); make one of them smaller");
         }
         else if (length.Min * fields < RecordValue.HeaderBytes)
         {
             _bag.Warn("fieldlength",
-                $"records shorter than {Text(RecordValue.HeaderBytes)} bytes are made that long, "
+                $"records shorter than {Text(RecordValue.HeaderBytes)} bytes are padded to that size "
                 + "to hold the identity of the write");
         }
 
@@ -250,7 +250,7 @@ internal sealed class SpecReader(
         if (readText?.Invoke(name) is not { } text)
         {
             _bag.Error(
-                "fieldlengthhistogram", $"cannot read the histogram file {name}; name one that exists with "
+                "fieldlengthhistogram", $"cannot read the histogram file {name}; specify an existing file with "
                 + "fieldlengthhistogram=FILE");
             return nothing;
         }
