@@ -1,8 +1,8 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// What a seed draws before anything happens (swarm testing: each seed looks at another corner): cluster,
-/// timings, workload, and which faults there are at all.
+/// The configuration derived from a seed: cluster, timings, workload and enabled fault kinds. This is swarm testing, in
+/// which each seed exercises a different combination of features.
 /// </summary>
 internal sealed record ClusterShape
 {
@@ -10,130 +10,128 @@ internal sealed record ClusterShape
 
     public required SimulatedStrategy Strategy { get; init; }
 
-    /// <summary>Nodes, spare ones included.</summary>
+    /// <summary>The number of nodes, including spares.</summary>
     public required int Nodes { get; init; }
 
-    /// <summary>Of them so many are no members at first. Raft only.</summary>
+    /// <summary>The number of nodes that are not members initially. Raft only.</summary>
     public int Spares { get; init; }
 
-    /// <summary>Nodes that are members at first.</summary>
+    /// <summary>The number of initial members.</summary>
     public int Founders => Nodes - Spares;
 
-    /// <summary>Operators add and remove members and hand over the leadership. Raft only.</summary>
+    /// <summary>True if simulated operators add and remove members and transfer leadership. Raft only.</summary>
     public bool Operates { get; init; }
 
-    /// <summary>Disks may be lost.</summary>
+    /// <summary>True if faults may wipe disks.</summary>
     public bool Wipes { get; init; }
 
-    /// <summary>Limits of Raft's snapshots that are met all the time; null: the usual ones.</summary>
+    /// <summary>Raft snapshot limits small enough to be hit constantly, or null to use the defaults.</summary>
     public SnapshotLimits? Snapshots { get; init; }
 
     /// <summary>Data elements k of ECC; 0 for Raft.</summary>
     public required int DataElements { get; init; }
 
     /// <summary>
-    /// ECC's puts never step down: while fewer than f + k nodes answer they end unknown. In the end all are
-    /// up.
+    /// True if ECC puts never fall back to a narrower code. Their outcome is then unknown while fewer than f + k nodes
+    /// respond. All nodes are up again by the end of the run.
     /// </summary>
     public bool FixedWidth { get; init; }
 
     /// <summary>
-    /// True at level fsync; else os: what is written survives the process, not the machine.
+    /// True at durability level fsync. At level os, writes survive a process crash but not a power loss.
     /// </summary>
     public required bool Fsync { get; init; }
 
-    /// <summary>True at level memory: a node that restarts is empty.</summary>
+    /// <summary>True at durability level memory, where a node restarts empty.</summary>
     public bool Volatile { get; init; }
 
-    /// <summary>
-    /// More nodes may be empty at once than the code tolerates: then the cluster may be LOST.
-    /// </summary>
+    /// <summary>True if more nodes may lose their state than the cluster tolerates, so it may become LOST.</summary>
     public bool MayLose { get; init; }
 
     /// <summary>
-    /// A node that lost its memory knows that an earlier process had a part, and what that one had noted.
-    /// Raft only: so a cluster that is lost can say so.
+    /// True if a node that loses its state keeps a marker showing that it was a member, along with the previous
+    /// process's note. This lets a lost cluster report the loss. Raft only.
     /// </summary>
     public bool KeepsSigns { get; init; }
 
-    /// <summary>Age from which ECC's nodes take a pre-write for one that its writer left behind.</summary>
+    /// <summary>The age at which ECC nodes treat a pre-write as abandoned by its writer.</summary>
     public long OrphanAgeMicros { get; init; }
 
-    /// <summary>Kills meet nodes that have finalised what no other one has. ECC only.</summary>
+    /// <summary>True if kills target a node that has finalised a version that no other node has. ECC only.</summary>
     public bool KillsWhoKnowsAlone { get; init; }
 
     /// <summary>
-    /// Empty nodes are killed again and again while they register, just after some of the others have heard
-    /// of it. ECC at level memory only.
+    /// True if empty nodes are repeatedly killed during registration, just after it has reached some peers. Applies
+    /// only to ECC at durability level memory.
     /// </summary>
     public bool KillsClaimants { get; init; }
 
-    /// <summary>Longest time for which a node is killed or replaced; 0: as for other faults.</summary>
+    /// <summary>The maximum downtime of a killed or replaced node. Zero means the same as for other faults.</summary>
     public long KillMicros { get; init; }
 
-    /// <summary>Bytes per second that an empty node reads from others.</summary>
+    /// <summary>The rate limit for an empty node that rebuilds its data from peers.</summary>
     public long RebuildBytesPerSecond { get; init; } = long.MaxValue;
 
-    /// <summary>Bytes of elements that it fetches at once.</summary>
+    /// <summary>The number of element bytes that a rebuilding node fetches per request.</summary>
     public int RebuildBytesPerPull { get; init; } = 256 * 1024;
 
-    /// <summary>Stretches of the hash order that it recovers at the same time.</summary>
+    /// <summary>The number of hash ranges that a node rebuilds concurrently.</summary>
     public int RebuildPagesAtOnce { get; init; } = 4;
 
-    /// <summary>Bytes after which an ECC node writes its log anew.</summary>
+    /// <summary>The number of log bytes after which an ECC node writes a checkpoint.</summary>
     public long CheckpointBytes { get; init; } = long.MaxValue;
 
     public required int Clients { get; init; }
 
-    /// <summary>Logical clients in each, one operation at a time each.</summary>
+    /// <summary>The number of logical clients per client process. Each runs one operation at a time.</summary>
     public required int Slots { get; init; }
 
     public required int Keys { get; init; }
 
-    /// <summary>How long faults act.</summary>
+    /// <summary>The duration of the fault injection phase.</summary>
     public required long FaultyMicros { get; init; }
 
     /// <summary>
-    /// Longest pause between two operations of a logical client; grows with their number, so that a cluster's
-    /// load does not.
+    /// The maximum think time between a logical client's operations. It scales with the number of clients to keep the
+    /// total load constant.
     /// </summary>
     public required long ThinkMicros { get; init; }
 
-    /// <summary>Longest usual timeout of an operation.</summary>
+    /// <summary>The range from which most operation timeouts are drawn.</summary>
     public required long TimeoutMicros { get; init; }
 
-    /// <summary>Of 100 operations so many read; a few of the rest delete and scan.</summary>
+    /// <summary>The percentage of reads. Most other operations are writes, and a few are deletes and scans.</summary>
     public required int ReadPercent { get; init; }
 
     public required int ValueBytes { get; init; }
     public required long LinkMicros { get; init; }
 
-    /// <summary>One of so many frames is lost and sent again after a while; 0: none.</summary>
+    /// <summary>One in this many frames is lost and retransmitted after a delay. Zero disables loss.</summary>
     public required int LossOneIn { get; init; }
 
-    /// <summary>Longest delay before a process handles what came; 0: at once.</summary>
+    /// <summary>The maximum delay before a process handles its input. Zero means immediately.</summary>
     public required long WakeMicros { get; init; }
 
-    /// <summary>Typical time of a write to the disk's cache.</summary>
+    /// <summary>The typical latency of a write to the disk cache.</summary>
     public required long WriteMicros { get; init; }
 
     public required long SyncMicros { get; init; }
 
     public required int SegmentBytes { get; init; }
 
-    /// <summary>Greatest difference of a clock's rate.</summary>
+    /// <summary>The maximum clock drift, in parts per million.</summary>
     public required long ClockPpm { get; init; }
 
-    /// <summary>Greatest error of a wall clock.</summary>
+    /// <summary>The maximum wall clock offset.</summary>
     public required long WallErrorMicros { get; init; }
 
     /// <summary>Raft's shortest election timeout.</summary>
     public required long ElectionMicros { get; init; }
 
-    /// <summary>Limits of the cores are so small that they are met.</summary>
+    /// <summary>True if the cores' limits are set low enough to be reached.</summary>
     public required bool SmallLimits { get; init; }
 
-    /// <summary>Kinds of fault this seed knows, as bits.</summary>
+    /// <summary>A bit mask of the fault kinds enabled for this seed.</summary>
     public required ulong FaultKinds { get; init; }
 
     /// <summary>Longest time between two faults.</summary>
@@ -141,31 +139,29 @@ internal sealed record ClusterShape
 
     public required long FaultMicros { get; init; }
 
-    /// <summary>Faults never take more nodes away than the cluster tolerates.</summary>
+    /// <summary>True if faults never take down more nodes than the cluster tolerates.</summary>
     public required bool WithinTolerance { get; init; }
 
     /// <summary>
-    /// Faults meet leaders and last long enough for another one to be elected; every second client process
-    /// believes in a silent leader for long, so it still asks one that wakes up.
+    /// True if faults target leaders and last long enough for a new election. Every second client process is slow to
+    /// suspect an unresponsive leader, so it still sends requests to the old leader when that wakes up.
     /// </summary>
     public bool LeadersSleep { get; init; }
 
     public bool LeaseReads { get; init; }
 
-    /// <summary>
-    /// Leaders' clocks are a fifth slower and all others a fifth faster than they should be.
-    /// </summary>
+    /// <summary>True if leaders' clocks run 20% slow and all other nodes' clocks run 20% fast.</summary>
     public bool LeadersClocksLag { get; init; }
 
-    /// <summary>Greatest difference of a clock's rate while a fault of clocks acts.</summary>
+    /// <summary>The maximum clock drift during a clock fault, in parts per million.</summary>
     public long FaultyClockPpm { get; init; } = 200_000;
 
-    /// <summary>Name of the planted bug; null: none.</summary>
+    /// <summary>The name of the planted bug, or null if there is none.</summary>
     public string? Plant { get; init; }
 
     internal SimStrategy Cores => SimStrategy.Of(Strategy);
 
-    /// <summary>Nodes that may be away while the cluster serves.</summary>
+    /// <summary>The number of nodes that can be down while the cluster stays available.</summary>
     public int Tolerated => Math.Min(Founders - DataElements, (Founders - 1) / 2);
 
     public static ClusterShape Draw(SimulatedStrategy strategy, ulong seed, string? plant)

@@ -1,80 +1,81 @@
 namespace Testbed.Simulator;
 
-/// <summary>What happens at a moment of virtual time.</summary>
+/// <summary>The kinds of simulation event. A, B and C refer to the fields of <c>SimEvent</c>.</summary>
 internal enum SimEventKind : byte
 {
-    /// <summary>A process's timer; A process, C life.</summary>
+    /// <summary>A process's timer fires. A = process, C = process generation.</summary>
     Tick,
 
-    /// <summary>A process handles what waits; A process, C life.</summary>
+    /// <summary>A process handles its queued input. A = process, C = process generation.</summary>
     Wake,
 
-    /// <summary>A frame arrives; A stream, B direction, C epoch, subject the bytes.</summary>
+    /// <summary>A frame arrives. A = stream, B = direction, C = epoch, Subject = the frame's bytes.</summary>
     Frame,
 
-    /// <summary>What a blocked link kept is sent again; A stream, B direction.</summary>
+    /// <summary>Frames held by a blocked link are retransmitted. A = stream, B = direction.</summary>
     Unpark,
 
-    /// <summary>A stream is tried; A stream, C life of the opener.</summary>
+    /// <summary>A connection attempt starts. A = stream, C = the opener's process generation.</summary>
     Attempt,
 
-    /// <summary>The handshake arrives at the target; A stream, C epoch.</summary>
+    /// <summary>The handshake reaches the target. A = stream, C = epoch.</summary>
     Accept,
 
-    /// <summary>The answer to the handshake arrives at the opener; A stream, C epoch.</summary>
+    /// <summary>The handshake response reaches the opener. A = stream, C = epoch.</summary>
     Welcome,
 
-    /// <summary>An attempt has failed; A stream, C life of the opener.</summary>
+    /// <summary>A connection attempt fails. A = stream, C = the opener's process generation.</summary>
     AttemptFailed,
 
-    /// <summary>The opener learns that the stream broke; A stream, C epoch.</summary>
+    /// <summary>The opener detects that the stream is broken. A = stream, C = epoch.</summary>
     LostAtOpener,
 
-    /// <summary>The target learns that the stream broke; A stream, C epoch.</summary>
+    /// <summary>The target detects that the stream is broken. A = stream, C = epoch.</summary>
     LostAtTarget,
 
-    /// <summary>
-    /// The opener's pings were not answered if the way is still blocked; A stream, C epoch.
-    /// </summary>
+    /// <summary>The opener's keep-alive expires if the link is still blocked. A = stream, C = epoch.</summary>
     KeepAlive,
 
-    /// <summary>The disk takes a group; A node, C life.</summary>
+    /// <summary>The disk completes the write of a record group. A = node, C = process generation.</summary>
     DiskWrite,
 
-    /// <summary>The disk ends a sync; A node, C life.</summary>
+    /// <summary>The disk completes a sync. A = node, C = process generation.</summary>
     DiskSync,
 
-    /// <summary>A node's process starts; A node, C life.</summary>
+    /// <summary>A node's process starts. A = node.</summary>
     Boot,
 
-    /// <summary>A logical client begins its next operation; A client process, B slot, C life.</summary>
+    /// <summary>
+    /// A logical client starts its next operation. A = client process, B = slot, C = process generation.
+    /// </summary>
     Submit,
 
-    /// <summary>A fault begins; A its place in the plan.</summary>
+    /// <summary>A fault starts. A = its index in the plan.</summary>
     FaultBegin,
 
-    /// <summary>A fault is undone; A its place in the plan.</summary>
+    /// <summary>A fault is healed. A = its index in the plan.</summary>
     FaultEnd,
 
-    /// <summary>Whoever leads is killed; A the hunt's place in the plan.</summary>
+    /// <summary>A fault's scheduled callback runs, for example to kill the leader. A = its index in the plan.</summary>
     Hunt,
 
-    /// <summary>The run's next phase, or another look whether it may end.</summary>
+    /// <summary>A no-op that advances time, so the run can start its next phase or check whether it is done.</summary>
     Phase,
 
-    /// <summary>A node dies if it still registers; A node, C life.</summary>
+    /// <summary>A node is killed if it is still registering. A = node, C = process generation.</summary>
     Death,
 
-    /// <summary>What a killed process sent arrives late; A its node.</summary>
+    /// <summary>A registration from a killed process arrives late. A = the process's node.</summary>
     LateClaim,
 }
 
 internal readonly record struct SimEvent(long Time, SimEventKind Kind, int A, int B, long C, object? Subject);
 
-/// <summary>Everything that will happen: by time, and at one time in the order of adding.</summary>
+/// <summary>The pending events, ordered by time and then by insertion order.</summary>
 internal sealed class EventQueue
 {
-    // A key is a time and, below it, the number of the adding: 9 hours, and more events than a run may have.
+    // The priority has the time in its high bits and an insertion counter in its low bits. This allows 9 hours of
+    // virtual time and more events than a run may have.
     private const int OrderBits = 28;
     private const long LatestMicros = (1L << (63 - OrderBits)) - 1;
     private const long MaxAdded = (1L << OrderBits) - 1;

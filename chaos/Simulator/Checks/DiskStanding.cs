@@ -3,27 +3,29 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>Where a node would vote if it started from what is durable on its disk.</summary>
+/// <summary>
+/// Tracks the hash slots in which a node would vote if it restarted from the durable state on its disk.
+/// </summary>
 internal sealed class DiskStanding
 {
     private const int Words = Readiness.Slots / 64;
     private readonly ulong[] _slots = new ulong[Words];
     private bool _isWhole = true;
 
-    /// <summary>The disk is empty, and its node had voted.</summary>
+    /// <summary>Records that the disk was wiped, so the node may not vote until it has rebuilt its slots.</summary>
     public void Wiped()
     {
         _isWhole = false;
         Array.Clear(_slots);
     }
 
-    /// <summary>Takes a record about the node itself; false when it is about keys.</summary>
+    /// <summary>Applies a log record about the node's own state. Returns false if the record is about keys.</summary>
     public bool Takes(byte type, ReadOnlySpan<byte> payload)
     {
         switch (type)
         {
             case ReplicaRecords.Identity:
-                // Lives, standing, rejoins, incarnation, nonce, then a bit per slot.
+                // Layout: process count, state, rejoin count, incarnation, nonce, then one bit per slot.
                 _isWhole = payload[8] == (byte)EccStanding.Ready;
                 for (var word = 0; word < Words; word++)
                 {
@@ -41,7 +43,7 @@ internal sealed class DiskStanding
         }
     }
 
-    /// <summary>Whether the node would vote about a key with that hash.</summary>
+    /// <summary>Returns true if the node would vote on a key with the given hash.</summary>
     public bool Votes(ulong hash)
     {
         var slot = EccSlotScan.SlotOf(hash);

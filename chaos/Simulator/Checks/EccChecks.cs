@@ -7,9 +7,11 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// What the whole ECC cluster must hold, judged twice: by the replicas that run, and by what each disk would
-/// give back. For the second a replica of its own takes back, record by record, what became durable. A node
-/// that starts again shows the same records first, which is checked, so the replica need not begin anew.
+/// Checks the cluster-wide ECC invariants against both the running replicas and the durable state on the disks.
+/// Whenever an operation completes, every possible quorum must know its version and be able to decode the key's latest
+/// finalised version. For the disk check, a shadow replica per node replays each record as it becomes durable. A
+/// restarting node must recover the same records first. This is checked, so the shadow replica can be kept across
+/// restarts.
 /// </summary>
 internal sealed class EccChecks : IClusterChecks
 {
@@ -18,10 +20,10 @@ internal sealed class EccChecks : IClusterChecks
     private readonly EccCode _code;
     private readonly Replica[] _disks;
 
-    /// <summary>Checksums of the records that each disk's replica has taken back, oldest first.</summary>
+    /// <summary>The checksums of the records that each shadow replica has replayed, oldest first.</summary>
     private readonly List<ulong>[] _records;
 
-    /// <summary>Records of each disk that were shown since its node started last.</summary>
+    /// <summary>For each disk, the sequence number of the last record reported since its node last started.</summary>
     private readonly int[] _shown;
     private readonly DiskStanding[] _standings;
     private readonly Replica?[] _voting;
@@ -96,8 +98,8 @@ internal sealed class EccChecks : IClusterChecks
     {
         CheckIncarnation(node);
 
-        // Checking after every batch of every node would cost too much, so each completion checks its key on
-        // all nodes. A node that begins to vote in a slot is checked as a whole.
+        // A full check after every batch would be too slow, so each completed operation checks only its own key. All
+        // keys are checked when a node starts voting in a new slot.
         var slots = node.Ecc!.Readiness.ReadySlots;
         if (slots > _readySlots[node.Index])
         {
@@ -107,7 +109,7 @@ internal sealed class EccChecks : IClusterChecks
         _readySlots[node.Index] = slots;
     }
 
-    // E7: at level memory every process that acknowledges anything has an incarnation of its own.
+    // E7: at durability level memory, every process that acknowledges anything has a unique incarnation.
     private void CheckIncarnation(SimNode node)
     {
         var readiness = node.Ecc!.Readiness;
@@ -143,7 +145,7 @@ internal sealed class EccChecks : IClusterChecks
         {
             lost += node.Ecc is { IsLost: true } ? 1 : 0;
 
-            // Its peers cannot tell whether another process came after it, so nobody may adopt what it holds.
+            // The peers of a refused node cannot rule out a newer process of it, so they must not adopt its data.
             refused += node.Ecc is { IsRefused: true } ? 1 : 0;
             empty += node.Ecc is null or { Readiness.IsStarting: true } ? 1 : 0;
         }
@@ -167,7 +169,7 @@ internal sealed class EccChecks : IClusterChecks
     {
         foreach (var node in _cluster.Nodes)
         {
-            // E9: what was left behind by writers that are gone goes, too.
+            // E9: pre-writes orphaned by dead writers must be cleaned up too.
             if (node.Ecc is not { IsIdle: true } core || core.Replica.NarrowKeys > 0
                 || core.Replica.Held.Count > core.Replica.Held.PinnedCount)
             {
@@ -193,7 +195,7 @@ internal sealed class EccChecks : IClusterChecks
 
     public void AtRest()
     {
-        // Said last, so that what comes of it is seen first.
+        // Incarnation reuse is reported last, so that any violation it causes is reported first.
         if (_reused is not null)
         {
             throw new SimulationViolation(_reused);
@@ -209,7 +211,7 @@ internal sealed class EccChecks : IClusterChecks
         }
     }
 
-    /// <summary>A node that has finalised what no other one has; null: none.</summary>
+    /// <summary>Returns a node that has finalised a version that no other node has, or null if there is none.</summary>
     public int? KnowsAlone()
     {
         for (var key = 0; key < _completed.Length; key++)
@@ -301,7 +303,7 @@ internal sealed class EccChecks : IClusterChecks
 
         if (_cluster.CountsSince == long.MaxValue)
         {
-            // Given up, and not founded anew: nothing is promised.
+            // The cluster was reset and has not bootstrapped again, so no guarantees apply.
             _completed[key] = EccVersion.None;
             return;
         }
@@ -318,7 +320,7 @@ internal sealed class EccChecks : IClusterChecks
         }
     }
 
-    // E3: what is held beside fin is above it, or kept for a pinned reader.
+    // E3: any version held besides the finalised one (fin) is newer than it, or is pinned by a reader.
     private void CheckHeld(Replica replica, int node, int key)
     {
         var name = _cluster.Key(key).Span;
@@ -334,8 +336,8 @@ internal sealed class EccChecks : IClusterChecks
         }
     }
 
-    // E5: every q replicas know of every completed operation. They do exactly when at most q - 1 do not.
-    // E4: every q replicas can decode their highest fin, looked at for each fin that some replica has.
+    // E5: every quorum of q replicas knows of every completed operation, that is, at most q - 1 replicas are behind.
+    // E4: every quorum can decode its highest finalised version. This is checked for each replica's finalised version.
     private void CheckQuorums(Replica?[] replicas, int key, string by)
     {
         var name = _cluster.Key(key).Span;
@@ -362,8 +364,8 @@ internal sealed class EccChecks : IClusterChecks
         }
     }
 
-    // The worst q of those whose fin is not higher: one that has it for fin, and as many as possible without
-    // its element.
+    // Checks the worst-case quorum whose highest finalised version is fin. It contains one replica that has finalised
+    // this version, and as many as possible that lack their element of it.
     private void CheckDecodes(
         Replica?[] replicas, ReadOnlySpan<byte> name, ulong hash, EccVersion fin, int key, string by)
     {
@@ -415,12 +417,12 @@ internal sealed class EccChecks : IClusterChecks
 
         public void Counter(string name, long value)
         {
-            // What happened before does not say what is.
+            // Counters are not needed to describe the current state.
         }
 
         public void Text(string name, string value)
         {
-            // Every ECC node is a replica.
+            // Text values are not needed, because all ECC nodes have the same role.
         }
     }
 
@@ -433,8 +435,7 @@ internal sealed class EccChecks : IClusterChecks
             "orphans_dropped", "finalises_refused", "renewals",
         ];
 
-        // Tombstones are kept: those that are tell of those that came. Other gauges say nothing of what
-        // happened.
+        // Tombstones are retained, so their gauge can serve as a counter. Other gauges do not count events.
         public void Gauge(string name, long value) =>
             cluster.Count(name, name == "tombstone_keys" ? value : 0);
 
@@ -448,7 +449,7 @@ internal sealed class EccChecks : IClusterChecks
 
         public void Text(string name, string value)
         {
-            // Words say nothing about how often.
+            // Text values are not counted.
         }
     }
 }

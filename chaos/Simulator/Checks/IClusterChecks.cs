@@ -3,68 +3,71 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// What a checker over a whole cluster is told. Each method throws <see cref="SimulationViolation"/> when
-/// something must not be; ids are those of docs/design/invariants.md.
+/// The callbacks of a cluster-wide invariant checker. Each method throws <see cref="SimulationViolation"/> if an
+/// invariant is violated. The invariant IDs are defined in docs/design/invariants.md.
 /// </summary>
 internal interface IClusterChecks
 {
     /// <summary>
-    /// What was known of a node's disk no longer counts; all that its log holds follows, from this record on:
-    /// those before it were released.
+    /// Resets the checker's view of a node's disk before recovery. The log's records are then reported again, starting
+    /// at <c>firstSequence</c>. Earlier records were released.
     /// </summary>
     void Forget(int node, ulong firstSequence);
 
-    /// <summary>A record on a node's disk is durable at the level of the run.</summary>
+    /// <summary>Called when a record on a node's disk becomes durable at the run's durability level.</summary>
     void Durable(int node, byte type, ReadOnlyMemory<byte> payload);
 
-    /// <summary>A node's log may drop the records up to this one.</summary>
+    /// <summary>Called when a node allows its log to drop the records up to the given sequence number.</summary>
     void Released(int node, ulong upTo)
     {
-        // Where nothing is checked here, the next recovery shows what is missing.
+        // By default nothing is checked here. The next recovery reveals any missing records.
     }
 
-    /// <summary>A node's disk was replaced by an empty one.</summary>
+    /// <summary>Called when a node's disk is replaced with an empty one.</summary>
     void Wiped(int node)
     {
-        // Only clusters whose nodes recover from each other survive it.
+        // Relevant only to clusters whose nodes can rebuild their state from peers.
     }
 
-    /// <summary>A node has taken back its log.</summary>
+    /// <summary>Called after a node has replayed its log.</summary>
     void Recovered(SimNode node);
 
     /// <summary>
-    /// A node has handled a batch of inputs, and not yet put out anything. Raft may drop entries after that.
+    /// Called after a node has processed a batch of inputs and before it sends any output. Raft may discard log entries
+    /// after that point.
     /// </summary>
     void Batch(SimNode node);
 
-    /// <summary>A client has a definite answer.</summary>
+    /// <summary>Called when a client operation completes successfully.</summary>
     void Completed(KvKind kind, int key, ulong identity, EccVersion version);
 
-    /// <summary>Whether enough nodes remember after this node, or all, lost memory or disk.</summary>
+    /// <summary>
+    /// Returns true if enough nodes would keep their state if this node, or all nodes, lost memory or disk.
+    /// </summary>
     bool SurvivesLoss(int node, bool all, bool ofDisk);
 
-    /// <summary>Whether the nodes would then found another, empty cluster, and could not know it.</summary>
+    /// <summary>Returns true if such a loss would make the nodes unknowingly bootstrap a new, empty cluster.</summary>
     bool StartsAnew(int node, bool all) => false;
 
-    /// <summary>Too few nodes know that the cluster is founded: all must start again.</summary>
+    /// <summary>Returns true if too few nodes completed the bootstrap, so that all must be restarted.</summary>
     bool IsUnborn() => false;
 
-    /// <summary>After everything healed: whether the cluster is LOST, and has reason to be.</summary>
+    /// <summary>Returns true if the cluster is legitimately LOST. Called after all faults are healed.</summary>
     bool IsLost();
 
     bool IsMember(int node) => true;
 
-    /// <summary>Whether all nodes agree and none has anything to do.</summary>
+    /// <summary>Returns true if all nodes agree and are idle.</summary>
     bool IsAtRest();
 
-    /// <summary>Compares the nodes once they are at rest.</summary>
+    /// <summary>Compares the nodes' states once the cluster is quiescent.</summary>
     void AtRest();
 
     string Describe();
 
-    /// <summary>The simulation has ended: stores go back to its memory.</summary>
+    /// <summary>Returns the checker's stores to the pool at the end of the simulation.</summary>
     void GiveBack();
 
-    /// <summary>Adds to the counts of rare things.</summary>
+    /// <summary>Adds the cluster's statistics to the coverage counters.</summary>
     void Collect();
 }

@@ -3,38 +3,38 @@ using Testbed.Raft.Membership;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// What one life of a Raft node holds of the log and which votes it gave: on its disk, durably, or in memory
-/// at level memory. A snapshot stands for the entries it covers.
+/// The log entries and votes that one incarnation of a Raft node holds durably on disk or, at durability level memory,
+/// in memory. A snapshot counts as holding the entries that it covers.
 /// </summary>
 internal sealed class LogView
 {
     private readonly List<(ulong Term, ulong Hash)> _entries = [];
 
-    /// <summary>Index and next number of the snapshot whose pieces are arriving.</summary>
+    /// <summary>The index, term and next expected chunk number of the snapshot being written.</summary>
     private (ulong Index, ulong Term, uint Next) _pieces;
 
     private ulong _firstPieceRecord;
 
-    /// <summary>The sequence of the disk's last record.</summary>
+    /// <summary>The sequence number of the last record on the disk.</summary>
     public ulong Record { get; set; }
 
-    /// <summary>The record with which the last whole snapshot begins; 0: there is none.</summary>
+    /// <summary>The first record of the latest complete snapshot, or 0 if there is none.</summary>
     public ulong SnapshotRecord { get; private set; }
 
-    /// <summary>Which life; 0 until it is known.</summary>
+    /// <summary>The node's incarnation, or 0 if it is not known yet.</summary>
     public uint Incarnation { get; set; }
 
-    /// <summary>Entries up to here are not held one by one.</summary>
+    /// <summary>The index of the last compacted entry. Only later entries are held individually.</summary>
     public ulong Base { get; private set; }
 
-    /// <summary>A snapshot, or nothing, stands for the entries up to <see cref="Base"/>.</summary>
+    /// <summary>True if a snapshot covers the entries up to <see cref="Base"/>, or there are no such entries.</summary>
     public bool IsAnchored { get; private set; } = true;
 
     public ulong Last => Base + (ulong)_entries.Count;
 
     public Dictionary<ulong, MemberId> Votes { get; } = [];
 
-    /// <summary>Nothing is known; which life it is stays.</summary>
+    /// <summary>Clears the entries, votes and snapshot, but keeps the incarnation.</summary>
     public void Clear()
     {
         _entries.Clear();
@@ -42,13 +42,13 @@ internal sealed class LogView
         (Base, IsAnchored, _pieces, SnapshotRecord) = (0, true, default, 0);
     }
 
-    /// <summary>The term of an entry that is held one by one.</summary>
+    /// <summary>Returns the term of an entry that has not been compacted.</summary>
     public ulong Term(ulong index) => _entries[(int)(index - Base) - 1].Term;
 
-    /// <summary>Takes a vote; false when another one was given in that term.</summary>
+    /// <summary>Records a vote. Returns false if the node already voted for another candidate in that term.</summary>
     public bool TryVote(ulong term, MemberId vote) => Votes.TryAdd(term, vote) || Votes[term] == vote;
 
-    /// <summary>Removes what lies behind an index.</summary>
+    /// <summary>Removes all entries after the given index.</summary>
     public void CutAfter(ulong index)
     {
         if (index < Last)
@@ -58,12 +58,14 @@ internal sealed class LogView
         }
     }
 
-    /// <summary>Adds the next entry; the first one of a record replaces everything from there on.</summary>
+    /// <summary>
+    /// Appends an entry. The first entry of a disk record replaces all entries from its index onwards.
+    /// </summary>
     public void Add(ulong index, ulong term, ulong hash, bool isFirst)
     {
         if (index > Last + 1 || (index <= Base && !IsAnchored))
         {
-            // What lay before was released: a snapshot must follow.
+            // The earlier entries were released, so a snapshot must follow.
             _entries.Clear();
             (Base, IsAnchored) = (index - 1, false);
         }
@@ -77,7 +79,7 @@ internal sealed class LogView
         _entries.Add((term, hash));
     }
 
-    /// <summary>A snapshot's piece; the last one makes it whole.</summary>
+    /// <summary>Records a snapshot chunk. The footer chunk completes the snapshot.</summary>
     public void AddPiece(ulong index, ulong term, uint number, bool isFoot)
     {
         if (number == 0)
@@ -100,7 +102,7 @@ internal sealed class LogView
     }
 
     /// <summary>
-    /// A snapshot stands for the entries up to an index; what follows stays when it agrees.
+    /// Replaces the entries up to an index with a snapshot. Later entries are kept if the log matches the snapshot.
     /// </summary>
     public void TakeSnapshot(ulong index, ulong term)
     {
@@ -121,7 +123,7 @@ internal sealed class LogView
         (Base, IsAnchored) = (index, true);
     }
 
-    /// <summary>True when the entry is held, or a snapshot that covers it.</summary>
+    /// <summary>Returns true if the log contains the entry or a snapshot covers it.</summary>
     public bool Holds(ulong index, ulong hash) =>
         index <= Base ? IsAnchored : index <= Last && _entries[(int)(index - Base) - 1].Hash == hash;
 }

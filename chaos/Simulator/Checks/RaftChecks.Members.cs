@@ -5,37 +5,41 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>Who is a member in which life, and who may forget what without the cluster being lost.</summary>
+/// <summary>
+/// Tracks members and incarnations, and decides which nodes can lose their state without losing the cluster.
+/// </summary>
 internal sealed partial class RaftChecks
 {
-    /// <summary>Snapshots a node's process had installed when it was looked at last.</summary>
+    /// <summary>The number of snapshots that each node's process had installed at the last check.</summary>
     private readonly long[] _installed;
 
-    /// <summary>The last change of the members in each node's log, as it was seen last.</summary>
+    /// <summary>The index of the latest membership change in each node's log at the last check.</summary>
     private readonly ulong[] _configurations;
 
-    /// <summary>The members in force at each node, as it was seen last.</summary>
+    /// <summary>Each node's active configuration at the last check.</summary>
     private readonly Roster?[] _inForce;
 
-    /// <summary>Those with which it would come back from a crash; operators wait for them.</summary>
+    /// <summary>
+    /// The configuration that each node would recover after a crash. Operators wait for it to be durable.
+    /// </summary>
     private readonly Roster?[] _durable;
 
     /// <summary>
-    /// Changes of the members that some log holds and that were not committed when they were seen.
+    /// The membership changes that were uncommitted when they were seen in some node's log, by index.
     /// </summary>
     private readonly Dictionary<ulong, List<MembershipEntry>> _open = [];
 
-    /// <summary>Which memory uses an incarnation: a process at level memory, otherwise a disk.</summary>
+    /// <summary>The owner of each incarnation: a process at durability level memory, otherwise a disk.</summary>
     private readonly Dictionary<MemberId, long> _users = [];
 
-    /// <summary>The promise by which the cluster was founded, once some process knows it.</summary>
+    /// <summary>The founders' promise that identifies the cluster's bootstrap, or 0 until a process knows it.</summary>
     private ulong _founded;
 
     public bool SurvivesLoss(int node, bool all, bool ofDisk) => Survives(node, all)
         && (_founded != 0 || !_cluster.Shape.Volatile || CanBeFounded(node, all, ofDisk));
 
-    // A process that does not know what an earlier one did founds no cluster before enough others know that
-    // there never was one.
+    // A process with no record of its predecessor bootstraps a cluster only if enough other founders know that no
+    // cluster existed before.
     private bool CanBeFounded(int node, bool all, bool ofDisk)
     {
         var know = 0;
@@ -51,8 +55,8 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// Whether, with these nodes' memories gone, those that remember are still a quorum of all members that
-    /// are or may soon be in force. Before the cluster is founded there is nothing to forget.
+    /// Returns true if, after the given nodes lose their state, the remaining nodes still form a quorum in every
+    /// current or pending configuration. Before the cluster is bootstrapped, there is no state to lose.
     /// </summary>
     public bool Survives(int node, bool all, MembershipEntry? change = null)
     {
@@ -67,7 +71,7 @@ internal sealed partial class RaftChecks
             return false;
         }
 
-        // Who is elected next may not know yet that a change was committed, and needs the quorums of before.
+        // The next leader may not know yet that a change was committed, and then needs a quorum of the old members.
         foreach (var slot in _truth.Members.Configuration.Voters)
         {
             var voter = _truth.Members[slot];
@@ -111,7 +115,7 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// R16: no node says that the cluster is lost while those that remember are a quorum of its members.
+    /// Checks R16: no node reports the cluster as lost while a quorum of members still has its state.
     /// </summary>
     private void SeeLoss(int node, RaftProtocol raft)
     {
@@ -123,8 +127,9 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// If the memories of most voters are gone, nodes keep signs, and no change of the members was under way,
-    /// some node must say so. Otherwise a cluster that is lost is silent.
+    /// Returns true if the cluster may be lost. Some node must report the loss if a majority of voters lost their
+    /// state, nodes keep participation markers, and no membership change was in progress. In other cases a lost cluster
+    /// may simply stop responding.
     /// </summary>
     public bool IsLost()
     {
@@ -149,8 +154,8 @@ internal sealed partial class RaftChecks
     }
 
     /// <summary>
-    /// Too few founders know that the cluster is founded, and the others have come back since: nothing was
-    /// ever committed, nothing can be, and an operator must begin again.
+    /// Returns true if too few founders know that the cluster was bootstrapped, because the others have restarted
+    /// since. Nothing has been or can be committed, so an operator must start over.
     /// </summary>
     public bool IsUnborn()
     {
@@ -159,10 +164,10 @@ internal sealed partial class RaftChecks
             && !Remain(_truth.Members, -1, all: false);
     }
 
-    /// <summary>True for nodes that belong to the cluster in some life.</summary>
+    /// <summary>Returns true if any incarnation of the node is a member of the cluster.</summary>
     public bool IsMember(int node) => NewestOf(node) != MemberId.None;
 
-    /// <summary>The node's process has a life that the cluster no longer knows.</summary>
+    /// <summary>Returns true if the node's process runs as an incarnation that was removed from the cluster.</summary>
     public bool IsStale(int node) =>
         !IsMember(node) && _cluster.Nodes[node].Raft is { Protocol.Incarnation: > 0 };
 
@@ -173,20 +178,20 @@ internal sealed partial class RaftChecks
                 .Select(member => new MemberChange(MemberChangeKind.Remove, member)).ToArray()),
         null);
 
-    /// <summary>The change by which a node's newest life votes.</summary>
+    /// <summary>Returns the change that promotes the node's newest incarnation to voter.</summary>
     public MembershipEntry Promotion(int node) => new(
         new ConfigurationChange(
             Transition.Automatic, new[] { new MemberChange(MemberChangeKind.Voter, NewestOf(node)) }),
         null);
 
-    /// <summary>True when the node learns and has no life that votes.</summary>
+    /// <summary>Returns true if the node is a learner and none of its incarnations is a voter.</summary>
     public bool IsLearner(int node) =>
         _truth.Members.Of(_truth.Members.Configuration.Learners).Any(IsOf(node))
         && !_truth.Members.Of(_truth.Members.Configuration.Voters).Any(IsOf(node));
 
     /// <summary>
-    /// All members are up and have applied everything; nobody is on the way in or out; every node has at most
-    /// one life, the one its process knows.
+    /// Returns true if all members are up and have applied every entry, no node is joining or leaving, and each member
+    /// appears only with the incarnation that its process is running.
     /// </summary>
     public bool IsAtRest()
     {
@@ -212,7 +217,7 @@ internal sealed partial class RaftChecks
 
         foreach (var node in _cluster.Nodes)
         {
-            // Who may join and knows nothing is on its way.
+            // A node that is allowed to join but has no incarnation yet is still joining.
             if (node.Raft?.Protocol is not { } raft
                 || (raft.Incarnation == 0 && _truth.Book.MayJoin(new NodeId((byte)node.Index))))
             {
@@ -266,7 +271,7 @@ internal sealed partial class RaftChecks
         return members.Configuration.Quorum.Result(holders, ~holders) == VoteResult.Won;
     }
 
-    // A disk, or process, has a life from now on.
+    // Records the incarnation that the node's disk or process has been assigned.
     private void Live(int node, uint incarnation)
     {
         if (incarnation > 0 && _views[node].Incarnation != incarnation)
@@ -315,7 +320,7 @@ internal sealed partial class RaftChecks
         SeeMemory(_views[node.Index], raft);
     }
 
-    // A founder whose cluster can never begin gives up its part, if it has done nothing in it.
+    // If the bootstrap cannot complete, a founder may abandon its incarnation, provided it has no votes or entries.
     private void SeeGivenUp(int node)
     {
         if (_cluster.Shape.Volatile && _views[node] is { Incarnation: > 0 } view)
@@ -329,8 +334,8 @@ internal sealed partial class RaftChecks
         }
     }
 
-    // When founders come back before the first election, the cluster is founded anew: with the same lives, so
-    // nothing may have been committed by then.
+    // If founders restart before the first election, the cluster is bootstrapped again. This reuses the incarnations,
+    // so nothing must have been committed yet.
     private void SeeFounding(int node, RaftProtocol raft)
     {
         if (!_cluster.Shape.Volatile || raft.Incarnation != 1 || node >= _cluster.Shape.Founders
@@ -351,7 +356,7 @@ internal sealed partial class RaftChecks
         _leaders.Clear();
     }
 
-    // What an acknowledgement may stand for at level memory: the log of the process before anything leaves.
+    // At durability level memory, acknowledgements are backed by the in-memory log, so copy it before any are sent.
     private static void SeeMemory(LogView view, RaftProtocol raft)
     {
         if (raft.Log.BaseIndex > view.Base
@@ -374,7 +379,7 @@ internal sealed partial class RaftChecks
         }
     }
 
-    // Section 6: one change at a time, whoever leads.
+    // Raft paper, section 6: only one membership change may be pending at a time, even across leaders.
     private void SeeConfiguration(int node, RaftProtocol raft)
     {
         var (before, now) = (_configurations[node], raft.LastConfiguration);

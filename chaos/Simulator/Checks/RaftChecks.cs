@@ -9,21 +9,23 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// What the whole Raft cluster has agreed on, seen from outside: leaders by term, entries by index, and what
-/// disks, or at level memory processes, hold of both.
+/// Checks Raft's safety properties from outside the cluster. It tracks the leader of each term, the committed entries,
+/// and the votes and entries that each disk (or process, at durability level memory) holds. Every election and commit
+/// must be backed by a quorum, and each node's state must match a reference state machine that applies the committed
+/// entries.
 /// </summary>
 internal sealed partial class RaftChecks : IClusterChecks
 {
-    /// <summary>So many batches of a node from one comparison of its state to the next.</summary>
+    /// <summary>The number of batches between comparisons of a node's state with the reference state.</summary>
     private const int CompareEvery = 64;
 
     private readonly SimCluster _cluster;
     private readonly RaftTruth _truth;
 
-    /// <summary>What each node's disk, or process, holds now.</summary>
+    /// <summary>The current log and votes on each node's disk or in its process.</summary>
     private readonly LogView[] _views;
 
-    /// <summary>The same by life, also of lives that are over.</summary>
+    /// <summary>The log and votes of each incarnation, including past incarnations.</summary>
     private readonly Dictionary<MemberId, LogView> _lives = [];
     private readonly ulong[] _seen;
     private readonly ulong[] _leaderTerm;
@@ -51,7 +53,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         _views[node].Record = firstSequence - 1;
     }
 
-    // At once: only a crash before the snapshot's end would show the gap, and few seeds have one.
+    // Check immediately. Otherwise only a crash before the snapshot completes would expose the gap, which is rare.
     public void Released(int node, ulong upTo)
     {
         if (upTo >= _views[node].SnapshotRecord)
@@ -115,7 +117,7 @@ internal sealed partial class RaftChecks : IClusterChecks
         SeeConfiguration(node.Index, raft);
         if (raft.Commit > _seen[node.Index])
         {
-            // A node that has just stepped up may have learned it as a follower.
+            // Skip a newly elected leader, which may have learned this commit index as a follower.
             if (raft.Role == RaftRole.Leader && _leaderTerm[node.Index] == raft.Term
                 && raft.Log.Term(raft.Commit) != raft.Term)
             {
@@ -238,8 +240,8 @@ internal sealed partial class RaftChecks : IClusterChecks
         }
     }
 
-    // Section 5.2: at most one leader per term. It was elected by votes that a quorum holds, by the members
-    // in force at the leader, and its log holds everything committed before (5.4).
+    // Raft paper, section 5.2: each term has at most one leader, whose votes are held by a quorum of its configuration.
+    // Section 5.4: its log contains all previously committed entries.
     private void SeeLeader(int node, RaftProtocol raft)
     {
         if (!_leaders.TryAdd(raft.Term, node) && _leaders[raft.Term] != node)
@@ -255,7 +257,7 @@ internal sealed partial class RaftChecks : IClusterChecks
                 $"R6: n{node} leads term {raft.Term}, but only {votes} members hold a vote for it");
         }
 
-        // A late vote may still make a leader of a term that is over: it need not know what later ones did.
+        // A delayed vote can elect a leader for a past term. It need not have entries committed in later terms.
         for (var index = raft.Log.BaseIndex + 1; index <= _truth.Count
             && _truth.Term(index) < raft.Term; index++)
         {
@@ -267,8 +269,8 @@ internal sealed partial class RaftChecks : IClusterChecks
         }
     }
 
-    // Sections 5.3, 5.4: what one node takes for committed, all others do, for ever; and a quorum holds it
-    // when the first node takes it so.
+    // Raft paper, sections 5.3 and 5.4: all nodes agree on a committed entry forever, and a quorum holds the entry when
+    // the first node commits it.
     private void SeeCommitted(int node, RaftProtocol raft)
     {
         var seen = Math.Max(_seen[node], raft.Log.BaseIndex);
@@ -311,7 +313,8 @@ internal sealed partial class RaftChecks : IClusterChecks
         _truth.Add(entry, hash, raft.Term);
     }
 
-    // Section 5.4.3: records, sessions and members are what the committed entries make of nothing, in order.
+    // Raft paper, section 5.4.3: records, sessions and members equal the result of applying the committed entries in
+    // order.
     private void Compare(SimNode node)
     {
         var applied = node.Raft!.Protocol.Applied;
@@ -345,7 +348,7 @@ internal sealed partial class RaftChecks : IClusterChecks
 
         public void Gauge(string name, long value)
         {
-            // Only what was counted matters.
+            // Only counters are collected.
         }
 
         public void Counter(string name, long value)
@@ -358,7 +361,7 @@ internal sealed partial class RaftChecks : IClusterChecks
 
         public void Text(string name, string value)
         {
-            // Only what was counted matters.
+            // Only counters are collected.
         }
     }
 }

@@ -11,12 +11,11 @@ using Testbed.Workloads;
 
 namespace Testbed.Simulator;
 
-/// <summary>A state in three numbers: records, sessions, members with what is noted of nodes.</summary>
+/// <summary>Hashes of a state machine's records, sessions and membership, including per-node metadata.</summary>
 internal readonly record struct StateDigest(ulong Records, ulong Sessions, ulong Members);
 
 /// <summary>
-/// What the cluster has agreed on: the committed entries, and what they make of an empty store, entry by
-/// entry.
+/// The reference model of a Raft cluster: the committed entries, and the state after applying each of them.
 /// </summary>
 internal sealed class RaftTruth
 {
@@ -25,14 +24,14 @@ internal sealed class RaftTruth
     private readonly SimCluster _cluster;
 
     /// <summary>
-    /// The nodes' own, without planted bugs but the one that would make all nodes wrong alike: that one is
-    /// the history's to find.
+    /// The same state machine as the nodes use. Planted bugs are disabled, except the one that affects all nodes
+    /// identically, which the history check is meant to find.
     /// </summary>
     private readonly StateMachine _machine;
     private readonly List<byte[]> _entries = [];
     private readonly List<ulong> _hashes = [];
 
-    /// <summary>Terms of the nodes that first took an entry for committed.</summary>
+    /// <summary>For each entry, the current term of the node that first committed it.</summary>
     private readonly List<ulong> _terms = [];
     private readonly List<StateDigest> _states = [];
     private readonly HashSet<ulong> _written = [];
@@ -63,26 +62,26 @@ internal sealed class RaftTruth
 
     public ulong Count => (ulong)_entries.Count;
 
-    /// <summary>The members, when all of it is applied.</summary>
+    /// <summary>The membership after all committed entries are applied.</summary>
     public Roster Members { get; private set; }
 
-    /// <summary>What is noted of nodes.</summary>
+    /// <summary>The replicated per-node membership metadata.</summary>
     public MemberBook Book { get; }
 
     public ReadOnlySpan<byte> Entry(ulong index) => _entries[(int)index - 1];
 
     public ulong Hash(ulong index) => _hashes[(int)index - 1];
 
-    /// <summary>The term of the node that first took an entry for committed.</summary>
+    /// <summary>Returns the term in which an entry was first committed.</summary>
     public ulong Term(ulong index) => _terms[(int)index - 1];
 
-    /// <summary>The state after an entry.</summary>
+    /// <summary>Returns the state digest after the given entry is applied.</summary>
     public StateDigest State(ulong index) => _states[(int)index];
 
-    /// <summary>True when an entry wrote the value of that identity.</summary>
+    /// <summary>Returns true if a committed entry wrote the value with the given identity.</summary>
     public bool HasWritten(ulong identity) => _written.Contains(identity);
 
-    /// <summary>The next entry is committed.</summary>
+    /// <summary>Records and applies the next committed entry.</summary>
     public void Add(ReadOnlySpan<byte> bytes, ulong hash, ulong term)
     {
         _entries.Add(bytes.ToArray());
@@ -124,7 +123,9 @@ internal sealed class RaftTruth
             records, core.Machine.Sessions.Digest(), DigestOf(core.Protocol.Roster, core.Protocol.Book));
     }
 
-    /// <summary>The members that a change would make of these; the same when it changes nothing.</summary>
+    /// <summary>
+    /// Returns the membership after a change, or the original membership if the change has no effect.
+    /// </summary>
     public static Roster After(Roster members, in MembershipEntry entry) =>
         !(entry.Note is not null && entry.Change.LeavesJoint)
         && ConfigurationChanger.Apply(members, entry.Change, out var next) == ChangeError.None
@@ -143,7 +144,7 @@ internal sealed class RaftTruth
         _membersDigest = DigestOf(Members, Book);
     }
 
-    // Judged by who the members are, not by the slots in which the core counts.
+    // Compares member IDs, independently of the slot numbers that the core uses to count votes.
     private static void CheckChange(Roster before, Roster after, ulong index)
     {
         var (was, now) = (before.ToRecord(), after.ToRecord());
@@ -175,7 +176,7 @@ internal sealed class RaftTruth
         return Checksum.Of(bytes);
     }
 
-    // 0 when it is absent.
+    // Returns a hash of the key's record, or 0 if the key is absent.
     private ulong RecordOf(KvStore store, int key) =>
         store.TryGet(_cluster.Key(key).Span, out var header, out var value)
         ? SimRandom.Mix(Checksum.Of(value) + SimRandom.Mix((ulong)header.Version + ((ulong)key << 48)))

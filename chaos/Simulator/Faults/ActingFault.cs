@@ -2,18 +2,18 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>A fault and what it has done so far, with the hands that kinds of faults share.</summary>
+/// <summary>The runtime state of a simulated fault, with helper methods shared by the fault kinds.</summary>
 internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault fault, int place)
 {
-    // Half of all partitions reject what they stop: streams break at once, instead of falling silent.
+    // Half of all partitions reject traffic, so streams break immediately instead of hanging.
     private const ulong Rejects = 1UL << 40;
 
-    // Faults of packets are about all that a node sends and receives.
+    // Packet faults affect all of a node's incoming and outgoing traffic.
     private static readonly LinkReach WholeNode = new(Towards: true, From: true, Clients: true);
 
     private readonly List<(int From, int To)> _blocked = [];
 
-    // What a plan left open is drawn here, where the number of nodes is known.
+    // Group targets are resolved here, where the number of nodes is known.
     private readonly FaultTarget _target = !fault.Target.IsGroup ? fault.Target
         : fault.Target.Drawn(cluster.Shape.Nodes, new FaultRandom(fault.Detail));
 
@@ -29,32 +29,32 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
 
     public SimNode Met => cluster.Nodes[Node];
 
-    /// <summary>Bit by bit, which processes are on one side of a partition.</summary>
+    /// <summary>A bit mask of the processes on one side of a partition.</summary>
     public ulong Side { get; private set; }
 
     public bool Begun { get; set; }
 
     public bool Active { get; set; }
 
-    /// <summary>What it wanted once is done; what that is the kind knows.</summary>
+    /// <summary>True once the fault's one-time step has run. The meaning depends on the fault kind.</summary>
     public bool Done { get; set; }
 
-    /// <summary>The operator who restarts all nodes.</summary>
+    /// <summary>The state of the rolling restart, if this fault is one.</summary>
     public RollingRestart? Restarts { get; set; }
 
     public bool Left { get; set; }
 
-    /// <summary>Once it has left it is to become a member again.</summary>
+    /// <summary>True if the node should rejoin the cluster after it has been removed.</summary>
     public bool Returns { get; set; }
 
-    /// <summary>It stops what some process sends.</summary>
+    /// <summary>True if the fault currently blocks any link.</summary>
     public bool IsBlocking => _blocked.Count > 0;
 
     private int Nodes => cluster.Shape.Nodes;
 
     private int Processes => cluster.Shape.Nodes + cluster.Shape.Clients;
 
-    /// <summary>Has its kind called again after a while.</summary>
+    /// <summary>Schedules the fault kind's <c>Again</c> callback after a delay.</summary>
     public void CallAgain(long afterMicros) =>
         cluster.Queue.Add(cluster.Now + afterMicros, SimEventKind.Hunt, place);
 
@@ -64,7 +64,9 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
             cluster.Nodes[node].Alive
                 && cluster.Nodes[node].Leads == (target.Kind == TargetKind.Leader));
 
-    /// <summary>The first node from one on that suits, or that one.</summary>
+    /// <summary>
+    /// Returns the first matching node, searching cyclically from <c>first</c>, or <c>first</c> if none matches.
+    /// </summary>
     public int AnyFrom(int first, Func<int, bool> suits)
     {
         for (var i = 0; i < Nodes; i++)
@@ -78,14 +80,14 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
         return first;
     }
 
-    /// <summary>True for two nodes, false where one of them is a client.</summary>
+    /// <summary>Returns true if both processes are nodes rather than clients.</summary>
     public bool AreNodes(int from, int to) => from < Nodes && to < Nodes;
 
-    /// <summary>True for processes on different sides.</summary>
+    /// <summary>Returns true if the processes are on different sides of the partition.</summary>
     public bool AreApart(int from, int to) => _target.IsGroup
         ? _target.AreApart(from, to, Nodes) : ((Side >> from) & 1) != ((Side >> to) & 1);
 
-    /// <summary>True when a planned fault of links is about what one process sends another.</summary>
+    /// <summary>Returns true if a planned link fault affects traffic from one process to the other.</summary>
     public bool Covers(int from, int to) =>
         (fault.Planned?.Kind.Links ?? WholeNode).Covers(_target, Node, from, to, Nodes);
 
@@ -95,7 +97,7 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
                                            select cluster.Network.Link(source, sink);
 
     /// <summary>
-    /// Slows all links of the node, and has them lose one frame in so many; 1 and 0 mend them.
+    /// Sets the latency multiplier and loss rate of all the node's links. Pass 1 and 0 to restore them.
     /// </summary>
     public void SetLinks(int slowness, int lossOneIn)
     {
@@ -139,8 +141,8 @@ internal sealed class ActingFault(FaultActor actor, SimCluster cluster, SimFault
         _blocked.Clear();
     }
 
-    // A plan for real clusters cuts off one node. A drawn role is on the smaller side, with as many of the
-    // other nodes as leave it the smaller one; a drawn node's number stands for any sides.
+    // A planned fault cuts off one node. For a random fault that targets a role, that node is put on the minority side
+    // with some random others. For a random fault that targets a node number, the sides are arbitrary.
     private ulong SideOfAll()
     {
         if (fault.IsPlanned)

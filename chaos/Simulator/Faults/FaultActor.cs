@@ -1,6 +1,6 @@
 namespace Testbed.Simulator;
 
-/// <summary>Acts the faults of a plan and undoes them.</summary>
+/// <summary>Applies and heals the faults of a plan.</summary>
 internal sealed class FaultActor
 {
     private readonly SimCluster _cluster;
@@ -14,7 +14,7 @@ internal sealed class FaultActor
 
     public IEnumerable<SimFault> Begun => _plan.Where(acting => acting.Begun).Select(acting => acting.Fault);
 
-    /// <summary>Puts all begins into the queue.</summary>
+    /// <summary>Schedules the start of every fault.</summary>
     public void Plan()
     {
         for (var place = 0; place < _plan.Count; place++)
@@ -69,10 +69,10 @@ internal sealed class FaultActor
         }
     }
 
-    /// <summary>A fault wanted to be called again.</summary>
+    /// <summary>Runs the callback that a fault scheduled with <c>CallAgain</c>.</summary>
     public void Again(int place) => _plan[place].Fault.Kind.Again(_plan[place]);
 
-    /// <summary>A node was elected, which those who hunt leaders wait for.</summary>
+    /// <summary>Notifies active <c>LeaderHunt</c> faults that a leader was elected.</summary>
     public void Elected()
     {
         foreach (var acting in _plan)

@@ -2,7 +2,7 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>Draws the faults of a run from its seed.</summary>
+/// <summary>Generates a run's random faults from its seed.</summary>
 internal static class FaultSampler
 {
     private const int MaxFaults = 400;
@@ -48,7 +48,7 @@ internal static class FaultSampler
         return [.. faults, .. Restarts(shape), .. ShortLogs(shape)];
     }
 
-    /// <summary>What operators do to a third of the clusters, whatever else happens.</summary>
+    /// <summary>Generates rolling restarts for a third of the seeds, independently of other faults.</summary>
     private static IEnumerable<SimFault> Restarts(ClusterShape shape)
     {
         var random = SimRandom.For(shape.Seed, Concern.Operators, (int)shape.Strategy);
@@ -68,7 +68,9 @@ internal static class FaultSampler
         }
     }
 
-    /// <summary>What happens to a third of the clusters that have disks, whatever else happens.</summary>
+    /// <summary>
+    /// Generates log truncations for a third of the clusters with disks, independently of other faults.
+    /// </summary>
     private static IEnumerable<SimFault> ShortLogs(ClusterShape shape)
     {
         var random = SimRandom.For(shape.Seed, Concern.ShortLogs, (int)shape.Strategy);
@@ -93,7 +95,7 @@ internal static class FaultSampler
             .Where((kind, place) => ((shape.FaultKinds >> place) & 1) != 0 && kind.Suits(shape)).ToList();
         if (shape.Operates)
         {
-            // What members may become takes several requests.
+            // Give these kinds more weight, because a membership change takes several requests.
             kinds.AddRange([SimFaultKinds.MemberAdd, SimFaultKinds.MemberAdd, SimFaultKinds.MemberRemove,
                 SimFaultKinds.LeaderTransfer]);
         }

@@ -3,8 +3,8 @@ using Testbed.Faults;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// While leaders are hunted a node that was elected dies soon, at any scale of time: before, while and after
-/// its first entries reach the others.
+/// Kills each newly elected leader after a random delay. The delays span several orders of magnitude, so leaders die
+/// before, while and after their first entries are replicated.
 /// </summary>
 internal static class LeaderHunter
 {
@@ -19,8 +19,8 @@ internal static class LeaderHunter
     }
 
     /// <summary>
-    /// Kills the leader, which returns after anything from a moment to a long while. Some leaders are muted
-    /// first, so that what only they hold goes with them.
+    /// Kills the leader and schedules its restart after a random delay. Sometimes its outgoing traffic is blocked
+    /// first, so that it dies with unreplicated entries.
     /// </summary>
     public static void Kill(ActingFault acting)
     {
@@ -52,8 +52,7 @@ internal static class LeaderHunter
         acting.Unblock();
     }
 
-    // What a leader sends no longer reaches the other nodes; when it is just elected, nothing of it ever
-    // does.
+    // Blocks the leader's traffic to the other nodes. If it was just elected, none of its entries reach them.
     private static void Mute(ActingFault acting)
     {
         if (!acting.IsBlocking)

@@ -3,11 +3,12 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Operators ask whoever believes to lead, again and again; they do not remove who is needed.
+/// Simulates an operator who repeatedly sends a membership request to every node that believes it is the leader. It
+/// avoids changes that would cost the cluster its quorum.
 /// </summary>
 internal static class MemberOperator
 {
-    /// <summary>Asks once, and has itself called again.</summary>
+    /// <summary>Sends the request once and schedules the next attempt.</summary>
     public static void Ask(ActingFault acting)
     {
         var cluster = acting.Cluster;
@@ -19,7 +20,7 @@ internal static class MemberOperator
 
         if (handsOver && !acting.Done && cluster.Nodes.Any(leader => leader.Leads))
         {
-            // Who takes over depends on who leads, and at first nobody may.
+            // The transfer target depends on the current leader, so choose it only once there is one.
             (acting.Node, acting.Done) = (acting.Fault.Kind.Meets(acting), true);
         }
 
@@ -30,7 +31,7 @@ internal static class MemberOperator
         var isStale = kind == SimFaultKinds.MemberAdd && checks.IsStale(node) && !acting.Done;
         if (isStale && cluster.MayForget(SimFaultKinds.Wipe, node))
         {
-            // A life that was removed does not come back: the machine is set up anew.
+            // A removed incarnation cannot rejoin, so restart the node without its state.
             acting.Done = true;
             if (cluster.Shape.Volatile)
             {
@@ -45,7 +46,7 @@ internal static class MemberOperator
         }
         else if (isStale && acting.Fault.IsPlanned)
         {
-            // As a member whose process takes itself for another one it would never catch up.
+            // Do not add the node yet. Its process still has the old incarnation and would never catch up.
             return;
         }
 

@@ -2,14 +2,12 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>
-/// A run has phases, and a simulated cluster has none while faults act: there they follow each other.
-/// </summary>
+/// <summary>Lays out the phases of a fault plan consecutively, because a simulation has only one fault phase.</summary>
 internal static class PhasesInLine
 {
     private const long WhileNanos = 2_000_000_000;
 
-    /// <summary>The same faults on one line of time; what lasts as long as its phase ends with it.</summary>
+    /// <summary>Maps all faults onto one timeline. A fault without a heal time ends with its phase.</summary>
     public static FaultPlan Of(FaultPlan plan)
     {
         if (plan.Faults.All(fault => fault.Phase == FaultPhase.Measured))
@@ -37,7 +35,7 @@ internal static class PhasesInLine
     public static long EndMicros(FaultPlan plan) =>
         plan.Faults.Count == 0 ? 0 : plan.Faults.Max(fault => EndNanos(fault)) / 1_000;
 
-    // Faults that never end, and members that come back or take over, get a while.
+    // Allow extra time for faults without a heal time, and for membership changes to complete.
     private static long EndNanos(PlannedFault fault) => (fault.HealAtNanos ?? fault.AtNanos)
         + (fault.HealAtNanos is null || fault.Kind.IsMembership ? WhileNanos : 0);
 }

@@ -2,10 +2,10 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>What the simulator does for each kind of fault of a plan for real clusters.</summary>
+/// <summary>Maps the fault kinds of real clusters to simulated faults.</summary>
 internal static class PlannedFaults
 {
-    // A node without CPUs is slow; one that runs out of memory is killed by its kernel.
+    // CPU limits are modelled as a slow process, and running out of memory as a kill.
     internal static readonly Dictionary<FaultKind, SimFaultKind> Stands = new()
     {
         [FaultKinds.Kill] = SimFaultKinds.Kill,
@@ -35,7 +35,9 @@ internal static class PlannedFaults
         [FaultKinds.Replace] = SimFaultKinds.Wipe,
     };
 
-    /// <summary>The faults of a plan; those that never end last until the time when all heals.</summary>
+    /// <summary>
+    /// Translates a plan into simulated faults. Faults without a heal time last until <c>endMicros</c>.
+    /// </summary>
     public static List<SimFault> Translate(FaultPlan plan, long endMicros)
     {
         var random = SimRandom.For(plan.Seed, Concern.Faults, 0);
@@ -58,7 +60,7 @@ internal static class PlannedFaults
         return faults;
     }
 
-    // Operators ask for another leader until there is one.
+    // A leadership transfer has no end time, because the operator retries until it succeeds.
     private static long? Ends(PlannedFault planned) => planned.Kind == FaultKinds.Transfer
         ? null : planned.HealAtNanos;
 }

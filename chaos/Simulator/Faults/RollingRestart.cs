@@ -3,10 +3,10 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// An operator who restarts or replaces all members, one after the other. A patient one goes on only while
-/// every member says of itself that it has caught up, as <c>harness node restart</c> does, and asks nobody
-/// else: so what nodes say must suffice. One with a timeout goes on after a while, where the seed allows
-/// it.
+/// Simulates an operator who restarts or replaces all members one at a time. A patient operator proceeds only when
+/// every member reports that it has caught up, as <c>harness node restart</c> does, which tests that these reports are
+/// sufficient for safety. An impatient operator proceeds after a timeout, if the seed permits the resulting loss of
+/// state.
 /// </summary>
 internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRandom random)
 {
@@ -18,7 +18,7 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
     private long _goOnAt;
     private int _taken;
 
-    /// <summary>Acts, and says after how long it wants to look again; null: it is through.</summary>
+    /// <summary>Performs the next step. Returns the delay until the following step, or null when finished.</summary>
     public long? GoOn()
     {
         if (_down is not null)
@@ -43,7 +43,7 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
         return random.AnyScale(1_000, 9);
     }
 
-    /// <summary>The node that is down comes back.</summary>
+    /// <summary>Starts the node that is currently down, if any.</summary>
     public void End()
     {
         _down?.Boot();
@@ -91,27 +91,27 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
 
     private bool IsMember(SimNode node) => cluster.Checks.IsMember(node.Index);
 
-    // Of two members none may forget.
+    // In a two-member cluster, neither member may lose its state.
     private bool AllCaughtUp() =>
         cluster.Nodes.All(node => !IsMember(node) || node.SaysCaughtUp)
         && (cluster.Nodes.Count(IsMember) > 2 || !cluster.Forgets(_step));
 }
 
-/// <summary>What an operator reads of a node's status.</summary>
+/// <summary>Extracts the <c>caught_up</c> gauge from a node's status.</summary>
 internal sealed class StandingSink : IStatusSink
 {
-    /// <summary>The node says that it lacks nothing.</summary>
+    /// <summary>True if the node reports that it has caught up.</summary>
     public bool IsCaughtUp { get; private set; }
 
     public void Gauge(string name, long value) => IsCaughtUp |= name == "caught_up" && value == 1;
 
     public void Counter(string name, long value)
     {
-        // Of no interest here.
+        // Only gauges are needed.
     }
 
     public void Text(string name, string value)
     {
-        // Of no interest here.
+        // Only gauges are needed.
     }
 }

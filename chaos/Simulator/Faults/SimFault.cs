@@ -5,32 +5,38 @@ namespace Testbed.Simulator;
 
 internal sealed record SimFault
 {
-    /// <summary>Number within the whole plan, from 1; kept when others are left out.</summary>
+    /// <summary>
+    /// The fault's one-based number in the full plan. It does not change when other faults are removed.
+    /// </summary>
     public required int Number { get; init; }
 
     public required SimFaultKind Kind { get; init; }
 
-    /// <summary>To whom, where it is for one node.</summary>
+    /// <summary>The target of the fault, for kinds that have one.</summary>
     public required FaultTarget Target { get; init; }
 
     public required long AtMicros { get; init; }
 
     public required long ForMicros { get; init; }
 
-    /// <summary>Sides, strength, the other process: what the kind makes of it.</summary>
+    /// <summary>
+    /// Random bits that each fault kind interprets, for example as partition sides, intensity or a peer.
+    /// </summary>
     public required ulong Detail { get; init; }
 
-    /// <summary>The fault of a plan for real clusters that it stands for; null: a seed drew it.</summary>
+    /// <summary>The planned fault that this one simulates, or null if it was generated from the seed.</summary>
     public PlannedFault? Planned { get; init; }
 
     /// <summary>
-    /// It comes from a plan for real clusters and does what it does there: a partition cuts off one node and
-    /// breaks no stream, a node that was removed comes back, and who is to take over from itself lets the
-    /// next node do so.
+    /// True if the fault comes from a fault plan and behaves as it does on a real cluster: a partition cuts off one
+    /// node without breaking streams, a removed node rejoins, and a leadership transfer to the current leader goes to
+    /// the next node instead.
     /// </summary>
     public bool IsPlanned => Planned is not null;
 
-    /// <summary>Itself, or one for each of so many nodes where it is for all.</summary>
+    /// <summary>
+    /// Expands a fault that targets all nodes into one fault per node. Other faults are returned unchanged.
+    /// </summary>
     public IEnumerable<SimFault> Each(int nodes) => Target.Kind != TargetKind.All ? [this]
         : Enumerable.Range(0, nodes).Select(node => this with { Target = FaultTarget.Node(node) });
 

@@ -3,48 +3,52 @@ using System.Runtime.CompilerServices;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A kind of simulated fault describes itself: which clusters draw it, what it does, and how that is undone.
-/// Everything is undone after a while, at the latest when all heals. <see cref="SimFaultKinds"/> holds them.
+/// Defines a kind of simulated fault: the clusters it applies to, and how it is applied and healed. Every fault is
+/// healed by the end of the fault phase. <see cref="SimFaultKinds"/> lists all kinds.
 /// </summary>
 internal sealed class SimFaultKind([CallerMemberName] string name = "")
 {
-    /// <summary>Whether seeds of such a cluster may draw it.</summary>
+    /// <summary>Returns true if the fault may be generated for the given cluster.</summary>
     public Func<ClusterShape, bool> Suits { get; init; } = _ => true;
 
-    /// <summary>How long it lasts at most when it is drawn.</summary>
+    /// <summary>Returns the maximum duration of a randomly generated fault.</summary>
     public Func<ClusterShape, long> MaxMicros { get; init; } = shape => shape.FaultMicros;
 
-    /// <summary>How many nodes it takes away, of so many.</summary>
+    /// <summary>Returns the number of nodes that the fault makes unavailable, given the cluster size.</summary>
     public Func<SimFault, int, int> Takes { get; init; } = (_, _) => 0;
 
-    /// <summary>Whether nodes of such a cluster forget what they held.</summary>
+    /// <summary>Returns true if the fault makes nodes of the given cluster lose their state.</summary>
     public Func<ClusterShape, bool> Forgets { get; init; } = _ => false;
 
     public Func<SimFault, string> Whom { get; init; } = fault => $":{fault.Target}";
 
-    /// <summary>The node it meets when it begins.</summary>
+    /// <summary>Chooses the target node when the fault starts.</summary>
     public Func<ActingFault, int> Meets { get; init; } = acting => acting.NodeOf(acting.Fault.Target);
 
-    /// <summary>For how long it acts before it is undone.</summary>
+    /// <summary>Returns the time until the fault is healed.</summary>
     public Func<ActingFault, long> Lasts { get; init; } = acting => acting.Fault.ForMicros;
 
     public required Action<ActingFault> Act { get; init; }
 
-    /// <summary>What it does when it wanted to be called again.</summary>
+    /// <summary>The callback that <c>ActingFault.CallAgain</c> schedules.</summary>
     public Action<ActingFault> Again { get; init; } = _ => { };
 
-    /// <summary>Whether it can end when its time is over; one that cannot ends with all others.</summary>
+    /// <summary>
+    /// Returns true if the fault can be healed on schedule. Otherwise it lasts until the fault phase ends.
+    /// </summary>
     public Func<ActingFault, bool> CanEnd { get; init; } = _ => true;
 
     public Action<ActingFault> Undo { get; init; } = acting => acting.Unblock();
 
-    /// <summary>After how long it begins anew once it is undone; null: it does not.</summary>
+    /// <summary>Returns the delay after which a healed fault recurs, or null if it does not recur.</summary>
     public Func<ActingFault, long?> Returns { get; init; } = _ => null;
 
-    /// <summary>Whether <see cref="ActingFault.Block"/> stops what one process sends another.</summary>
+    /// <summary>
+    /// Returns true if <see cref="ActingFault.Block"/> should block traffic from one process to another.
+    /// </summary>
     public Func<ActingFault, int, int, bool> Blocks { get; init; } = (_, _, _) => false;
 
-    /// <summary>Streams that it stops always stay; those of others break at once half of the time.</summary>
+    /// <summary>True if blocking never resets streams. Otherwise half of the faults reset them immediately.</summary>
     public bool KeepsStreams { get; init; }
 
     public override string ToString() => name;

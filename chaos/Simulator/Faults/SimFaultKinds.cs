@@ -1,11 +1,11 @@
 namespace Testbed.Simulator;
 
-/// <summary>All kinds of simulated faults, each declared in a file per family in <c>Kinds</c>.</summary>
+/// <summary>The simulated fault kinds. They are declared in the <c>Kinds</c> folder, one file per family.</summary>
 internal static partial class SimFaultKinds
 {
     /// <summary>
-    /// The kinds that seeds draw; the others come with plans or operators. New ones go last, for a seed stands
-    /// for what it draws.
+    /// The kinds that a seed can enable. Other kinds come from plans or are generated separately. Add new kinds at the
+    /// end, because the order determines which faults an existing seed selects.
     /// </summary>
     public static SimFaultKind[] Drawn =>
     [
@@ -15,7 +15,7 @@ internal static partial class SimFaultKinds
         ClientPause, ResetOut, Freeze, Wipe, ClientStall, MemberAdd, MemberRemove, LeaderTransfer, ClientDoze,
     ];
 
-    /// <summary>The kinds as <see cref="ClusterShape.FaultKinds"/> has them.</summary>
+    /// <summary>Returns the <see cref="ClusterShape.FaultKinds"/> bit mask for the given kinds.</summary>
     public static ulong Bits(params SimFaultKind[] kinds) =>
         kinds.Aggregate(0UL, (bits, kind) => bits | (1UL << Array.IndexOf(Drawn, kind)));
 }

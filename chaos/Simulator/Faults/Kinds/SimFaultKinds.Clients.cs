@@ -1,12 +1,12 @@
 namespace Testbed.Simulator;
 
-/// <content>What happens to client processes.</content>
+/// <content>Faults in client processes.</content>
 internal static partial class SimFaultKinds
 {
-    // Half of the clients that die go with their machine.
+    // In half of the client kills the whole machine fails, so connections are not closed.
     private const ulong WithMachine = 1UL << 40;
 
-    /// <summary>A client process is gone; another one comes.</summary>
+    /// <summary>Kills a client process and starts a new one.</summary>
     public static SimFaultKind ClientKill { get; } = new()
     {
         Whom = Nobody,
@@ -21,7 +21,7 @@ internal static partial class SimFaultKinds
         },
     };
 
-    /// <summary>A client process stands still.</summary>
+    /// <summary>Suspends a client process.</summary>
     public static SimFaultKind ClientPause { get; } = new()
     {
         Whom = Nobody,
@@ -34,9 +34,7 @@ internal static partial class SimFaultKinds
         },
     };
 
-    /// <summary>
-    /// What a client process sends to some of the nodes waits; what they send to it does not.
-    /// </summary>
+    /// <summary>Stalls a client process's outgoing traffic to some nodes. Incoming traffic is not affected.</summary>
     public static SimFaultKind ClientStall { get; } = new()
     {
         Suits = shape => shape.Volatile || shape.Cores.ClientsCoordinate,
@@ -45,7 +43,7 @@ internal static partial class SimFaultKinds
         Act = Block,
         Blocks = (acting, from, to) =>
         {
-            // Half of them stop what goes to any node.
+            // Half of these faults stall the traffic to all nodes.
             var (shape, detail) = (acting.Cluster.Shape, acting.Fault.Detail);
             var client = shape.Nodes + (int)(detail % (uint)Math.Max(1, shape.Clients));
             return from == client && to < shape.Nodes
@@ -54,8 +52,8 @@ internal static partial class SimFaultKinds
     };
 
     /// <summary>
-    /// A client process falls asleep now and then, just when an answer has come, or is gone with its machine
-    /// just when it has gone on from one.
+    /// Occasionally suspends a client process just as a response arrives, or crashes its machine just after it has
+    /// handled one.
     /// </summary>
     public static SimFaultKind ClientDoze { get; } = new()
     {

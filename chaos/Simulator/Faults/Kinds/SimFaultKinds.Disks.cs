@@ -1,6 +1,6 @@
 namespace Testbed.Simulator;
 
-/// <content>What happens to disks.</content>
+/// <content>Disk faults.</content>
 internal static partial class SimFaultKinds
 {
     public static SimFaultKind SlowDisk { get; } = new()
@@ -10,7 +10,7 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.Met.Disk.Slowness = 1,
     };
 
-    /// <summary>Syncs of a node's disk fail: the process ends.</summary>
+    /// <summary>Makes a node's disk syncs fail, which causes the process to exit.</summary>
     public static SimFaultKind SyncError { get; } = new()
     {
         Suits = HasDisks,
@@ -19,7 +19,7 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.Met.Disk.FailSyncs = false,
     };
 
-    /// <summary>Writes of a node's disk fail: the process ends.</summary>
+    /// <summary>Makes a node's disk writes fail, which causes the process to exit.</summary>
     public static SimFaultKind DiskFull { get; } = new()
     {
         Suits = HasDisks,
@@ -28,7 +28,7 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.Met.Disk.SetFull(false),
     };
 
-    /// <summary>A durable bit flips while the node is down: it must refuse to start.</summary>
+    /// <summary>Flips a bit in durable data while the node is down. The node must refuse to start.</summary>
     public static SimFaultKind Corruption { get; } = new()
     {
         Suits = HasDisks,
@@ -44,8 +44,8 @@ internal static partial class SimFaultKinds
     };
 
     /// <summary>
-    /// A log loses its end, a segment or all of them after a stop or a kill: the node must refuse it. Then
-    /// the log is restored, or put aside where the cluster can do without it. Drawn apart from all others.
+    /// Removes a log's tail, one segment or all segments after a stop or kill. The node must refuse to start. The log
+    /// is then restored, or discarded if the cluster can tolerate that. Generated independently of other faults.
     /// </summary>
     public static SimFaultKind ShortLog { get; } = new()
     {
@@ -54,7 +54,7 @@ internal static partial class SimFaultKinds
             var (node, cluster) = (acting.Met, acting.Cluster);
             if (!node.Alive)
             {
-                // A power failure may have taken its last marks.
+                // Skip a node that is down, because a power loss may have erased its latest durability marks.
                 return;
             }
 

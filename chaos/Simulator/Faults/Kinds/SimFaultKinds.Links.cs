@@ -2,12 +2,12 @@ using System.Numerics;
 
 namespace Testbed.Simulator;
 
-/// <content>What happens to links and streams.</content>
+/// <content>Network faults.</content>
 internal static partial class SimFaultKinds
 {
     private const long FlapMicros = 150_000;
 
-    /// <summary>No bytes between two sides of the nodes; the mask says who is on which.</summary>
+    /// <summary>Blocks traffic between two groups of nodes, given by a bit mask.</summary>
     public static SimFaultKind Partition { get; } = new()
     {
         Takes = SmallerSide,
@@ -16,7 +16,7 @@ internal static partial class SimFaultKinds
         Blocks = (acting, from, to) => acting.AreApart(from, to) && acting.AreNodes(from, to),
     };
 
-    /// <summary>As Partition, clients take sides too.</summary>
+    /// <summary>Like <c>Partition</c>, but clients are partitioned too.</summary>
     public static SimFaultKind PartitionOfAll { get; } = new()
     {
         Takes = SmallerSide,
@@ -25,7 +25,7 @@ internal static partial class SimFaultKinds
         Blocks = (acting, from, to) => acting.AreApart(from, to),
     };
 
-    /// <summary>What others send does not reach the node.</summary>
+    /// <summary>Blocks traffic from the other nodes to the node.</summary>
     public static SimFaultKind PartitionIn { get; } = new()
     {
         Takes = One,
@@ -33,7 +33,7 @@ internal static partial class SimFaultKinds
         Blocks = (acting, from, to) => to == acting.Node && acting.AreNodes(from, to),
     };
 
-    /// <summary>What the node sends does not reach others.</summary>
+    /// <summary>Blocks traffic from the node to the other nodes.</summary>
     public static SimFaultKind PartitionOut { get; } = new()
     {
         Takes = One,
@@ -41,7 +41,7 @@ internal static partial class SimFaultKinds
         Blocks = (acting, from, to) => from == acting.Node && acting.AreNodes(from, to),
     };
 
-    /// <summary>Every node reaches only its neighbours in a ring: majorities that differ.</summary>
+    /// <summary>Lets each node reach only its neighbours in a ring, so nodes see different majorities.</summary>
     public static SimFaultKind Ring { get; } = new()
     {
         Takes = (_, nodes) => nodes / 2,
@@ -55,7 +55,7 @@ internal static partial class SimFaultKinds
         },
     };
 
-    /// <summary>Two halves that only one node connects.</summary>
+    /// <summary>Splits the cluster into two halves, with one node that reaches both.</summary>
     public static SimFaultKind Bridge { get; } = new()
     {
         Takes = (_, nodes) => nodes / 2,
@@ -82,7 +82,7 @@ internal static partial class SimFaultKinds
         Blocks = (acting, from, to) => acting.AreApart(from, to) && acting.AreNodes(from, to),
     };
 
-    /// <summary>One direction between two processes carries nothing.</summary>
+    /// <summary>Blocks one direction between two processes.</summary>
     public static SimFaultKind Stall { get; } = new()
     {
         Act = Block,
@@ -91,10 +91,10 @@ internal static partial class SimFaultKinds
                 % (uint)(acting.Cluster.Shape.Nodes + acting.Cluster.Shape.Clients)),
     };
 
-    /// <summary>A stream breaks; both ends learn soon.</summary>
+    /// <summary>Breaks a stream. Both ends detect it quickly.</summary>
     public static SimFaultKind Reset { get; } = new() { Act = acting => BreakOne(acting, halfOpen: false) };
 
-    /// <summary>A stream breaks; one end learns late.</summary>
+    /// <summary>Breaks a stream. One end detects it only after a long delay.</summary>
     public static SimFaultKind HalfOpen { get; } = new() { Act = acting => BreakOne(acting, halfOpen: true) };
 
     public static SimFaultKind SlowLinks { get; } = new()
@@ -109,7 +109,7 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.SetLinks(1, 0),
     };
 
-    /// <summary>All streams that a node has opened to other nodes break; theirs to it stay.</summary>
+    /// <summary>Breaks all streams that a node opened to its peers. Streams that they opened stay up.</summary>
     public static SimFaultKind ResetOut { get; } = new()
     {
         Act = acting =>

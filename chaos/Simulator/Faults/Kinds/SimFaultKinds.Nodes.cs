@@ -2,13 +2,13 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <content>What happens to processes and machines.</content>
+/// <content>Process and machine faults.</content>
 internal static partial class SimFaultKinds
 {
     private const long HuntMicros = 6_000_000;
     private const ulong AwakeAloneMicros = 150_000;
 
-    /// <summary>The process is gone; what it wrote stays in the cache.</summary>
+    /// <summary>Kills the process. Its writes remain in the page cache.</summary>
     public static SimFaultKind Kill { get; } = new()
     {
         MaxMicros = MaxDownMicros,
@@ -21,7 +21,7 @@ internal static partial class SimFaultKinds
         Undo = Boot,
     };
 
-    /// <summary>The process ends in an orderly way: its log is written first.</summary>
+    /// <summary>Stops the process gracefully, flushing its log first.</summary>
     public static SimFaultKind Stop { get; } = new()
     {
         Takes = One,
@@ -30,7 +30,7 @@ internal static partial class SimFaultKinds
         Undo = Boot,
     };
 
-    /// <summary>The machine is gone: the disk keeps some of what was not synced.</summary>
+    /// <summary>Cuts the machine's power. The disk may keep part of the unsynced data.</summary>
     public static SimFaultKind PowerLoss { get; } = new()
     {
         Suits = shape => shape.Fsync,
@@ -39,7 +39,7 @@ internal static partial class SimFaultKinds
         Undo = Boot,
     };
 
-    /// <summary>All machines at once.</summary>
+    /// <summary>Cuts the power to all machines at once.</summary>
     public static SimFaultKind PowerLossOfAll { get; } = new()
     {
         Suits = shape => shape.Fsync,
@@ -49,7 +49,7 @@ internal static partial class SimFaultKinds
         Undo = BootAll,
     };
 
-    /// <summary>All processes at once.</summary>
+    /// <summary>Kills all node processes at once.</summary>
     public static SimFaultKind KillOfAll { get; } = new()
     {
         Takes = (_, nodes) => nodes,
@@ -59,7 +59,7 @@ internal static partial class SimFaultKinds
         Undo = BootAll,
     };
 
-    /// <summary>The process stands still; its connections stay.</summary>
+    /// <summary>Suspends the process without closing its connections.</summary>
     public static SimFaultKind Pause { get; } = new()
     {
         Takes = One,
@@ -71,7 +71,7 @@ internal static partial class SimFaultKinds
         Act = acting => acting.Met.Clock.Jump((long)(acting.Fault.Detail % 20_000_000) - 10_000_000),
     };
 
-    /// <summary>A node's clock runs at another rate.</summary>
+    /// <summary>Makes a node's clock run faster or slower.</summary>
     public static SimFaultKind ClockDrift { get; } = new()
     {
         Act = acting => acting.Met.Clock.SetRate(
@@ -85,12 +85,12 @@ internal static partial class SimFaultKinds
         Undo = acting => acting.Met.SlowMicros = 0,
     };
 
-    /// <summary>Whoever leads is killed, soon after each election.</summary>
+    /// <summary>Kills each new leader soon after its election.</summary>
     public static SimFaultKind LeaderHunt { get; } = new()
     {
         Suits = shape => shape.Cores.HasLeader,
 
-        // A hunt is about leaders in a row, and each needs an election first.
+        // The fault must last long enough for several consecutive elections.
         MaxMicros = _ => HuntMicros,
         Takes = One,
         Meets = acting => acting.NodeOf(FaultTarget.Leader),
@@ -100,8 +100,8 @@ internal static partial class SimFaultKinds
     };
 
     /// <summary>
-    /// A machine stands still, its links to the other nodes too: the process wakes first, its links a little
-    /// later, with what was under way when it fell asleep.
+    /// Freezes a machine and its links to the other nodes. The process resumes first. The links resume slightly later,
+    /// and deliver the messages that were in flight when it froze.
     /// </summary>
     public static SimFaultKind Freeze { get; } = new()
     {
@@ -118,7 +118,7 @@ internal static partial class SimFaultKinds
             acting.AreNodes(from, to) && (from == acting.Node || to == acting.Node),
     };
 
-    /// <summary>The machine is replaced by an empty one of the same number.</summary>
+    /// <summary>Replaces the machine with an empty one that has the same node ID.</summary>
     public static SimFaultKind Wipe { get; } = new()
     {
         Suits = shape => !shape.Cores.ChangesMembers || shape.Wipes,

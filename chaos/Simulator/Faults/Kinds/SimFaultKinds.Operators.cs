@@ -1,9 +1,9 @@
 namespace Testbed.Simulator;
 
-/// <content>What operators do.</content>
+/// <content>Simulated operator actions.</content>
 internal static partial class SimFaultKinds
 {
-    /// <summary>An operator adds a node, and lets it vote once it can.</summary>
+    /// <summary>Adds a node as a learner and promotes it once it has caught up.</summary>
     public static SimFaultKind MemberAdd { get; } = new()
     {
         Suits = shape => shape.Operates,
@@ -19,7 +19,7 @@ internal static partial class SimFaultKinds
         Act = MemberOperator.Ask,
         Again = MemberOperator.Ask,
 
-        // As in real clusters the node comes back, which takes as long as it takes.
+        // As in real clusters, a planned removal is healed by adding the node again, so the fault must stay active.
         CanEnd = acting =>
         {
             acting.Returns = acting.Fault.IsPlanned;
@@ -27,7 +27,7 @@ internal static partial class SimFaultKinds
         },
     };
 
-    /// <summary>An operator hands the leadership over to a node.</summary>
+    /// <summary>Transfers leadership to a node.</summary>
     public static SimFaultKind LeaderTransfer { get; } = new()
     {
         Suits = shape => shape.Operates,
@@ -42,9 +42,7 @@ internal static partial class SimFaultKinds
         Again = MemberOperator.Ask,
     };
 
-    /// <summary>
-    /// An operator restarts or replaces all members, one after the other; drawn apart from all others.
-    /// </summary>
+    /// <summary>Restarts or replaces all members one at a time. Generated independently of other faults.</summary>
     public static SimFaultKind RollingRestart { get; } = new()
     {
         Act = acting =>

@@ -2,15 +2,15 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <content>What no seed draws: faults that are as a plan for real clusters says.</content>
+/// <content>Faults that only come from a fault plan and are never generated from a seed.</content>
 internal static partial class SimFaultKinds
 {
     private const double NanosPerMicro = 1_000;
     private const double PpmPerPercent = 10_000;
 
     /// <summary>
-    /// The machine is gone. Where nothing is synced that is the end of the process alone, since nothing was
-    /// promised for more.
+    /// Cuts the machine's power. Below durability level fsync it only kills the process, because those levels do not
+    /// promise to survive a power loss.
     /// </summary>
     public static SimFaultKind PowerOff { get; } = new()
     {
@@ -20,7 +20,7 @@ internal static partial class SimFaultKinds
         Undo = Boot,
     };
 
-    /// <summary>A node's clocks are wrong, and right again.</summary>
+    /// <summary>Applies the planned offset and drift to a node's clocks until the fault is healed.</summary>
     public static SimFaultKind WrongClock { get; } = new()
     {
         Act = acting => SetClock(acting, isWrong: true),

@@ -2,13 +2,13 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <content>Links that are as a plan for real clusters says; no seed draws them.</content>
+/// <content>Link faults that only come from a fault plan and are never generated from a seed.</content>
 internal static partial class SimFaultKinds
 {
     private const double PicosPerSecond = 1e12;
     private const double OfPackets = 100;
 
-    // Packets that others can overtake have to wait.
+    // Reordering is modelled as extra delay, because packets must be held back for others to overtake them.
     private const long OvertakenMicros = 10_000;
 
     public static SimFaultKind DelayedLinks { get; } = new()
@@ -17,7 +17,7 @@ internal static partial class SimFaultKinds
         Undo = acting => DelayLinks(acting, -1),
     };
 
-    /// <summary>All streams over links break; both ends learn soon.</summary>
+    /// <summary>Breaks all streams on the targeted links. Both ends detect it quickly.</summary>
     public static SimFaultKind ResetLinks { get; } = new()
     {
         Act = acting =>
@@ -33,7 +33,7 @@ internal static partial class SimFaultKinds
     };
 
     /// <summary>
-    /// Packets are lost, which streams make good in their time; one that comes twice they do not show.
+    /// Models packet loss as retransmission delay. Duplicates are not modelled, because TCP hides them.
     /// </summary>
     public static SimFaultKind LostPackets { get; } = new()
     {
