@@ -1,15 +1,15 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Makes a failing simulation smaller. Since every concern draws from streams of its own, what is left in
-/// mostly goes on as before.
+/// Minimizes a failing simulation. Each component has its own random stream, so removing a fault or client leaves the
+/// rest of the run mostly unchanged.
 /// </summary>
 internal sealed class Shrinker(SimulationResult failing, int maxRuns)
 {
     private SimulationResult _best = failing;
     private int _left = maxRuns;
 
-    /// <summary>The smallest failing simulation found.</summary>
+    /// <summary>Returns the smallest failing simulation found.</summary>
     public SimulationResult Shrink()
     {
         ShrinkFaults();
@@ -18,7 +18,7 @@ internal sealed class Shrinker(SimulationResult failing, int maxRuns)
         return _best;
     }
 
-    // Delta debugging: drop runs of faults, longer ones first.
+    // Delta debugging: try removing chunks of consecutive faults, largest chunks first.
     private void ShrinkFaults()
     {
         var kept = _best.Faults.Select(fault => fault.Number).Distinct().ToList();

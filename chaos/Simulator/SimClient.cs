@@ -7,8 +7,8 @@ using Testbed.Workloads;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A client process: one client core, hosted as the client library hosts it, and a few logical clients with
-/// one operation at a time each. Every operation goes into the history.
+/// A simulated client process. It hosts one client core in the same way as the client library, and runs a few logical
+/// clients with one operation at a time each. Their operations are recorded in the history.
 /// </summary>
 internal sealed class SimClient : SimProcess, IClientOutput
 {
@@ -19,14 +19,16 @@ internal sealed class SimClient : SimProcess, IClientOutput
     private readonly int _number;
     private readonly Slot[] _slots;
 
-    /// <summary>What each key held when this process last knew: what a compare-and-set expects.</summary>
+    /// <summary>
+    /// The last value this process saw for each key, used as the expected value of a compare-and-set.
+    /// </summary>
     private readonly (ReadOnlyMemory<byte> Value, ulong Identity)[] _known;
     private IClientCore _core = null!;
     private int _lives;
     private int _busy;
     private long _writes;
 
-    /// <summary>Messages sent and operations ended.</summary>
+    /// <summary>The number of messages sent plus operations completed.</summary>
     private long _deeds;
 
     public SimClient(SimCluster cluster, int index, int number)
@@ -44,29 +46,31 @@ internal sealed class SimClient : SimProcess, IClientOutput
         Clock = new SimClock(Random, shape);
     }
 
-    /// <summary>Operations under way.</summary>
+    /// <summary>The number of operations in flight.</summary>
     public int Busy => _busy;
 
-    /// <summary>Operations since all was healed that ended without a definite answer.</summary>
+    /// <summary>
+    /// Describes the first operation without a definite result after all faults were healed, or is null.
+    /// </summary>
     public string? LateFailure { get; private set; }
 
     /// <summary>
-    /// Definite answers to operations that began after <see cref="SimCluster.ServingSince"/>.
+    /// The number of definite results for operations that began after <see cref="SimCluster.ServingSince"/>.
     /// </summary>
     public long ServedLate { get; private set; }
 
-    /// <summary>Maximum operations one logical client began.</summary>
+    /// <summary>The largest number of operations that any logical client started during the fault phase.</summary>
     public int MaxOperations => _slots.Max(slot => slot.Begun);
 
     /// <summary>Counters of the ECC client; null for Raft.</summary>
     public EngineCounters? EccCounters => (_core as EccClientCore)?.Engine.Counters;
 
-    // An ECC client whose operations are over, and what they left to be done too, has nothing to time.
+    // An ECC client with no operations or background work has no timers, so it can tick less often.
     protected override long NextTickMicros => _busy > 0 ? TickMicros
         : _core is EccClientCore { Engine.ActiveCount: 0 } ? EccRestMicros
         : IdleMicros;
 
-    /// <summary>Starts the process; its logical clients begin soon.</summary>
+    /// <summary>Starts the process and schedules each logical client's first operation.</summary>
     public void Boot()
     {
         _core = Cluster.Shape.Cores.NewClient(Cluster.Shape, _number + (64 * _lives++));
@@ -79,7 +83,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
     }
 
     /// <summary>
-    /// The process is gone, with its machine perhaps: what is under way stays open for ever.
+    /// Kills the process, and optionally its machine. Writes in flight are recorded with an unknown outcome.
     /// </summary>
     public void Die(bool withMachine)
     {
@@ -103,7 +107,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         _busy = 0;
     }
 
-    /// <summary>A logical client's pause is over.</summary>
+    /// <summary>Starts a logical client's next operation after its think time.</summary>
     public void Submit(in SimEvent happened)
     {
         if (!Alive || happened.C != Life || !Cluster.Submits)
@@ -133,7 +137,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         Begin(happened.B, operation);
     }
 
-    /// <summary>Reads one key in the first logical client, which must be free.</summary>
+    /// <summary>Reads a key using the first logical client, which must be idle.</summary>
     public void Read(int key, long timeoutMicros)
     {
         var slot = _slots[0];
@@ -196,7 +200,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         PlanSubmit(slot);
     }
 
-    // What it sends last reaches some of the nodes only.
+    // The machine crashes right after sending, so its last messages may reach only some of the nodes.
     protected override bool DiesInstead(in SimInput input)
     {
         if (!Random.OneIn(3))
@@ -221,7 +225,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         Publish();
     }
 
-    // The client library sleeps until the core has something due, so an earlier tick must find nothing to do.
+    // The real client library sleeps until the core's next deadline, so an earlier tick must have no effect.
     private void TickCore()
     {
         var (now, due, deeds) = (Time, _core.DueMicros, _deeds);
@@ -234,7 +238,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
     private void Begin(int slot, in ClientOperation operation)
     {
-        // The core's own time moves with its ticks; the deadline is measured on it.
+        // Tick first, because the core's clock only advances on ticks and the deadline is measured against it.
         TickCore();
         var begun = _slots[slot];
         begun.IsBusy = true;
@@ -283,8 +287,8 @@ internal sealed class SimClient : SimProcess, IClientOutput
         };
     }
 
-    // A quarter of the puts compare and set. Keys are either deleted, or set where absent was expected:
-    // histories with both on one key can only be settled by search.
+    // A quarter of the puts become compare-and-sets. Each key gets either deletes or "set if absent" operations,
+    // because a key with both could only be checked by exhaustive search.
     private void DrawCondition(Slot slot)
     {
         var deletes = ((Cluster.Shape.Seed ^ (ulong)slot.Key) & 1) == 0;
@@ -307,7 +311,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
     private void PlanSubmit(int slot)
     {
-        // Once all is healed a few operations say as much as many.
+        // After all faults are healed, a few operations are enough to check availability.
         var think = Cluster.Healed
             ? Cluster.Shape.Clients * Cluster.Shape.Slots * HealedThinkMicros
             : Cluster.Shape.ThinkMicros;
@@ -371,7 +375,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
         });
     }
 
-    // A scan is a read of every key at its own moment: what it does not show was absent.
+    // A scan is recorded as a separate read of each key. Keys missing from the result count as absent.
     private void RecordScan(Slot slot, in ClientResult result)
     {
         if (result.Outcome != Outcome.Ok)
@@ -437,7 +441,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
         public ulong Identity { get; set; }
 
-        /// <summary>What a put or compare-and-set sets, and the identity the latter expects.</summary>
+        /// <summary>The value that a put or compare-and-set writes.</summary>
         public ReadOnlyMemory<byte> Value { get; set; }
 
         public ulong Expected { get; set; }
@@ -448,7 +452,7 @@ internal sealed class SimClient : SimProcess, IClientOutput
 
         public int Process { get; set; }
 
-        /// <summary>Operations begun while faults acted.</summary>
+        /// <summary>The number of operations started during the fault phase.</summary>
         public int Begun { get; set; }
     }
 }

@@ -3,8 +3,7 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// The clock one process sees: its own beginning, a rate of its own, and a wall clock that may be wrong and
-/// may jump.
+/// A process's local clock. It has its own origin and rate, and a wall clock that may be offset and may jump.
 /// </summary>
 internal sealed class SimClock(SimRandom random, ClusterShape shape)
 {
@@ -16,7 +15,9 @@ internal sealed class SimClock(SimRandom random, ClusterShape shape)
     private long _wallOffsetMicros = random.Between(-shape.WallErrorMicros, shape.WallErrorMicros);
     private long _ratePpm = random.Between(-shape.ClockPpm, shape.ClockPpm);
 
-    /// <summary>What the process sees at a moment of virtual time; times asked for never decrease.</summary>
+    /// <summary>
+    /// Returns the local time at a given virtual time. The argument must never decrease between calls.
+    /// </summary>
     public CoreTime At(long nowMicros)
     {
         var local = _localMicros + (nowMicros - _sinceMicros)
@@ -26,7 +27,7 @@ internal sealed class SimClock(SimRandom random, ClusterShape shape)
 
     public void Jump(long micros) => _wallOffsetMicros += micros;
 
-    /// <summary>The clock runs that much faster than virtual time from now on.</summary>
+    /// <summary>Sets the clock's drift relative to virtual time, in parts per million, from now on.</summary>
     public void SetRate(long nowMicros, long ppm)
     {
         _localMicros = At(nowMicros).MonotonicMicros;

@@ -3,20 +3,21 @@ using Testbed.Operations;
 
 namespace Testbed.Simulator;
 
-/// <summary>How many nodes may be empty at once, and what follows when there were more.</summary>
+/// <summary>Limits how many nodes lose their state at once, and handles clusters that exceed the limit.</summary>
 internal sealed partial class SimCluster
 {
     /// <summary>
-    /// More nodes were empty at once than the code tolerates: data may be gone, which must show.
+    /// True if more nodes lost their state than the cluster tolerates. Data may be lost, and the cluster must not hide
+    /// that.
     /// </summary>
     public bool MayBeLost { get; private set; }
 
-    /// <summary>True for a fault that takes memories away.</summary>
+    /// <summary>Returns true if the fault makes nodes lose their state.</summary>
     public bool Forgets(SimFaultKind kind) => kind.Forgets(Shape);
 
     /// <summary>
-    /// Whether a fault may act that takes away memories: as long as no more than the tolerated nodes are
-    /// empty together, or when the seed may lose everything.
+    /// Returns true if a fault may be applied. A fault that erases state is allowed only if the cluster can tolerate
+    /// the loss, or if the seed permits losing the cluster.
     /// </summary>
     public bool MayForget(SimFaultKind kind, int node)
     {
@@ -33,17 +34,17 @@ internal sealed partial class SimCluster
     }
 
     /// <summary>
-    /// Instant since which operations count for what the nodes must hold: 0, or when a cluster that was given
-    /// up began anew; the end of time in between.
+    /// The time from which the nodes must preserve completed operations. It is 0 initially, <c>long.MaxValue</c> during
+    /// a reset, and the time of the new bootstrap afterwards.
     /// </summary>
     public long CountsSince { get; private set; }
 
-    /// <summary>Instant at which the operator gave up what the cluster held; 0: never.</summary>
+    /// <summary>The time at which the operator reset the cluster, or 0 if it was never reset.</summary>
     private long GivenUpAt { get; set; }
 
     /// <summary>
-    /// The operator resets every node, one after another with pauses, while clients go on. All must then
-    /// found the cluster anew, and late messages from before must do no harm.
+    /// Resets the nodes one at a time, with random pauses, while clients keep running. The nodes must then bootstrap a
+    /// new cluster, and delayed messages from before the reset must be harmless.
     /// </summary>
     private void GiveUp()
     {
@@ -73,8 +74,9 @@ internal sealed partial class SimCluster
     }
 
     /// <summary>
-    /// The histories that must be linearizable: normally the whole. If the cluster was founded anew, two:
-    /// what was answered before and what was begun after, each with the earlier writes whose end is open.
+    /// Returns the histories that must be linearizable, normally just the full history. After a reset there are two:
+    /// the operations that completed before it and those that began after it. Both include the earlier writes whose
+    /// outcome was unknown at the reset.
     /// </summary>
     private IEnumerable<List<HistoryOperation>> Histories()
     {

@@ -5,7 +5,7 @@ internal sealed partial class SimCluster
     /// <summary>Timeout of operations that must succeed.</summary>
     public const long HealedTimeoutMicros = 10_000_000;
 
-    // After everything healed a cluster may need this long to find a leader, streams and suspects again.
+    // The time allowed after healing to elect a leader, reconnect, and stop suspecting healthy nodes.
     private const long GraceMicros = 5_000_000;
     private const long ServeMicros = 2_000_000;
     private const long RestTimeoutMicros = 120_000_000;
@@ -13,10 +13,10 @@ internal sealed partial class SimCluster
 
     public bool Healed { get; private set; }
 
-    /// <summary>Logical clients begin operations.</summary>
+    /// <summary>True while logical clients may start new operations.</summary>
     public bool Submits { get; private set; } = true;
 
-    /// <summary>Operations that begin from here on must succeed.</summary>
+    /// <summary>Operations that begin at or after this time must succeed.</summary>
     public long ServingSince { get; private set; } = long.MaxValue;
 
     private void RunPhases()
@@ -38,7 +38,7 @@ internal sealed partial class SimCluster
         BeginAgain();
         if (Checks.IsLost())
         {
-            // It must not serve a guess: what was answered before is in the history, and nothing else is due.
+            // A lost cluster need not respond, but must not return wrong data. The history check verifies this.
             RunUntil(Now + ServeMicros);
             if (!Shape.Cores.CanReset)
             {
@@ -99,7 +99,7 @@ internal sealed partial class SimCluster
         }
     }
 
-    /// <summary>The cluster must serve every client now, then what is under way ends.</summary>
+    /// <summary>Checks that the cluster serves every client, and waits for operations in flight to complete.</summary>
     private void Serve()
     {
         ServingSince = Now;
@@ -138,7 +138,7 @@ internal sealed partial class SimCluster
         }
     }
 
-    /// <summary>A client that was not there before reads every key.</summary>
+    /// <summary>Reads every key with a fresh client.</summary>
     private void ReadAll()
     {
         var reader = _clients[^1];

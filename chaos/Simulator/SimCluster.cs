@@ -10,8 +10,9 @@ using Testbed.Workloads;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A cluster in virtual time: one queue of events, one owner, one seed. First faults act, then everything
-/// heals and the cluster must serve, come to rest alike, and hold what was acknowledged.
+/// A deterministic simulation of a cluster in virtual time. A single thread processes one event queue, and all
+/// randomness comes from one seed. Faults are injected first and then healed. After that, the cluster must serve
+/// requests, converge, and still hold every acknowledged write.
 /// </summary>
 internal sealed partial class SimCluster
 {
@@ -51,7 +52,7 @@ internal sealed partial class SimCluster
         _keys = [.. Enumerable.Range(0, Shape.Keys).Select(key => Encoding.ASCII.GetBytes($"key{key:d3}"))];
         _keyHashes = [.. _keys.Select(key => RecordValue.HashKey(key.Span))];
 
-        // One client more than the seed draws: it reads every key at the end.
+        // One extra client reads every key at the end.
         Network = new SimNetwork(this, Shape.Nodes + Shape.Clients + 1);
         Checks = Shape.Cores.NewChecks(this);
         _nodes = [.. Enumerable.Range(0, Shape.Nodes).Select(n => new SimNode(this, n))];
@@ -80,18 +81,18 @@ internal sealed partial class SimCluster
 
     public IReadOnlyList<SimNode> Nodes => _nodes;
 
-    /// <summary>The client processes of the seed; the last one, which only reads at the end, apart.</summary>
+    /// <summary>The workload's client processes, excluding the client that performs the final reads.</summary>
     public ReadOnlySpan<SimClient> Clients => _clients.AsSpan(0, Shape.Clients);
 
     /// <summary>Operations in the order in which they ended.</summary>
     public List<HistoryOperation> History { get; } = [];
 
-    /// <summary>Folds every event.</summary>
+    /// <summary>A running hash of all events.</summary>
     public ulong TraceHash { get; private set; } = HashStep;
 
     public long Events { get; private set; }
 
-    /// <summary>A process by number: nodes first, then clients.</summary>
+    /// <summary>Returns a process by index. Nodes come first, then clients.</summary>
     public SimProcess Process(int index) => _processes[index];
 
     public IReadOnlyList<ReadOnlyMemory<byte>> Keys => _keys;
@@ -100,12 +101,12 @@ internal sealed partial class SimCluster
 
     public ulong KeyHash(int key) => _keyHashes[key];
 
-    /// <summary>A number for a history's process, never used twice.</summary>
+    /// <summary>Returns a unique process ID for the history.</summary>
     public int NextProcess() => ++_historyProcesses;
 
     /// <summary>
-    /// A time for the history: virtual time in nanoseconds, made to grow with every call, since what happens
-    /// later in the same microsecond still happens later.
+    /// Returns a history timestamp in virtual nanoseconds. It increases with every call, to preserve the order of
+    /// events within one microsecond.
     /// </summary>
     public long NextInstant() => _instant = Math.Max(_instant + 1, Now * 1_000);
 
@@ -125,7 +126,7 @@ internal sealed partial class SimCluster
         }
     }
 
-    /// <summary>Counts something rare, and says it in the trace.</summary>
+    /// <summary>Increments a coverage counter and optionally writes a trace line.</summary>
     public void Note(string name, string? line = null)
     {
         Count(name, 1);
@@ -135,7 +136,7 @@ internal sealed partial class SimCluster
         }
     }
 
-    /// <summary>Adds to a count of rare things.</summary>
+    /// <summary>Adds to a coverage counter.</summary>
     public void Count(string name, long times)
     {
         if (times > 0)
@@ -144,7 +145,7 @@ internal sealed partial class SimCluster
         }
     }
 
-    /// <summary>Runs everything; what goes wrong is in the result.</summary>
+    /// <summary>Runs the simulation. Violations are returned in the result rather than thrown.</summary>
     public SimulationResult Run()
     {
         string? violation = null;

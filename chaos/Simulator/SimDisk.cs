@@ -3,8 +3,8 @@ using Testbed.Log;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A node's disk: the log room's disk in memory, which keeps cache and durable image apart, and a record of
-/// what became durable when, by which acknowledgements are judged.
+/// A node's simulated disk. It wraps an in-memory log directory that separates cached from durable data, and reports
+/// each record as it becomes durable so that acknowledgements can be checked.
 /// </summary>
 internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnlyMemory<byte>> durable)
     : ILogDirectory
@@ -13,20 +13,18 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     private readonly List<(string Name, byte[] Content)> _beforeDamage = [];
     private byte[] _read = [];
 
-    /// <summary>Times of this disk are so many times the usual.</summary>
+    /// <summary>The multiplier applied to the typical disk latency.</summary>
     public int Slowness { get; set; } = 1;
 
-    /// <summary>Something that was durable is wrong or gone: the node must not start on it.</summary>
+    /// <summary>True if durable data was damaged or removed. The node must then refuse to start.</summary>
     public bool IsCorrupt => _beforeDamage.Count > 0;
 
-    /// <summary>
-    /// Sequence of the last record that became durable; recovery may find torn ones behind it.
-    /// </summary>
+    /// <summary>The sequence number of the last durable record. Recovery may find torn records after it.</summary>
     public ulong DurableSequence { get; set; }
 
     /// <summary>
-    /// The last record that the core released durably, by what it wrote before: up to here records may be
-    /// missing.
+    /// The last record that the core has released, with all its earlier writes durable. Records up to this one may be
+    /// missing from the log.
     /// </summary>
     public ulong Released { get; set; }
 
@@ -49,10 +47,10 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
 
     public void Sync() => _disk.Sync();
 
-    /// <summary>No further byte fits, or as many as one likes.</summary>
+    /// <summary>Limits the disk to roughly its current size, or removes the limit.</summary>
     public void SetFull(bool full) => _disk.CapacityBytes = full ? _disk.Bytes + random.Below(200) : long.MaxValue;
 
-    /// <summary>Another, empty disk is in its place.</summary>
+    /// <summary>Replaces the disk with an empty one.</summary>
     public void Wipe()
     {
         FailSyncs = false;
@@ -70,8 +68,7 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     public void Kill() => _disk.Kill();
 
     /// <summary>
-    /// The machine is gone: of what was not synced nothing, everything up to some sector, or any sectors have
-    /// reached the disk.
+    /// Simulates a power loss. The disk keeps none, a prefix, or a random subset of the unsynced sectors.
     /// </summary>
     public void LosePower()
     {
@@ -87,8 +84,8 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     }
 
     /// <summary>
-    /// Flips a durable bit before the last group of the log, where a later group proves that it was whole;
-    /// false when the log is too short for that.
+    /// Flips a durable bit before the log's last group, where a later group proves that the damage is not a torn write.
+    /// Returns false if the log is too short.
     /// </summary>
     public bool Corrupt()
     {
@@ -115,8 +112,8 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
     }
 
     /// <summary>
-    /// Takes away a record that was marked as durable, mostly with what follows it, and says how; null when
-    /// there is none.
+    /// Removes a record that was marked as durable, usually along with all later records. Returns the kind of damage,
+    /// or null if there is no such record.
     /// </summary>
     public string? Shorten(SimRandom draw)
     {
@@ -129,7 +126,7 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
             return null;
         }
 
-        // The system has written everything back, so that no later power failure undoes the damage.
+        // Flush all files first, so that a later power loss cannot undo the damage.
         _beforeDamage.AddRange(_disk.List().Select(name => (name, _disk.Content(name))));
         _beforeDamage.ForEach(file => _disk.SetContent(file.Name, file.Content));
 
@@ -155,7 +152,7 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
         return way;
     }
 
-    /// <summary>The operator puts the files back from a copy.</summary>
+    /// <summary>Restores the damaged files, as an operator would from a backup.</summary>
     public void Restore()
     {
         _beforeDamage.ForEach(file => _disk.SetContent(file.Name, file.Content));
@@ -212,7 +209,7 @@ internal sealed class SimDisk(bool fsync, SimRandom random, Action<byte, ReadOnl
             _unsynced.Add((offset, bytes.Length));
             if (!fsync)
             {
-                // Nothing takes the cache away at this level: the system may write it back at once.
+                // There are no power losses at this durability level, so treat the write as durable immediately.
                 Sync();
             }
         }

@@ -3,13 +3,15 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>The node's log writer: one group at a time; what is appended meanwhile is the next.</summary>
+/// <summary>
+/// The node's log writer. It writes one group at a time, and records appended meanwhile form the next group.
+/// </summary>
 internal sealed partial class SimNode
 {
-    // What is under way when all heals still ends soon.
+    // Caps disk latency, so that I/O in flight completes soon after the faults are healed.
     private const long LongestDiskMicros = 1_500_000;
 
-    // Real nodes mark every group. Marks that lag are what a power failure leaves of them.
+    // Real nodes write a durability mark after every group. Marking less often models marks lost in a power failure.
     private const long MarkMicros = 10_000;
 
     private readonly SimRandom _diskRandom;
@@ -27,7 +29,7 @@ internal sealed partial class SimNode
     private long _recovered;
     private long _markedAt;
 
-    /// <summary>The disk has taken a group, or ended a sync.</summary>
+    /// <summary>Handles the completion of a disk write or sync.</summary>
     public void DiskEvent(in SimEvent happened)
     {
         if (!Alive || happened.C != Life)
@@ -114,7 +116,7 @@ internal sealed partial class SimNode
                 + $"{Disk.Released + 1} to {before} were durable and not released (R6, E5)");
         }
 
-        // The disk's records count as durable now: opening the log has made them so.
+        // Opening the log has made all recovered records durable.
         Cluster.Checks.Forget(Index, ulong.Max(1, _log.FirstSequence));
         foreach (var (type, payload) in records)
         {
@@ -158,10 +160,10 @@ internal sealed partial class SimNode
             Cluster.Now + DiskDelay(Cluster.Shape.WriteMicros), SimEventKind.DiskWrite, Index, c: Life);
     }
 
-    // Messages that waited for the disk leave before the core hears of it, so that they keep their place.
+    // Release the messages that waited for the disk before notifying the core, to preserve message order.
     private void AnnounceDurable(INodeCore core)
     {
-        // Nothing is written at level memory, so everything is as durable as it will be.
+        // At durability level memory nothing is written, so records count as durable immediately.
         _durable = Cluster.Shape.Volatile ? _appended : _durable;
         if (_durable <= _announced)
         {
@@ -179,7 +181,7 @@ internal sealed partial class SimNode
         core.StorageDone(new LogSequence(_durable), this);
     }
 
-    /// <summary>Writes what is appended, as an orderly stop does; false when the disk refuses.</summary>
+    /// <summary>Flushes all appended records for a graceful stop. Returns false on a disk error.</summary>
     private bool WriteAll()
     {
         try

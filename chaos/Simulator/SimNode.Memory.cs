@@ -4,13 +4,15 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>What of a node outlives its memory: a sign that it has voted, as a host keeps it.</summary>
+/// <summary>
+/// Models a node's loss of state, and the marker that its host keeps to show that the node has voted.
+/// </summary>
 internal sealed partial class SimNode
 {
-    // Longest time after which a node is back that died over its registration.
+    // The maximum restart delay of a node killed during registration.
     private const long ReturnMicros = 5_000;
 
-    // Longest way of a claim that outlives its process.
+    // The maximum delay of a registration message from a killed process.
     private const long LongestClaimMicros = 1_000_000;
 
     private readonly SimRandom _nonces;
@@ -20,24 +22,23 @@ internal sealed partial class SimNode
     private long _readyAt = long.MaxValue;
 
     /// <summary>
-    /// Number of the memory that this node's process has: itself at level memory, else its disk.
+    /// An ID that changes whenever the node loses its state: the process generation at durability level memory,
+    /// otherwise the disk number.
     /// </summary>
     public long Memory => Cluster.Shape.Volatile ? Life : _disks;
 
-    /// <summary>The first disk was lost: the node knows that it once had another one.</summary>
+    /// <summary>True if the node's disk has been replaced. The node is told that it had an earlier disk.</summary>
     public bool HasLostDisk => _disks > 0;
 
     public bool HasVoted { get; private set; }
 
-    /// <summary>What the last process left for one that has lost its memory.</summary>
+    /// <summary>The note that the previous process saved for a successor that starts without state.</summary>
     public ReadOnlyMemory<byte> Note { get; private set; }
 
-    /// <summary>
-    /// The node's next process would know that no earlier one ever voted, if that was so.
-    /// </summary>
+    /// <summary>True if the node's next process could determine whether an earlier process ever voted.</summary>
     public bool NextMayFound => !HasLostDisk || !Note.IsEmpty;
 
-    /// <summary>The node is up and says of itself that it lacks nothing.</summary>
+    /// <summary>True if the node is running and reports that it has caught up.</summary>
     public bool SaysCaughtUp
     {
         get
@@ -48,14 +49,12 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>
-    /// What the node had acknowledged is gone, and it has not recovered from the others yet.
-    /// </summary>
+    /// <summary>True if the node has lost acknowledged data and has not yet rebuilt it from its peers.</summary>
     public bool HasForgotten => _isForgetful
         || (Cluster.Shape.Volatile
             && _core is not RaftNodeCore and not EccNodeCore { Readiness.IsReady: true });
 
-    /// <summary>The machine is gone with its disk; one in its place gets its number.</summary>
+    /// <summary>Replaces the machine and its disk with an empty one that has the same node ID.</summary>
     public void Wipe()
     {
         Die(power: false);
@@ -63,15 +62,15 @@ internal sealed partial class SimNode
         (_isForgetful, _readyAt) = (true, long.MaxValue);
         _disks++;
 
-        // Nodes without memory that have no such sign are told by the others, unless all are new together.
+        // An empty node without the marker learns of its past from its peers, unless they are all empty too.
         HasVoted &= Cluster.Shape.MayLose;
 
-        // A log that is damaged is put aside, and the sign stays; a machine that is replaced has neither.
+        // Setting a damaged log aside keeps the note, whereas replacing the machine loses it.
         Note = Cluster.Shape is { KeepsSigns: true, Volatile: false } ? Note : default;
         Cluster.Checks.Wiped(Index);
     }
 
-    /// <summary>An operator asks this node, which must be awake.</summary>
+    /// <summary>Sends an operator's request to this node. Does nothing if the node is down or paused.</summary>
     public void Operate(RaftAdminKind kind, int node)
     {
         if (_core is not RaftNodeCore core || IsPaused)
@@ -87,13 +86,13 @@ internal sealed partial class SimNode
         EndBatch(core);
     }
 
-    /// <summary>The store takes what it usually takes; what it had no room for may come now.</summary>
+    /// <summary>Restores the store's normal size limit, so that writes it had to reject can succeed.</summary>
     public void MakeRoom() => (Raft?.Store ?? Store).LimitBytes = Cluster.StoreLimitBytes;
 
-    /// <summary>The operator has given up what this node held.</summary>
+    /// <summary>True if the operator has reset this node.</summary>
     public bool IsGivenUp { get; private set; }
 
-    // Not within the batch: the network is still busy with what this node was told.
+    // Kill the node in a separate event, because the network is still delivering the current batch's input.
     private void PlanDeathOverRegistration()
     {
         var shape = Cluster.Shape;
@@ -105,8 +104,8 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// Dies if it is not registered yet: what it has just sent reaches some nodes only, and its next process
-    /// knows nothing of that.
+    /// Kills the node if it is still registering. Its last messages reach only some peers, and its next process does
+    /// not know about them.
     /// </summary>
     public void DieOverRegistration(long life)
     {
@@ -121,10 +120,10 @@ internal sealed partial class SimNode
     }
 
     /// <summary>
-    /// If two processes in a row are killed this way, the second may have asked for a higher incarnation than
-    /// the third does, because the node that told it of the first has died since. That is too rare for a
-    /// seed, so its effect is staged: once in a run another node hears of the second process after the third
-    /// has registered.
+    /// Injects a late registration from a killed process. If two consecutive processes are killed while registering,
+    /// the second may have claimed a higher incarnation than the third, because the peer that told it about the first
+    /// has since died. Random seeds hit this too rarely, so it is staged once per run: a peer receives the second
+    /// process's claim after the third has registered.
     /// </summary>
     public void ClaimLate()
     {
@@ -156,7 +155,7 @@ internal sealed partial class SimNode
         IsGivenUp = true;
     }
 
-    // The sign is there before anything of the batch leaves.
+    // Updates the marker that shows the node has voted, before any of the batch's messages are sent.
     private void NoteVotes()
     {
         if (Raft is { HasPart: true } raft && Cluster.Shape.KeepsSigns)
@@ -167,7 +166,7 @@ internal sealed partial class SimNode
         {
             HasVoted |= ecc.HasPart;
 
-            // What was recovered counts once it is durable: before, a second death takes it away again.
+            // Rebuilt data counts only once it is durable, because until then another crash would lose it.
             _readyAt = ecc.Readiness.IsReady ? Math.Min(_readyAt, _appended) : long.MaxValue;
             _isForgetful &= _durable < _readyAt;
         }

@@ -7,8 +7,9 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A node's process: one core, hosted as the node program hosts it. Time first, then what is durable, then
-/// the inputs; at the end of the batch the log is handed over before anything leaves.
+/// A simulated node process, which hosts one core in the same way as the real node. Each batch ticks the core, reports
+/// durable records, and then delivers the inputs. At the end of the batch, new log records go to the disk before any
+/// message is sent.
 /// </summary>
 internal sealed partial class SimNode : SimProcess, ICoreOutput
 {
@@ -37,10 +38,10 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
 
     public KvStore Store { get; private set; }
 
-    /// <summary>The disk; outlives the process.</summary>
+    /// <summary>The node's disk, which persists across restarts.</summary>
     public SimDisk Disk { get; }
 
-    /// <summary>Starts that recovered something.</summary>
+    /// <summary>The number of starts that recovered at least one log record.</summary>
     public long Recoveries { get; private set; }
 
     public bool Leads => Raft?.Protocol.Role == RaftRole.Leader;
@@ -83,11 +84,11 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
         Cluster.Network.OpenAll(Index);
     }
 
-    /// <summary>Plans a start; void when the node lives by then.</summary>
+    /// <summary>Schedules a start, which is ignored if the node is already running by then.</summary>
     public void PlanBoot(long at) => Cluster.Queue.Add(at, SimEventKind.Boot, Index);
 
     /// <summary>
-    /// The process is gone; with its machine where power is lost, else perhaps with some of what it sent.
+    /// Kills the process. <c>power</c> simulates a power loss, and <c>resets</c> drops some of the data it had sent.
     /// </summary>
     public void Die(bool power, bool resets = false)
     {
@@ -107,7 +108,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
         }
     }
 
-    /// <summary>The process ends in an orderly way.</summary>
+    /// <summary>Stops the process gracefully.</summary>
     public void Stop()
     {
         if (Alive && (Cluster.Shape.Volatile || WriteAll()))
@@ -118,7 +119,7 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
 
     Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes) => BeginMessage(OutboxTo(to), maxBytes);
 
-    // When everything appended is durable, nothing older is held either: it can leave like any other.
+    // If all appended records are durable, no earlier message is being held, so this one need not wait.
     Span<byte> ICoreOutput.BeginAfterDurable(Endpoint to, int maxBytes) =>
         BeginMessage(OutboxTo(to), maxBytes, held: _appended > _announced && !Cluster.Shape.Volatile);
 
@@ -154,14 +155,14 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
 
     private INodeCore NewCore()
     {
-        // Nothing of an earlier core uses it any more.
+        // The previous core is gone, so its store can be recycled.
         Cluster.Memory.GiveBack(Store, Cluster.Keys);
         Store = Cluster.Memory.TakeStore();
         Store.LimitBytes = Cluster.StoreLimitBytes;
         return Cluster.Shape.Cores.NewNode(Cluster.Shape, this, _nonces.Next());
     }
 
-    // What a change of the members decides while it is applied is seen before anything of it leaves, too.
+    // Flush can apply a membership change, so Raft is checked again afterwards, before any message is sent.
     private void EndBatch(INodeCore core)
     {
         Cluster.Checks.Batch(this);
@@ -227,7 +228,8 @@ internal sealed partial class SimNode : SimProcess, ICoreOutput
                 HearLateClaim(core, input.Connection, (uint)input.Epoch);
                 break;
             default:
-                // A peer's incoming stream carries frames; the link to the peer is the outgoing one.
+                // Link state follows the outgoing stream to a peer, so opening or closing its incoming stream is
+                // ignored.
                 break;
         }
     }

@@ -7,26 +7,26 @@ internal enum SimInputKind : byte
     /// <summary>A frame from the other end of a stream.</summary>
     Frame,
 
-    /// <summary>The process's own stream to another one is open.</summary>
+    /// <summary>An outgoing stream was opened.</summary>
     LinkUp,
 
-    /// <summary>The process's own stream broke, or could not be opened.</summary>
+    /// <summary>An outgoing stream broke or could not be opened.</summary>
     LinkDown,
 
-    /// <summary>Somebody has opened a stream to this process.</summary>
+    /// <summary>An incoming stream was opened.</summary>
     Opened,
 
-    /// <summary>Such a stream ended.</summary>
+    /// <summary>An incoming stream was closed.</summary>
     Closed,
 
     LogAdvanced,
 
-    /// <summary>The operator gives up what the node holds.</summary>
+    /// <summary>The operator resets the node, discarding its data.</summary>
     GivenUp,
 
     /// <summary>
-    /// A process of another node asked for an incarnation, and was killed long ago; connection node, epoch
-    /// incarnation.
+    /// A late registration from a peer's killed process. <c>Connection</c> holds the peer's index and <c>Epoch</c> the
+    /// claimed incarnation.
     /// </summary>
     LateClaim,
 }
@@ -41,12 +41,12 @@ internal struct SimInput
 }
 
 /// <summary>
-/// A process with one owner loop, as the hosts have it: what comes is handled in batches, at once or after a
-/// while, and not at all while the process stands still.
+/// A simulated process with a single event loop, like the real hosts. It handles input in batches, immediately or after
+/// a delay, and handles none while it is paused.
 /// </summary>
 internal abstract class SimProcess(SimCluster cluster, int index)
 {
-    /// <summary>Typical time between two ticks, as the hosts keep it.</summary>
+    /// <summary>The typical interval between ticks in the real hosts.</summary>
     protected const long TickMicros = 4_000;
 
     private const long TickJitterMicros = 1_000;
@@ -62,18 +62,20 @@ internal abstract class SimProcess(SimCluster cluster, int index)
 
     public bool Alive { get; private set; }
 
-    /// <summary>Number of its life; what an earlier life had planned is void.</summary>
+    /// <summary>
+    /// The process generation, incremented on every start and exit. Events from earlier generations are ignored.
+    /// </summary>
     public long Life { get; private set; }
 
-    /// <summary>It stands still until then.</summary>
+    /// <summary>The time at which the current pause ends.</summary>
     public long PausedUntil { get; private set; }
 
     public bool IsPaused => PausedUntil > cluster.Now;
 
-    /// <summary>Longest additional delay before it handles what came.</summary>
+    /// <summary>The maximum additional delay before the process handles its input.</summary>
     public long SlowMicros { get; set; }
 
-    /// <summary>Longest sleep into which an answer finds it fall; 0: it is awake.</summary>
+    /// <summary>The maximum length of the random pauses that start when a frame arrives. Zero disables them.</summary>
     public long DozeMicros { get; set; }
 
     public SimClock Clock { get; protected init; } = null!;
@@ -84,7 +86,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
 
     protected CoreTime Time => Clock.At(cluster.Now);
 
-    /// <summary>Its own streams to the nodes, while they are open.</summary>
+    /// <summary>The outbox of the outgoing stream to each node, or null while that stream is closed.</summary>
     protected SimOutbox?[] ToNodes { get; } = new SimOutbox?[cluster.Shape.Nodes];
 
     public void Deliver(in SimInput input)
@@ -117,7 +119,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         PlanWake(IsPaused ? PausedUntil + 1 : cluster.Now + Random.Below(delay));
     }
 
-    /// <summary>True when it handled the input and ended: others live on to sleep.</summary>
+    /// <summary>Lets a process handle the input and crash instead of pausing. Returns true if it did.</summary>
     protected virtual bool DiesInstead(in SimInput input) => false;
 
     public void Pause(long until)
@@ -136,7 +138,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         }
     }
 
-    /// <summary>Handles a timer or a wake-up; what came meanwhile is handled with it.</summary>
+    /// <summary>Handles a tick or wake-up, along with all queued input.</summary>
     public void Run(in SimEvent happened)
     {
         if (!Alive || happened.C != Life)
@@ -151,7 +153,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
 
         if (IsPaused)
         {
-            // A pause ends with a wake-up, and the timer goes on from there.
+            // Defer the event until the pause ends. The timer continues from there.
             cluster.Queue.Add(PausedUntil + 1, happened.Kind, index, c: Life);
             _wakePlanned |= happened.Kind == SimEventKind.Wake;
             return;
@@ -164,11 +166,11 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         }
     }
 
-    /// <summary>Handles all inputs, with a tick before them.</summary>
+    /// <summary>Ticks the core and then handles all inputs.</summary>
     protected abstract void RunBatch(Queue<SimInput> inbox);
 
     /// <summary>
-    /// Time to the next tick. More than the hosts' where the ticks between would do nothing.
+    /// The time until the next tick. It is longer than in the real hosts if the skipped ticks would do nothing.
     /// </summary>
     protected abstract long NextTickMicros { get; }
 
@@ -190,7 +192,7 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         _wakePlanned = false;
     }
 
-    /// <summary>Room for a message; without an outbox it goes nowhere.</summary>
+    /// <summary>Returns a buffer for a message. If the outbox is null, the message is discarded.</summary>
     protected Span<byte> BeginMessage(SimOutbox? outbox, int maxBytes, bool held = false)
     {
         if (outbox is null)
@@ -215,7 +217,9 @@ internal abstract class SimProcess(SimCluster cluster, int index)
         }
     }
 
-    /// <summary>Sends what may leave; what waits for the log goes to <paramref name="hold"/>.</summary>
+    /// <summary>
+    /// Sends the frames that are ready, and passes those that wait for the log to <paramref name="hold"/>.
+    /// </summary>
     protected void Publish(Action<SimOutbox, byte[]>? hold = null)
     {
         foreach (var outbox in _dirty)

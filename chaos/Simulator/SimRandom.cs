@@ -1,8 +1,8 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// What a stream of random numbers is for. Every concern draws from streams of its own, so that leaving out a
-/// fault or a client shifts nothing else.
+/// The purpose of a random stream. Each purpose has its own streams, so removing a fault or a client does not change
+/// the random numbers used elsewhere.
 /// </summary>
 internal enum Concern : ulong
 {
@@ -11,7 +11,7 @@ internal enum Concern : ulong
 
     Faults = 2,
 
-    /// <summary>What one fault leaves open until it acts.</summary>
+    /// <summary>The choices that a fault makes while it is active.</summary>
     Fault = 3,
 
     Link = 4,
@@ -19,22 +19,22 @@ internal enum Concern : ulong
     Operations = 6,
     Process = 7,
 
-    /// <summary>Times of one disk, and what it keeps at a power loss.</summary>
+    /// <summary>A disk's latencies, and the data it keeps after a power loss.</summary>
     Disk = 8,
 
     Core = 9,
 
-    /// <summary>What belongs to nodes that restart empty.</summary>
+    /// <summary>The choices related to nodes that restart empty.</summary>
     Memory = 10,
 
-    /// <summary>What operators do to a cluster that is kept.</summary>
+    /// <summary>The schedule of rolling restarts.</summary>
     Operators = 11,
 
-    /// <summary>Logs that lose their beginning or their end.</summary>
+    /// <summary>The schedule of log truncation faults.</summary>
     ShortLogs = 12,
 }
 
-/// <summary>The room's generator (SplitMix64: Steele, Lea, Flood, OOPSLA 2014).</summary>
+/// <summary>The simulator's random number generator (SplitMix64: Steele, Lea, Flood, OOPSLA 2014).</summary>
 internal sealed class SimRandom(ulong seed)
 {
     private const ulong Step = 0x9E3779B97F4A7C15UL;
@@ -48,13 +48,13 @@ internal sealed class SimRandom(ulong seed)
 
     public ulong Next() => Mix(_state += Step);
 
-    /// <summary>A number from 0 to <paramref name="bound"/> - 1; 0 for bounds below 1.</summary>
+    /// <summary>Returns a number from 0 to <paramref name="bound"/> - 1, or 0 if the bound is less than 1.</summary>
     public long Below(long bound) => bound <= 1 ? 0 : (long)Math.BigMul(Next(), (ulong)bound, out _);
 
-    /// <summary>A number from one to another, both included.</summary>
+    /// <summary>Returns a number from <c>min</c> to <c>max</c>, inclusive.</summary>
     public long Between(long min, long max) => min + Below(max - min + 1);
 
-    /// <summary>A time of which all scales are equally likely: from the least one on, over so many doublings.</summary>
+    /// <summary>Returns a roughly log-uniform duration between <c>min</c> and <c>min * 2^doublings</c>.</summary>
     public long AnyScale(long min, int doublings)
     {
         var scale = min << (int)Below(doublings);
@@ -65,7 +65,7 @@ internal sealed class SimRandom(ulong seed)
 
     public T Of<T>(params ReadOnlySpan<T> choices) => choices[(int)Below(choices.Length)];
 
-    /// <summary>The finaliser: a bijection of 64-bit words.</summary>
+    /// <summary>The SplitMix64 finaliser, a bijection on 64-bit words.</summary>
     public static ulong Mix(ulong word)
     {
         word = (word ^ (word >> 30)) * 0xBF58476D1CE4E5B9UL;

@@ -1,7 +1,7 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A cluster and its faults, as a seed once drew them. Given to a simulation, it leaves only delays and
-/// operations to the seed.
+/// A fixed cluster configuration and fault list, captured from a seed. When a simulation uses one, its own seed
+/// determines only delays and operations.
 /// </summary>
 internal sealed record SimScenario(ClusterShape Shape, IReadOnlyList<SimFault> Faults);

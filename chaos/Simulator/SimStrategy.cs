@@ -3,8 +3,8 @@ using Testbed.Wire;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// All that the simulator must know of a strategy. Nothing has a default, so that a new strategy answers each
-/// question itself.
+/// Adapts a replication strategy to the simulator. All members are abstract, so that a new strategy must define each
+/// one explicitly.
 /// </summary>
 internal abstract class SimStrategy
 {
@@ -17,15 +17,15 @@ internal abstract class SimStrategy
 
     public abstract bool HasCompareAndSet { get; }
 
-    /// <summary>Clients run the protocol themselves, so that one that stalls leaves work half done.</summary>
+    /// <summary>True if clients coordinate the protocol, so a stalled client leaves operations half done.</summary>
     public abstract bool ClientsCoordinate { get; }
 
     /// <summary>
-    /// A node that comes back empty joins as a new member. Only seeds that drew it take disks away then.
+    /// True if a node that restarts empty joins as a new member. Disks are then wiped only if the seed enables it.
     /// </summary>
     public abstract bool ChangesMembers { get; }
 
-    /// <summary>A cluster that is LOST can be reset, and must then serve again.</summary>
+    /// <summary>True if a LOST cluster can be reset, after which it must serve requests again.</summary>
     public abstract bool CanReset { get; }
 
     public static SimStrategy Of(SimulatedStrategy strategy) => strategy switch
@@ -37,7 +37,9 @@ internal abstract class SimStrategy
 
     public abstract (int Nodes, int DataElements) DrawSize(SimRandom random);
 
-    /// <summary>Draws what only this strategy has, and for some seeds a corner of its own.</summary>
+    /// <summary>
+    /// Chooses the strategy-specific settings and, for some seeds, a configuration that targets a corner case.
+    /// </summary>
     public abstract ClusterShape DrawCorner(ClusterShape shape, SimRandom random);
 
     public abstract string Describe(ClusterShape shape);

@@ -2,13 +2,13 @@ using Testbed.Faults;
 
 namespace Testbed.Simulator;
 
-/// <summary>Runs simulations, and makes failing ones small.</summary>
+/// <summary>Runs simulations and minimizes failing ones.</summary>
 public static class Simulation
 {
     /// <summary>
-    /// Runs one simulation to its end. Pure: the same options give the same result, bit for bit. Throws
-    /// <see cref="ArgumentException"/> for options that make no sense. Whoever runs many hands the same
-    /// memory to each.
+    /// Runs one simulation to completion. The same options always give a bit-identical result. Throws
+    /// <see cref="ArgumentException"/> if the options are invalid. When running many simulations, pass the same
+    /// <c>memory</c> to reuse allocations.
     /// </summary>
     public static SimulationResult Run(SimulationOptions options, SimulationMemory? memory = null)
     {
@@ -26,13 +26,13 @@ public static class Simulation
     }
 
     /// <summary>
-    /// Leaves out what a failing simulation does not need: faults first, then clients, then operations. Any
-    /// violation counts as the failure. Runs at most so many simulations.
+    /// Minimizes a failing simulation by removing faults, then clients, then operations. Any violation counts as
+    /// reproducing the failure. Runs at most <c>maxRuns</c> simulations.
     /// </summary>
     public static SimulationResult Shrink(SimulationResult failing, int maxRuns) =>
         new Shrinker(failing, maxRuns).Shrink();
 
-    /// <summary>True for a plan that is over before a simulation has to be.</summary>
+    /// <summary>Returns true if the plan fits within the maximum duration of a simulation.</summary>
     public static bool Fits(FaultPlan plan) =>
         PhasesInLine.EndMicros(PhasesInLine.Of(plan)) <= SimulationLimits.LongestPlanMicros;
 

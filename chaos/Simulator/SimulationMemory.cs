@@ -3,8 +3,8 @@ using Testbed.Store;
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Memory that one simulation leaves to the next: stores begin with a mebibyte each, which costs more than a
-/// small cluster's whole life with it. Belongs to one thread; results do not depend on it.
+/// A pool of stores reused across simulations. A new store allocates 1 MiB, which costs more than all its use in a
+/// small simulation. The pool is not thread-safe and does not affect results.
 /// </summary>
 public sealed class SimulationMemory
 {
@@ -12,10 +12,10 @@ public sealed class SimulationMemory
 
     private readonly Stack<KvStore> _stores = new();
 
-    /// <summary>An empty store.</summary>
+    /// <summary>Returns an empty store.</summary>
     internal KvStore TakeStore() => _stores.TryPop(out var store) ? store : new KvStore();
 
-    /// <summary>Takes a store back that holds no other keys than these.</summary>
+    /// <summary>Deletes the given keys from a store and, if it is then empty, returns it to the pool.</summary>
     internal void GiveBack(KvStore store, IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {
         store.CancelSnapshot();

@@ -10,54 +10,56 @@ public enum SimulatedStrategy : byte
     Ecc = 1,
 }
 
-/// <summary>One simulation. The seed decides everything that is not given here.</summary>
+/// <summary>The options of a simulation. The seed determines everything that is not specified here.</summary>
 public sealed record SimulationOptions
 {
     public required SimulatedStrategy Strategy { get; init; }
 
-    /// <summary>Draws cluster, workload, faults and every delay.</summary>
+    /// <summary>The seed that determines the cluster, workload, faults and all delays.</summary>
     public required ulong Seed { get; init; }
 
-    /// <summary>Numbers of the seed's faults that are left in; null: all.</summary>
+    /// <summary>The numbers of the faults to keep. If null, all are kept.</summary>
     public IReadOnlyList<int>? KeepFaults { get; init; }
 
-    /// <summary>Client processes that are left; null: as many as the seed draws.</summary>
+    /// <summary>The number of client processes. If null, the seed decides.</summary>
     public int? Clients { get; init; }
 
-    /// <summary>Maximum operations of each logical client while faults act; null: no bound.</summary>
+    /// <summary>
+    /// The maximum number of operations per logical client during the fault phase. Null means unlimited.
+    /// </summary>
     public int? Operations { get; init; }
 
     /// <summary>
-    /// Faults to act instead of the seed's random ones; times count from the start, and the plan must fit
-    /// into <see cref="SimulationLimits.LongestPlanMicros"/>.
+    /// A fault plan to use instead of random faults. Its times are relative to the start of the simulation, and it must
+    /// end within <see cref="SimulationLimits.LongestPlanMicros"/>.
     /// </summary>
     public FaultPlan? Plan { get; init; }
 
     /// <summary>
-    /// What a node's store takes until everything heals, so that writes meet its limit; null: as usual.
+    /// The size limit of each store during the fault phase, for testing full stores. Null means the default.
     /// </summary>
     public long? StoreBytes { get; init; }
 
-    /// <summary>Takes one line per event; null: none.</summary>
+    /// <summary>Receives one line per event. Null disables tracing.</summary>
     public Action<string>? Trace { get; init; }
 
     /// <summary>
-    /// Test only: the name of a planted bug of the strategy, see docs/guides/simulation.md; null: none.
+    /// The name of a bug to plant in the strategy, or null. For tests only; see docs/guides/simulation.md.
     /// </summary>
     public string? Plant { get; init; }
 
-    /// <summary>Cluster and faults instead of the seed's random ones.</summary>
+    /// <summary>A fixed cluster and faults to use instead of those generated from the seed.</summary>
     internal SimScenario? Scenario { get; init; }
 }
 
 public static class SimulationLimits
 {
     /// <summary>
-    /// Latest undoing of a plan given from outside: ten minutes, and a while for what begins at their end
-    /// and never ends by itself.
+    /// The maximum duration of a fault plan: ten minutes, plus a margin for faults that start at the end and have no
+    /// heal time.
     /// </summary>
     public const long LongestPlanMicros = 610_000_000;
 
-    /// <summary>Events after which a simulation is given up as running away.</summary>
+    /// <summary>The number of events after which a runaway simulation is aborted.</summary>
     public const long Events = 20_000_000;
 }

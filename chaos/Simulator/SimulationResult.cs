@@ -4,40 +4,40 @@ public sealed record SimulationResult
 {
     public required SimulationOptions Options { get; init; }
 
-    /// <summary>The cluster and what was done to it, in one line.</summary>
+    /// <summary>A one-line description of the cluster, workload and fault settings.</summary>
     public required string Description { get; init; }
 
-    /// <summary>What went wrong; null when nothing did.</summary>
+    /// <summary>A description of the violation, or null if the simulation passed.</summary>
     public required string? Violation { get; init; }
 
-    /// <summary>Folds every event; the same seed gives the same number on any machine.</summary>
+    /// <summary>A hash of all events. The same seed gives the same hash on any machine.</summary>
     public required ulong TraceHash { get; init; }
 
     public required long Events { get; init; }
 
-    /// <summary>Virtual time that passed.</summary>
+    /// <summary>The elapsed virtual time.</summary>
     public required long SimulatedMicros { get; init; }
 
     public required SimulatedOperations Operations { get; init; }
 
-    /// <summary>Faults that acted, in order of their begin.</summary>
+    /// <summary>The faults that were applied, in plan order.</summary>
     public required IReadOnlyList<SimulatedFault> Faults { get; init; }
 
-    /// <summary>Client processes while faults acted.</summary>
+    /// <summary>The number of client processes during the fault phase.</summary>
     public required int Clients { get; init; }
 
-    /// <summary>How often rare things happened, by name.</summary>
+    /// <summary>Counters of rare events, by name.</summary>
     public required IReadOnlyDictionary<string, long> Coverage { get; init; }
 }
 
-/// <summary>Operations by how they ended.</summary>
-/// <param name="Ok">With a definite answer.</param>
-/// <param name="Unknown">Perhaps with an effect.</param>
-/// <param name="Failed">Certainly without an effect.</param>
-/// <param name="MaxPerClient">The most that one logical client began while faults acted.</param>
+/// <summary>Operation counts by outcome.</summary>
+/// <param name="Ok">Operations with a definite result.</param>
+/// <param name="Unknown">Operations that may have taken effect.</param>
+/// <param name="Failed">Operations that certainly had no effect.</param>
+/// <param name="MaxPerClient">The most operations that any logical client started during the fault phase.</param>
 public readonly record struct SimulatedOperations(long Ok, long Unknown, long Failed, int MaxPerClient);
 
 /// <summary>One fault of a simulation.</summary>
 /// <param name="Number">Its number within the seed's plan.</param>
-/// <param name="Text">What it did, to whom, when and for how long.</param>
+/// <param name="Text">The fault's kind, target, start time and duration.</param>
 public sealed record SimulatedFault(int Number, string Text);

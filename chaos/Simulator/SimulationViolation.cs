@@ -1,4 +1,4 @@
 namespace Testbed.Simulator;
 
-/// <summary>Something happened that must never happen; ends the simulation.</summary>
+/// <summary>Thrown when an invariant is violated. It ends the simulation.</summary>
 internal sealed class SimulationViolation(string message) : Exception(message);

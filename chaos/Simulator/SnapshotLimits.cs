@@ -4,15 +4,15 @@ namespace Testbed.Simulator;
 
 /// <summary>Limits of Raft's checkpoints and snapshots.</summary>
 /// <param name="CheckpointBatchBytes">Checkpoint bytes written at once.</param>
-/// <param name="ChunkBytes">Bytes of a snapshot's piece.</param>
-/// <param name="WindowChunks">Pieces under way.</param>
+/// <param name="ChunkBytes">The size of a snapshot chunk.</param>
+/// <param name="WindowChunks">The maximum number of chunks in flight.</param>
 /// <param name="RetainedBytes">Entry bytes kept for members that are behind.</param>
-/// <param name="CaughtUpBytes">What a learner may lack that is to vote.</param>
+/// <param name="CaughtUpBytes">The maximum lag at which a learner can be promoted.</param>
 internal sealed record SnapshotLimits(
     long CheckpointBytes, int CheckpointBatchBytes, int ChunkBytes, int WindowChunks, long RetainedBytes,
     long CaughtUpBytes, long BytesPerSecond)
 {
-    /// <summary>Draws limits so small that they are met.</summary>
+    /// <summary>Chooses random limits that are small enough to be reached.</summary>
     public static SnapshotLimits Draw(SimRandom random) => new(
         random.Of(300L, 2_000, 10_000),
         random.Of(1, 300, 5_000),

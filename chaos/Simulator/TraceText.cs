@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>Events as lines for people.</summary>
+/// <summary>Formats events as human-readable trace lines.</summary>
 internal static class TraceText
 {
     private const int MaxMessages = 6;

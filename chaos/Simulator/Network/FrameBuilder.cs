@@ -3,7 +3,7 @@ using Testbed.Wire;
 
 namespace Testbed.Simulator;
 
-/// <summary>Lays messages into frames as the hosts' outboxes do.</summary>
+/// <summary>Packs messages into frames in the same way as the real hosts' outboxes.</summary>
 internal sealed class FrameBuilder
 {
     private readonly List<byte[]> _sealed = [];
@@ -26,7 +26,7 @@ internal sealed class FrameBuilder
         return _buffer.AsSpan(_used + FrameReader.PrefixBytes, maxBytes);
     }
 
-    /// <summary>Ends the message; 0 takes it back.</summary>
+    /// <summary>Completes the current message. A length of 0 discards it.</summary>
     public void End(int writtenBytes)
     {
         if (writtenBytes > 0)
@@ -37,8 +37,8 @@ internal sealed class FrameBuilder
     }
 
     /// <summary>
-    /// The frames of the messages since the last call, to be cleared by the caller. A frame is an array of
-    /// its own, because cores keep slices of what they receive.
+    /// Returns the frames built since the last call. The caller must clear the list. Each frame is a separate array,
+    /// because cores keep slices of the frames they receive.
     /// </summary>
     public List<byte[]> Take()
     {

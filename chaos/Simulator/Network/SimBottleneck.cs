@@ -1,16 +1,16 @@
 namespace Testbed.Simulator;
 
-/// <summary>Something that carries one frame at a time: a link, or one direction of a network card.</summary>
+/// <summary>A bandwidth limit that transmits one frame at a time: a link, or one direction of a network card.</summary>
 internal sealed class SimBottleneck
 {
     private const long PicosPerMicro = 1_000_000;
 
     private long _freeAt;
 
-    /// <summary>What each byte keeps it busy for, in picoseconds; 0: nothing.</summary>
+    /// <summary>The transmission time per byte, in picoseconds. Zero means unlimited bandwidth.</summary>
     public long ByteTime { get; set; }
 
-    /// <summary>The microseconds until a frame that is sent now is through.</summary>
+    /// <summary>Queues a frame and returns the microseconds until it has been transmitted.</summary>
     public long Pass(long now, int bytes)
     {
         if (ByteTime == 0)

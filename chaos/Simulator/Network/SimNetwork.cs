@@ -1,9 +1,9 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Streams as TCP gives them: in order within a direction, delayed, held up by losses, broken with what is
-/// under way, opened again. A blocked link keeps what is sent until it is mended, or until the opener's pings
-/// run out.
+/// Simulates TCP streams. Frames arrive in order in each direction, delayed by latency and retransmissions. A stream
+/// can break, losing frames in flight, and is then reopened. A blocked link holds frames until it is unblocked or the
+/// opener's keep-alive times out.
 /// </summary>
 internal sealed class SimNetwork
 {
@@ -41,13 +41,13 @@ internal sealed class SimNetwork
 
     public long Breaks { get; private set; }
 
-    /// <summary>The way from one process to another.</summary>
+    /// <summary>Returns the one-way link from one process to another.</summary>
     public SimLink Link(int from, int to) => _links[(from * _processes) + to];
 
-    /// <summary>By process: the sending side of its network card.</summary>
+    /// <summary>The outgoing bandwidth limit of each process's network card.</summary>
     public IReadOnlyList<SimBottleneck> Egress { get; }
 
-    /// <summary>By process: the receiving side of its network card.</summary>
+    /// <summary>The incoming bandwidth limit of each process's network card.</summary>
     public IReadOnlyList<SimBottleneck> Ingress { get; }
 
     public void AddStream(int opener, int target, bool ofClient)
@@ -58,7 +58,7 @@ internal sealed class SimNetwork
             SimRandom.For(_cluster.Shape.Seed, Concern.Stream, id)));
     }
 
-    /// <summary>Sends a frame; lost when the stream is no longer open at the sender.</summary>
+    /// <summary>Sends a frame, or drops it if the stream is no longer open at the sender.</summary>
     public void Send(SimStream stream, int direction, long epoch, byte[] frame)
     {
         var open = direction == SimStream.Forward ? stream.OpenEpoch : stream.AcceptEpoch;
@@ -74,7 +74,7 @@ internal sealed class SimNetwork
         _cluster.Queue.Add(half.LastArrival, SimEventKind.Frame, stream.Index, direction, epoch, frame);
     }
 
-    /// <summary>A process has started: it opens its streams.</summary>
+    /// <summary>Opens the streams of a process that has just started.</summary>
     public void OpenAll(int process)
     {
         foreach (var stream in _streams)
@@ -93,14 +93,12 @@ internal sealed class SimNetwork
     }
 
     /// <summary>
-    /// A process is gone. Its system tells the other ends, after everything that was sent; when the machine
-    /// went with it, nobody does, and the others find out by themselves.
+    /// Closes the streams of a process that has exited. Normally its operating system notifies the peers after
+    /// delivering all sent data.
     /// </summary>
-    /// <param name="silent">With its machine.</param>
-    /// <param name="resets">
-    /// Some of what was sent is lost, as where a process that is killed had not read everything: its system
-    /// resets the streams, and the other ends drop what they have not read either.
-    /// </param>
+    /// <param name="silent">True if the machine failed too, so peers detect the failure only through timeouts.</param>
+    /// <param name="resets">True to lose some of the sent data. This happens when a killed process had unread input:
+    /// its operating system resets the connections, and the peers discard their unread data.</param>
     public void CloseAll(int process, bool silent, bool resets = false)
     {
         foreach (var stream in _streams)
@@ -109,7 +107,7 @@ internal sealed class SimNetwork
                 ? stream.OpenEpoch : stream.Target == process ? stream.AcceptEpoch : 0;
             if ((silent || resets) && ends != 0)
             {
-                // Nobody sends again what was lost on its way.
+                // Frames lost in flight will not be retransmitted.
                 stream.CutEpoch = ends;
                 stream.CutMicros = _cluster.Now + stream.Random.Below(2 * _cluster.Shape.LinkMicros);
             }
@@ -141,7 +139,8 @@ internal sealed class SimNetwork
     }
 
     /// <summary>
-    /// A stream breaks: what is under way arrives or not, up to a moment. Half open, one end learns late.
+    /// Breaks a stream. Frames in flight are delivered only up to a random cutoff time. If <c>halfOpen</c> is true, one
+    /// end detects the break late.
     /// </summary>
     public void Break(SimStream stream, bool halfOpen)
     {
@@ -181,7 +180,7 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>Blocks a link, or takes one block away.</summary>
+    /// <summary>Adds or removes a block on a link. Blocks are reference-counted.</summary>
     public void Block(int from, int to, bool block)
     {
         var link = Link(from, to);
@@ -212,7 +211,9 @@ internal sealed class SimNetwork
         }
     }
 
-    /// <summary>A process stands still: those who ping it find out when it takes long.</summary>
+    /// <summary>
+    /// Starts the keep-alive timers of streams to a paused process, so that peers detect a long pause.
+    /// </summary>
     public void Paused(int process)
     {
         foreach (var stream in _streams)
@@ -353,7 +354,7 @@ internal sealed class SimNetwork
         stream.AttemptLife = life;
         if (opener.IsPaused)
         {
-            // When everything heals the pause ends, too.
+            // A pause ends no later than the fault phase.
             var resumes = Math.Min(opener.PausedUntil, Math.Max(_cluster.Now, _cluster.Shape.FaultyMicros));
             _cluster.Queue.Add(resumes + 1, SimEventKind.Attempt, stream.Index, c: life);
         }
@@ -408,7 +409,7 @@ internal sealed class SimNetwork
         if (stream.AcceptEpoch != epoch || !opener.Alive || opener.Life != stream.AttemptLife
             || stream.OpenEpoch != 0)
         {
-            // One of the two ended meanwhile, perhaps to live again.
+            // One of the two processes exited during the handshake, and may have restarted.
             if (stream.AcceptEpoch == epoch)
             {
                 LostAtTarget(stream, epoch);
@@ -484,7 +485,7 @@ internal sealed class SimNetwork
         }
     }
 
-    // The target hears nothing either, but nothing tells it: it drops the stream when a newer one comes.
+    // Only the opener times out. The target is not notified, and drops the stream when a new one replaces it.
     private void CheckKeepAlive(SimStream stream, long epoch)
     {
         if (stream.OpenEpoch == epoch && (IsBlocked(stream) || _cluster.Process(stream.Target).IsPaused))
@@ -506,7 +507,8 @@ internal sealed class SimNetwork
     private static long Pause(SimStream stream) =>
         (stream.PauseMicros / 2) + stream.Random.Below((stream.PauseMicros / 2) + 1);
 
-    // Most frames take about the usual time, a few ten times as long; a lost one waits to be sent again.
+    // Most frames have about the typical latency, and a few take ten times as long. Lost frames wait for
+    // retransmission.
     private long Delay(SimLink link, bool losses)
     {
         var bits = link.Random.Next();

@@ -1,20 +1,20 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// Messages of one process on their way into one stream; lives as long as the stream is open at this end.
+/// Buffers a process's outgoing messages for one stream. It exists while this end of the stream is open.
 /// </summary>
 internal sealed class SimOutbox(SimStream stream, int direction, long epoch)
 {
-    /// <summary>Messages that leave at the end of the batch.</summary>
+    /// <summary>The messages to send at the end of the batch.</summary>
     public FrameBuilder Plain { get; } = new();
 
-    /// <summary>Messages that wait for the log; null until there are some.</summary>
+    /// <summary>The messages that must wait until the log is durable, or null if there are none.</summary>
     public FrameBuilder? Held { get; set; }
 
-    /// <summary>Messages that waited and leave before this batch's.</summary>
+    /// <summary>Previously held frames that are now ready. They are sent before the current batch's messages.</summary>
     public List<byte[]> Released { get; } = [];
 
-    /// <summary>Sends what may leave.</summary>
+    /// <summary>Sends the frames that are ready, and passes the held frames to <c>hold</c>.</summary>
     public void Publish(SimNetwork network, Action<SimOutbox, byte[]>? hold)
     {
         foreach (var frame in Held?.Take() ?? [])

@@ -1,15 +1,15 @@
 namespace Testbed.Simulator;
 
 /// <summary>
-/// A connection that its opener keeps open: a node to each other node, a client to each node. Each time it is
-/// opened it gets a new epoch, and both ends learn on their own of its beginning and end.
+/// A persistent connection from a node or client (the opener) to a node (the target). Each reconnect starts a new
+/// epoch. The two ends detect connects and disconnects independently.
 /// </summary>
 internal sealed class SimStream(int index, int opener, int target, bool ofClient, SimRandom random)
 {
-    /// <summary>From the opener to the target.</summary>
+    /// <summary>The direction from the opener to the target.</summary>
     public const int Forward = 0;
 
-    /// <summary>From the target to the opener; clients' streams only.</summary>
+    /// <summary>The direction from the target to the opener. Only client streams use it.</summary>
     public const int Backward = 1;
 
     private readonly Direction[] _directions = [new(), new()];
@@ -22,31 +22,31 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
 
     public bool OfClient => ofClient;
 
-    /// <summary>Delays of attempts and breaks.</summary>
+    /// <summary>The random source for the timing of connection attempts and breaks.</summary>
     public SimRandom Random => random;
 
-    /// <summary>Epoch in which the opener takes it for open; 0 when it does not.</summary>
+    /// <summary>The epoch that the opener considers open, or 0 if it considers the stream closed.</summary>
     public long OpenEpoch { get; set; }
 
-    /// <summary>Epoch in which the target takes it for open; 0 when it does not.</summary>
+    /// <summary>The epoch that the target considers open, or 0 if it considers the stream closed.</summary>
     public long AcceptEpoch { get; set; }
 
-    /// <summary>The target's number for the accepted connection.</summary>
+    /// <summary>The target's ID for the accepted connection.</summary>
     public int Connection { get; set; }
 
     /// <summary>An epoch whose bytes no longer arrive after <see cref="CutMicros"/>.</summary>
     public long CutEpoch { get; set; }
 
-    /// <summary>When the last byte of the cut epoch can arrive.</summary>
+    /// <summary>The latest time at which a frame of <c>CutEpoch</c> can arrive.</summary>
     public long CutMicros { get; set; }
 
-    /// <summary>An attempt is under way or planned.</summary>
+    /// <summary>True if a connection attempt is in progress or scheduled.</summary>
     public bool Attempting { get; set; }
 
-    /// <summary>Life of the opener that tries.</summary>
+    /// <summary>The opener's process generation when the current attempt started.</summary>
     public long AttemptLife { get; set; }
 
-    /// <summary>Pause before the next attempt; grows.</summary>
+    /// <summary>The backoff before the next connection attempt. It doubles after each failure.</summary>
     public long PauseMicros { get; set; }
 
     public Direction Of(int direction) => _directions[direction];
@@ -57,42 +57,42 @@ internal sealed class SimStream(int index, int opener, int target, bool ofClient
 
     internal sealed class Direction
     {
-        /// <summary>Arrival of the last frame sent: none overtakes it.</summary>
+        /// <summary>The arrival time of the last frame sent. Later frames cannot arrive before it.</summary>
         public long LastArrival;
 
         /// <summary>Frames that arrived at a blocked link, with their epochs.</summary>
         public readonly Queue<(long Epoch, byte[] Frame)> Parked = new();
 
-        /// <summary>A look at the parked frames is planned.</summary>
+        /// <summary>True if retransmission of the parked frames is scheduled.</summary>
         public bool UnparkPlanned;
     }
 }
 
-/// <summary>The way from one process to another, shared by all streams.</summary>
+/// <summary>A one-way network path between two processes, shared by all streams between them.</summary>
 internal sealed class SimLink(SimRandom random, SimBottleneck egress, SimBottleneck ingress)
 {
-    // Over links that are slower still no stream would stay open.
+    // With more delay than this, no stream could stay open.
     public const long MaxAddedMicros = 1_000_000;
 
     public SimRandom Random => random;
 
     public int Blocks { get; set; }
 
-    /// <summary>Delays are so many times the usual.</summary>
+    /// <summary>The multiplier applied to the typical latency.</summary>
     public int Slowness { get; set; } = 1;
 
-    /// <summary>One of so many frames is lost by a fault; 0: none.</summary>
+    /// <summary>A fault drops one in this many frames. Zero disables loss.</summary>
     public int LossOneIn { get; set; }
 
-    /// <summary>Delays are so much longer by faults of a plan.</summary>
+    /// <summary>The latency added by planned faults.</summary>
     public long AddedMicros { get; set; }
 
-    /// <summary>By how much more or less than that.</summary>
+    /// <summary>The maximum random deviation from the added latency.</summary>
     public long JitterMicros { get; set; }
 
     public SimBottleneck Wire { get; } = new();
 
-    /// <summary>What faults of a plan add to the delay of a frame that is sent now.</summary>
+    /// <summary>Returns the delay that planned faults add to a frame sent now.</summary>
     public long Added(long now, int bytes)
     {
         var added = AddedMicros

@@ -81,7 +81,7 @@ internal sealed class SimulatedEcc : SimStrategy
             : options;
     }
 
-    // Level memory for a part of the seeds, and what belongs to it; drawn apart from all else.
+    // Selects durability level memory and related settings for some seeds, using separate random streams.
     private static ClusterShape WithMemory(ClusterShape shape)
     {
         var random = SimRandom.For(shape.Seed, Concern.Memory, 0);
@@ -106,8 +106,8 @@ internal sealed class SimulatedEcc : SimStrategy
     }
 
     /// <summary>
-    /// The corner where everybody writes one key without a pause, and each message takes longer than a writer
-    /// needs to finalise the next version: reads are overtaken until they pin what they read.
+    /// Configures a hot key. All clients write one key without pausing, and each message takes longer than finalising
+    /// the next version, so reads are overtaken until they pin their version.
     /// </summary>
     private static ClusterShape WithHotKey(ClusterShape shape) => shape with
     {
@@ -124,9 +124,8 @@ internal sealed class SimulatedEcc : SimStrategy
     };
 
     /// <summary>
-    /// The corner where writers and readers come back long after the nodes took them for dead: clients sleep
-    /// and stall in the middle of operations, nodes lose their memory meanwhile, and pre-writes are old
-    /// almost at once.
+    /// Configures clients that resume long after the nodes presumed them dead. Clients pause and stall in
+    /// mid-operation, nodes lose their state meanwhile, and pre-writes become orphans almost immediately.
     /// </summary>
     private static ClusterShape WithLateWriters(ClusterShape shape, SimRandom random)
     {
@@ -142,7 +141,7 @@ internal sealed class SimulatedEcc : SimStrategy
             OrphanAgeMicros = random.Of(40_000L, 100_000),
             Clients = clients,
 
-            // Often so little goes on that nobody else comes by a key for a while.
+            // The load is often low enough that no other client touches a key for a while.
             Keys = random.Of(2, 5, 20),
             FaultyMicros = random.Between(10, 20) * 1_000_000,
             ThinkMicros = clients * shape.Slots * random.Of(2_000L, 10_000, 30_000),
@@ -164,9 +163,9 @@ internal sealed class SimulatedEcc : SimStrategy
     }
 
     /// <summary>
-    /// The corner where nodes lose their memory one after another while much is under way: few keys, short
-    /// kills, and clients whose messages wait. What needs an acknowledgement before a restart and one after
-    /// the recovery from it, in one operation, happens only here.
+    /// Configures nodes that lose their state in quick succession under load, with few keys, short kills and stalled
+    /// clients. Only this configuration produces operations that get one acknowledgement before a restart and another
+    /// after the recovery.
     /// </summary>
     private static ClusterShape WithAmnesia(ClusterShape shape, SimRandom random)
     {
@@ -192,7 +191,7 @@ internal sealed class SimulatedEcc : SimStrategy
             ReadPercent = random.Of(20, 40),
             LinkMicros = random.Of(200L, 800, 3_000),
 
-            // Many values too small to be coded: what they lack cannot be made up for by a narrower encoding.
+            // Many values are too small to be erasure-coded, so a narrower code cannot compensate for lost copies.
             ValueBytes = random.Of(40, 60, 200),
             FaultKinds = kinds | (random.Next() & random.Next() & others),
             FaultGapMicros = random.Of(60_000L, 200_000),
@@ -203,6 +202,6 @@ internal sealed class SimulatedEcc : SimStrategy
         };
     }
 
-    // Half of the shapes code values that the other half takes for too small.
+    // Vary the threshold, so that half of the seeds erasure-code values that the others consider too small.
     private static int TinyValueBytes(ClusterShape shape) => (shape.Seed & 1) == 0 ? 16 : 64;
 }

@@ -6,7 +6,7 @@ namespace Testbed.Simulator;
 
 internal sealed class SimulatedRaft : SimStrategy
 {
-    // Less than what a cluster has, once everything healed, before every operation must succeed.
+    // Must be shorter than the grace period after healing, after which every operation must succeed.
     private const long LongSuspicionMicros = 2_000_000;
 
     private const int LeaseDraw = 100;
@@ -50,7 +50,7 @@ internal sealed class SimulatedRaft : SimStrategy
         Nodes = shape.Nodes,
         Seed = SimRandom.Seed(shape.Seed, Concern.Core, 1_000 + client),
         MaxInFlight = shape.Slots,
-        // A client that goes over to the next leader late sees nothing of a lease that lasts too long.
+        // Clients must switch to the new leader quickly, or they would never expose a lease that lasts too long.
         SuspicionMicros = shape.LeadersClocksLag ? shape.ElectionMicros / 10
             : shape.LeadersSleep && client % 2 == 0 ? LongSuspicionMicros
             : shape.ElectionMicros,
@@ -78,21 +78,21 @@ internal sealed class SimulatedRaft : SimStrategy
         return shape.SmallLimits
             ? options with
             {
-                // One entry in each append, or a few.
+                // Limit each append to one or a few entries.
                 AppendBytes = (shape.Seed & 2) == 0 ? 1 : 100, WindowMessages = 2, WindowBytes = 300,
                 UncommittedBytes = 1_000,
                 PendingReads = 4, ReadRounds = 1, ApplyBytes = 150, Sessions = Math.Max(3, shape.Clients),
 
-                // A scan takes a page for each key.
+                // Force scans to return one key per page.
                 ScanReplyBytes = 1,
             }
             : options;
     }
 
     /// <summary>
-    /// A third of Raft's clusters read by lease. Their clocks keep within the bound that leases allow for,
-    /// which is 10 % between the fastest and the slowest. With that bug planted no clock does, and leaders
-    /// are cut off together with some of the clients again and again.
+    /// Enables lease reads for a third of the seeds, keeping clock drift within the lease bound of 10% between the
+    /// fastest and slowest clock. With the <c>LeaseUnderDrift</c> bug planted, all clocks exceed the bound, and leaders
+    /// are repeatedly partitioned away together with some clients.
     /// </summary>
     private static ClusterShape WithLease(ClusterShape shape) =>
         shape.Plant == nameof(RaftMutants.LeaseUnderDrift)
@@ -109,10 +109,9 @@ internal sealed class SimulatedRaft : SimStrategy
                 : shape;
 
     /// <summary>
-    /// The corner where elections come one after another and much is still under way: few nodes, single
-    /// entries in flight; leaders fall silent and die on a slow disk, or the network is so bad that old
-    /// answers come late. What needs two elections between an append and its acknowledgement happens only
-    /// here.
+    /// Configures frequent elections under load, with few nodes and single-entry appends. Either leaders with slow
+    /// disks are cut off and killed, or a lossy network delivers old responses late. Only this configuration produces
+    /// two elections between an append and its acknowledgement.
     /// </summary>
     private static ClusterShape WithChurn(ClusterShape shape, SimRandom random)
     {
@@ -143,9 +142,9 @@ internal sealed class SimulatedRaft : SimStrategy
     }
 
     /// <summary>
-    /// The corner where leaders sleep long enough to be replaced, and wake to old answers and to clients that
-    /// still believe in them, while others have written at the successor: one machine sleeps at a time, and
-    /// the network loses so much that answers are always under way.
+    /// Configures leaders that freeze long enough to be replaced. They wake up to old responses and to clients that
+    /// still consider them the leader, after other clients have written to the successor. One machine freezes at a
+    /// time, and heavy packet loss ensures that responses are always in flight.
     /// </summary>
     private static ClusterShape WithSleepers(ClusterShape shape, SimRandom random)
     {
@@ -172,8 +171,8 @@ internal sealed class SimulatedRaft : SimStrategy
     }
 
     /// <summary>
-    /// Level memory, lost disks, operators and small snapshots for a part of Raft's seeds; drawn apart from
-    /// all else.
+    /// Enables durability level memory, disk wipes, membership changes and small snapshots for some seeds, using
+    /// separate random streams.
     /// </summary>
     private static ClusterShape WithMembers(ClusterShape shape)
     {
