@@ -2,15 +2,15 @@ namespace Testbed.Workloads;
 
 public enum ArrivalKind : byte
 {
-    /// <summary>Independent arrivals: exponential gaps.</summary>
+    /// <summary>Independent arrivals with exponentially distributed intervals.</summary>
     Poisson = 0,
 
     Constant = 1,
 }
 
 /// <summary>
-/// Intended start times of an open loop: nanoseconds since its begin, never decreasing. Pure; not
-/// thread-safe.
+/// Generates the intended start times of an open-loop load, as non-decreasing nanoseconds since its start.
+/// Deterministic and not thread-safe.
 /// </summary>
 public sealed class ArrivalSchedule
 {
@@ -26,16 +26,16 @@ public sealed class ArrivalSchedule
             nameof(ratePerSecond), ratePerSecond, "a rate must be above 0 and at most 100,000,000 per second");
     }
 
-    /// <summary>Equal gaps; the first arrival is at 0.</summary>
+    /// <summary>Creates a schedule with equal intervals. The first arrival is at time 0.</summary>
     public static ArrivalSchedule Constant(double ratePerSecond) => new(ratePerSecond, null);
 
-    /// <summary>Exponential gaps.</summary>
+    /// <summary>Creates a schedule with exponentially distributed intervals.</summary>
     public static ArrivalSchedule Poisson(double ratePerSecond, ulong seed) =>
         new(ratePerSecond, SeededRandom.For(seed, 6));
 
     public long NextNanos()
     {
-        // Equal gaps from the count, not from the last one: rounding must not add up.
+        // At a constant rate, compute the time from the count so that rounding errors do not accumulate.
         _now = _random is null ? _count++ * _gap : _now + (-StableMath.Log(1 - _random.NextUnit()) * _gap);
         return (long)_now;
     }

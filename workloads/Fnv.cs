@@ -1,8 +1,8 @@
 namespace Testbed.Workloads;
 
 /// <summary>
-/// FNV-1a, 64 bits (Fowler, Noll, Vo). YCSB hashes record numbers with it: key names and scrambled zipfian
-/// depend on every bit.
+/// The 64-bit FNV-1a hash (Fowler, Noll, Vo). It must match YCSB's hash of record numbers exactly, because key names
+/// and the scrambled zipfian distribution depend on it.
 /// </summary>
 public static class Fnv
 {
@@ -10,8 +10,8 @@ public static class Fnv
     private const ulong Prime = 1099511628211UL;
 
     /// <summary>
-    /// Hash of the eight octets of <paramref name="value"/>, least significant first, as a signed number made
-    /// positive.
+    /// Hashes the eight bytes of <paramref name="value"/> in little-endian order, and returns the absolute value of the
+    /// signed result.
     /// </summary>
     public static long HashNumber(long value)
     {
@@ -25,7 +25,7 @@ public static class Fnv
 
         var signed = (long)hash;
 
-        // long.MinValue has no positive twin and stays as it is, as it does in Java.
+        // long.MinValue has no positive counterpart and is returned unchanged, as in Java.
         return signed < 0 ? unchecked(-signed) : signed;
     }
 

@@ -1,6 +1,6 @@
 namespace Testbed.Workloads;
 
-/// <summary>The operations of a run, without an end. One owner draws.</summary>
+/// <summary>An endless stream of workload operations. Not thread-safe.</summary>
 public interface IOperationStream
 {
     WorkloadOperation Draw();

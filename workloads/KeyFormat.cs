@@ -3,16 +3,16 @@ using System.Globalization;
 namespace Testbed.Workloads;
 
 /// <summary>
-/// Turns record numbers into key names as YCSB does, bit for bit: <c>user</c>, then the number (ordered) or
-/// its FNV-1a hash (hashed), padded with zeros on the left. A prefix, empty in YCSB, may come before all
-/// that: it keeps the keys of one run apart from others in the same cluster.
+/// Converts record numbers to key names exactly as YCSB does: <c>user</c> followed by the zero-padded number (ordered)
+/// or its FNV-1a hash (hashed). An optional prefix, which YCSB does not have, separates a run's keys from other keys in
+/// the same cluster.
 /// </summary>
 public sealed class KeyFormat
 {
-    /// <summary>Maximum zeros YCSB's padding may ask for here: keys end at 1,024 bytes.</summary>
+    /// <summary>The maximum zero padding, chosen so that keys fit in 1,024 bytes.</summary>
     public const int MaxZeroPadding = 1000;
 
-    /// <summary>Longest prefix: with the most zeros, a key still ends at 1,024 bytes.</summary>
+    /// <summary>The maximum prefix length. A key fits in 1,024 bytes even with the maximum padding.</summary>
     public const int MaxPrefixBytes = 20;
 
     private const int MaxDigits = 20;
@@ -22,8 +22,8 @@ public sealed class KeyFormat
     private readonly int _prefixBytes;
 
     /// <summary>
-    /// A format; <paramref name="zeroPadding"/> is the least number of digits, <paramref name="prefix"/>
-    /// ASCII that every key begins with.
+    /// Creates a key format. <paramref name="zeroPadding"/> is the minimum number of digits, and
+    /// <paramref name="prefix"/> is ASCII text prepended to every key.
     /// </summary>
     public KeyFormat(bool ordered, int zeroPadding, string prefix = "")
     {
@@ -39,7 +39,7 @@ public sealed class KeyFormat
 
     public int MaxKeyBytes => _head.Length + Math.Max(MaxDigits, _zeroPadding);
 
-    /// <summary>True when a key of this format can have this name.</summary>
+    /// <summary>Returns true if the name starts with this format's prefix.</summary>
     public bool IsOwn(ReadOnlySpan<byte> name) => name.StartsWith(_head.AsSpan(0, _prefixBytes));
 
     public int Write(long key, Span<byte> destination)

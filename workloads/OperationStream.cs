@@ -4,21 +4,23 @@ using Testbed.Workloads.Distributions;
 namespace Testbed.Workloads;
 
 /// <summary>
-/// The operations of a run. One spec and seed give one stream on any machine, whoever executes it and with
-/// however many clients. Draws allocate nothing. Not thread-safe: one owner draws.
-/// <para> YCSB keeps "latest", "exponential" and the redraw of numbers that do not exist yet below the
-/// highest insert that the database has acknowledged, which depends on the run. Here an insert counts as
-/// acknowledged once <see cref="AcknowledgementLag"/> further operations have been drawn: a fixed rule, so
-/// the stream stays a function of the seed, and long enough that the insert has ended in all but an outage. A
-/// read that comes too early all the same finds nothing, which is an answer like any other.
-/// </para>
+/// Generates a run's operations. The same spec and seed give the same stream on any machine, regardless of the store
+/// and the number of clients. Drawing an operation does not allocate. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// YCSB bounds "latest", "exponential" and the redrawing of nonexistent records by the highest acknowledged insert,
+/// which depends on timing. Here an insert counts as acknowledged after <see cref="AcknowledgementLag"/> more
+/// operations have been drawn. This keeps the stream deterministic, and is long enough for the insert to complete
+/// except during an outage. A read that still arrives too early finds nothing, which is a valid result.
+/// </remarks>
 public sealed class OperationStream : IOperationStream
 {
-    /// <summary>Operations drawn after an insert before its record may be asked for.</summary>
+    /// <summary>The number of operations drawn after an insert before its record may be requested.</summary>
     public const int AcknowledgementLag = 256;
 
-    /// <summary>Redraws of a record that does not exist yet; then one is taken uniformly.</summary>
+    /// <summary>
+    /// The maximum number of draws that hit a nonexistent record before falling back to a uniform choice.
+    /// </summary>
     private const int MaxRedraws = 1000;
 
     private readonly WorkloadSpec _spec;
@@ -51,10 +53,12 @@ public sealed class OperationStream : IOperationStream
         _cumulative = [.. spec.Weights.Select((_, type) => spec.Weights.Take(type + 1).Sum())];
     }
 
-    /// <summary>Number the next insert gets; all inserts so far have smaller ones.</summary>
+    /// <summary>The record number of the next insert. All earlier inserts have smaller numbers.</summary>
     public long NextInsertKey => _records.NextNumber;
 
-    /// <summary>The load phase: records insertstart to insertstart + insertcount - 1, in order.</summary>
+    /// <summary>
+    /// Returns the load phase's inserts: records insertstart to insertstart + insertcount - 1, in order.
+    /// </summary>
     public static IEnumerable<WorkloadOperation> Inserts(WorkloadSpec spec, ulong seed)
     {
         var (length, random) = (new RecordLength(spec), SeededRandom.For(seed, 5));
@@ -143,15 +147,14 @@ public sealed class OperationStream : IOperationStream
     }
 
     /// <summary>
-    /// YCSB reserves numbers for the inserts to come and redraws those that do not exist yet. Operation
-    /// counts that only mean "for ever" would reserve so many that nearly every draw of a popular record is
-    /// redrawn, which leaves no record popular: beyond as many as were loaded the range grows with the
-    /// records instead, and so it does without a count.
+    /// Creates the zipfian key distribution. YCSB reserves record numbers for future inserts and redraws those that do
+    /// not exist yet. A huge operation count, meant as "unlimited", would reserve so many that nearly all popular
+    /// records are redrawn, which destroys the skew. The reserve is therefore capped at the number of loaded records.
+    /// Beyond that, or without an operation count, the range grows with the records.
     /// </summary>
     private static ScrambledZipfianDistribution Zipfian(WorkloadSpec spec, RecordCounter records)
     {
-        // The upper bound is included, one more than there are records: YCSB's own rule; the extra one is
-        // redrawn.
+        // As in YCSB, the upper bound is inclusive, so the range has one value too many. That value is redrawn.
         var reserved = Math.Min(spec.ExpectedInserts, spec.InsertCount);
         var isOpen = spec.OperationCount == 0 || reserved < spec.ExpectedInserts;
         var isWhole = spec.InsertStart + spec.InsertCount == spec.RecordCount;

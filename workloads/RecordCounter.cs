@@ -1,8 +1,8 @@
 namespace Testbed.Workloads;
 
 /// <summary>
-/// Numbers the records that are inserted. YCSB's "latest" distribution draws up to <see cref="Limit"/>, so
-/// that it never asks for a record whose insert is still under way.
+/// Assigns numbers to inserted records. YCSB's "latest" distribution draws only up to <see cref="Limit"/>, so it never
+/// requests a record whose insert is still in flight.
 /// </summary>
 internal sealed class RecordCounter(long start)
 {

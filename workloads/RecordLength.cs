@@ -2,7 +2,7 @@ using Testbed.Workloads.Distributions;
 
 namespace Testbed.Workloads;
 
-/// <summary>Draws the length of a record: of the whole, or field by field as YCSB does.</summary>
+/// <summary>Draws random record lengths, either for the whole record or per field as YCSB does.</summary>
 internal sealed class RecordLength
 {
     private readonly Distribution _length;
@@ -16,7 +16,7 @@ internal sealed class RecordLength
         _constant = spec.Length.Distribution == LengthDistribution.Constant ? spec.MaxValueBytes : 0;
     }
 
-    /// <summary>The next record's length, never less than a record's header.</summary>
+    /// <summary>Returns the next record length, which is at least the header size.</summary>
     public int Next(SeededRandom random)
     {
         if (_constant > 0)

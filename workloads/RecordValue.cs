@@ -6,31 +6,32 @@ namespace Testbed.Workloads;
 
 public enum RecordCheck : byte
 {
-    /// <summary>The value is whole and belongs to the key.</summary>
+    /// <summary>The value is intact and belongs to the key.</summary>
     Whole = 0,
 
-    /// <summary>The value is not what was written.</summary>
+    /// <summary>The value has an invalid header or checksum.</summary>
     Corrupt = 1,
 
-    /// <summary>The value is whole but was written to another key.</summary>
+    /// <summary>The value is intact but was written to another key.</summary>
     OtherKey = 2,
 }
 
-/// <summary>
-/// Values that say who wrote them. Header of 32 bytes, little-endian: magic u32, checksum u32, identity u64
-/// (writer in the upper 24 bits, its sequence number in the lower 40), key hash u64, length u32, zero u32;
-/// then a body generated from identity and key hash. The checksum is CRC32C over all but magic and itself, in
-/// four lanes that take the 8-byte words in turn (four times the speed of one), closed by CRC32C over the
-/// lanes: a change of up to 32 consecutive bits inside one word, so any flipped bit, is found for certain.
-/// </summary>
+/// <summary>Builds and verifies record values that identify the write that produced them.</summary>
+/// <remarks>
+/// A value starts with a 32-byte little-endian header: magic u32, checksum u32, identity u64 (writer in the upper 24
+/// bits, sequence number in the lower 40), key hash u64, length u32, zero u32. The body is generated from the identity
+/// and key hash. The checksum covers everything except the magic and itself. It runs CRC32C over 8-byte words in four
+/// interleaved lanes, which is four times as fast as one, and combines the lanes with CRC32C. It always detects a
+/// change of up to 32 consecutive bits within one word, including any single bit flip.
+/// </remarks>
 public static class RecordValue
 {
-    /// <summary>Smallest value: the header alone.</summary>
+    /// <summary>The header size, which is also the minimum size of a value.</summary>
     public const int HeaderBytes = 32;
 
     public const uint MaxWriter = (1u << 24) - 1;
 
-    /// <summary>Maximum writes of one writer.</summary>
+    /// <summary>The maximum number of writes per writer.</summary>
     public const long MaxSequence = (1L << 40) - 1;
 
     private const uint Magic = 0x31564254;
@@ -40,7 +41,7 @@ public static class RecordValue
     private const ulong WordStep = 0x9E3779B97F4A7C15UL;
     private const ulong WordFactor = 0xD6E8FEB86659FD93UL;
 
-    /// <summary>The identity of a writer's write; never 0 when writer or sequence is not.</summary>
+    /// <summary>Returns the identity of a write. It is 0 only if both arguments are 0.</summary>
     public static ulong Identity(uint writer, long sequence) => ((ulong)writer << 40) | (ulong)sequence;
 
     public static ulong HashKey(ReadOnlySpan<byte> key)
@@ -64,7 +65,8 @@ public static class RecordValue
     }
 
     /// <summary>
-    /// Writes a whole value into <paramref name="value"/>, at least <see cref="HeaderBytes"/> long.
+    /// Fills <paramref name="value"/> with a complete record. The buffer must hold at least <see cref="HeaderBytes"/>
+    /// bytes.
     /// </summary>
     public static void Fill(Span<byte> value, ulong identity, ulong keyHash)
     {
@@ -73,8 +75,8 @@ public static class RecordValue
     }
 
     /// <summary>
-    /// Turns a copy of an older value into a new one of which only one field is new: the body is cut into
-    /// <paramref name="fields"/> parts of like size and part <paramref name="field"/> is generated afresh.
+    /// Updates one field in a copy of an existing value. The body is divided into <paramref name="fields"/> parts of
+    /// about equal size, and part <paramref name="field"/> is regenerated.
     /// </summary>
     public static void Merge(Span<byte> value, int field, int fields, ulong identity, ulong keyHash)
     {
@@ -86,7 +88,7 @@ public static class RecordValue
     }
 
     /// <summary>
-    /// Checks a value read under a key in one pass; the identity is that found unless corrupt (then 0).
+    /// Verifies a value read from a key in one pass, and outputs its identity, or 0 if it is corrupt.
     /// </summary>
     public static RecordCheck Check(ReadOnlySpan<byte> value, ulong keyHash, out ulong identity)
     {
@@ -105,12 +107,14 @@ public static class RecordValue
             : RecordCheck.OtherKey;
     }
 
-    /// <summary>The identity that the header of a value claims; null for no such header.</summary>
+    /// <summary>
+    /// Returns the identity in a value's header without verifying it, or null if there is no valid header.
+    /// </summary>
     public static ulong? Claimed(ReadOnlySpan<byte> head) =>
         head.Length >= HeaderBytes && BinaryPrimitives.ReadUInt32LittleEndian(head) == Magic
             ? BinaryPrimitives.ReadUInt64LittleEndian(head[IdentityAt..]) : null;
 
-    /// <summary>True when the bytes may be the beginning of a value whose end is missing.</summary>
+    /// <summary>Returns true if the bytes could be a truncated value.</summary>
     public static bool IsIncomplete(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length < sizeof(uint))
@@ -136,7 +140,7 @@ public static class RecordValue
         BinaryPrimitives.WriteUInt32LittleEndian(value[4..], Checksum(value));
     }
 
-    // Word i is a mix of start + i x step: no word waits for the one before it.
+    // Word i is a hash of start + i * step, so the words can be computed independently.
     private static void FillBody(Span<byte> body, ulong identity, ulong keyHash)
     {
         var state = SeededRandom.Mix(identity) ^ keyHash;
@@ -159,13 +163,13 @@ public static class RecordValue
         }
     }
 
-    /// <summary>The same words, several at a time. Returns how many; the rest is left to a loop.</summary>
+    /// <summary>Generates the body with SIMD. Returns the number of words written; the caller fills the rest.</summary>
     private static int FillVectors(Span<ulong> words, ulong state)
     {
         var width = Vector<ulong>.Count;
         if (width <= 2 || !BitConverter.IsLittleEndian)
         {
-            // Vectors of two words have them multiplied one by one.
+            // Two-word vectors are multiplied one element at a time, so they give no speedup.
             return 0;
         }
 

@@ -1,8 +1,8 @@
 namespace Testbed.Workloads;
 
 /// <summary>
-/// The generator everything here is drawn from (SplitMix64: Steele, Lea, Flood, OOPSLA 2014). Same seed, same
-/// numbers, on any machine.
+/// The random number generator for workloads (SplitMix64: Steele, Lea, Flood, OOPSLA 2014). A seed gives the same
+/// sequence on any machine.
 /// </summary>
 public sealed class SeededRandom(ulong seed)
 {
@@ -11,21 +11,21 @@ public sealed class SeededRandom(ulong seed)
     private ulong _state = seed;
 
     /// <summary>
-    /// A generator of its own for one purpose, so that draws for one do not shift those for another.
+    /// Creates an independent generator for one purpose, so that its use does not affect other sequences.
     /// </summary>
     public static SeededRandom For(ulong seed, ulong purpose) => new(Mix(seed + Mix(purpose * Step)));
 
-    /// <summary>The next 64 bits.</summary>
+    /// <summary>Returns 64 random bits.</summary>
     public ulong NextBits() => Mix(_state += Step);
 
-    /// <summary>A number in [0, 1), a multiple of 2^-53.</summary>
+    /// <summary>Returns a random multiple of 2^-53 in [0, 1).</summary>
     public double NextUnit() => (NextBits() >> 11) * UnitPerBit;
 
-    /// <summary>A number from 0 to <paramref name="bound"/> - 1, by multiply-shift.</summary>
+    /// <summary>Returns a random number from 0 to <paramref name="bound"/> - 1, using multiply-shift.</summary>
     public long Below(long bound) => (long)Math.BigMul(NextBits(), (ulong)bound, out _);
 
     /// <summary>
-    /// The finaliser: a bijection of 64-bit words in which every input bit reaches every output bit.
+    /// The SplitMix64 finaliser, a bijection on 64-bit words in which every input bit affects every output bit.
     /// </summary>
     internal static ulong Mix(ulong word)
     {

@@ -1,9 +1,9 @@
 namespace Testbed.Workloads;
 
 /// <summary>
-/// Logarithm, exponential and power from IEEE additions, multiplications and divisions alone. The platform's
-/// own may differ in the last bit between operating systems, and one bit is enough to change a stream of
-/// keys. Relative error below 1e-14 in the ranges used here.
+/// Computes logarithms, exponentials and powers using only basic IEEE arithmetic. The platform's functions may differ
+/// in the last bit between operating systems, which is enough to change the generated keys. The relative error is below
+/// 1e-14 in the ranges used here.
 /// </summary>
 internal static class StableMath
 {
@@ -23,7 +23,7 @@ internal static class StableMath
             exponent++;
         }
 
-        // ln m = 2 artanh s with s = (m - 1) / (m + 1), |s| <= 0.172: eleven terms leave less than 1e-17.
+        // ln m = 2 artanh s, with s = (m - 1) / (m + 1) and |s| <= 0.172. Eleven terms give an error below 1e-17.
         var s = (mantissa - 1) / (mantissa + 1);
         var z = s * s;
         var series = 1.0 / 23;
@@ -36,13 +36,15 @@ internal static class StableMath
         return (exponent * Ln2High) + ((2 * s) + (tail + (exponent * Ln2Low)));
     }
 
-    /// <summary>e to the power of <paramref name="value"/>, for results that are normal numbers.</summary>
+    /// <summary>
+    /// Returns e raised to <paramref name="value"/>. The result must be a normal floating-point number.
+    /// </summary>
     public static double Exp(double value)
     {
         var k = Math.Floor((value / (Ln2High + Ln2Low)) + 0.5);
         var r = value - (k * Ln2High) - (k * Ln2Low);
 
-        // |r| <= 0.347: the Taylor series to r^14 leaves less than 1e-18.
+        // Since |r| <= 0.347, the Taylor series up to r^14 has an error below 1e-18.
         var series = 1.0;
         for (var n = 14; n >= 1; n--)
         {
@@ -52,6 +54,6 @@ internal static class StableMath
         return series * BitConverter.Int64BitsToDouble(((long)k + 1023) << 52);
     }
 
-    /// <summary><paramref name="value"/> to a power; the value is positive.</summary>
+    /// <summary>Raises a positive <paramref name="value"/> to a power.</summary>
     public static double Pow(double value, double power) => Exp(power * Log(value));
 }

@@ -1,20 +1,22 @@
 namespace Testbed.Workloads;
 
 /// <summary>
-/// What one of several generators carries out of a stream. Each record belongs to one of them, by its number,
-/// so that every key has one client and one clock. All of them draw the whole stream: its operations, and
-/// when they come, are the same however many share it.
+/// One load generator's share of an operation stream. Records are assigned to generators by number, so all operations
+/// on a key use one client and one clock. Every generator draws the whole stream, so the operations and their timing do
+/// not depend on the number of generators.
 /// </summary>
-/// <param name="part">Which generator this is, from 0.</param>
+/// <param name="part">The zero-based index of this generator.</param>
 public sealed class StreamPart(IOperationStream stream, int part = 0, int parts = 1)
 {
-    /// <summary>So many operations of others in a row: this part has none.</summary>
+    /// <summary>
+    /// After this many consecutive operations for other generators, this one is assumed to have none.
+    /// </summary>
     private const int MaxPassed = 1_000_000;
 
     private WorkloadOperation _next;
     private bool _isDrawn;
 
-    /// <summary>True when the next operation belongs to another part; then it is passed over.</summary>
+    /// <summary>Skips the next operation if it belongs to another generator. Returns true if it was skipped.</summary>
     public bool PassOver()
     {
         if (parts == 1)
@@ -31,7 +33,9 @@ public sealed class StreamPart(IOperationStream stream, int part = 0, int parts 
         return !_isDrawn;
     }
 
-    /// <summary>The next operation of the stream; of this part where nothing was to be passed over.</summary>
+    /// <summary>
+    /// Returns the next operation. It belongs to this generator if <c>PassOver</c> has just returned false.
+    /// </summary>
     public WorkloadOperation Next()
     {
         if (!_isDrawn)
@@ -43,7 +47,7 @@ public sealed class StreamPart(IOperationStream stream, int part = 0, int parts 
         return _next;
     }
 
-    /// <summary>Passes over the operations of others; false when none of this part is to be expected.</summary>
+    /// <summary>Skips to this generator's next operation. Returns false if none is found within the limit.</summary>
     public bool SkipToOwn()
     {
         for (var passed = 0; passed < MaxPassed; passed++)

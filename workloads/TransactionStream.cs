@@ -3,9 +3,9 @@ using Testbed.Operations;
 namespace Testbed.Workloads;
 
 /// <summary>
-/// Transactions of reads and appends on a few lists, as in Elle (Kingsbury and Alvaro, VLDB 2021). Steps are drawn
-/// like single operations, so proportions and request distributions apply. No value is appended twice, and a list
-/// that is full gives its place to a new one, so reads stay short.
+/// Generates transactions of reads and appends on a few lists, as in Elle (Kingsbury and Alvaro, VLDB 2021). Steps are
+/// drawn like single operations, so the proportions and request distribution apply. Appended values are unique, and a
+/// full list is replaced by a new one to keep reads short.
 /// </summary>
 public sealed class TransactionStream(WorkloadSpec spec, ulong seed) : IOperationStream
 {
@@ -17,7 +17,7 @@ public sealed class TransactionStream(WorkloadSpec spec, ulong seed) : IOperatio
     private long _values;
     private long _sequence;
 
-    /// <summary>A transaction counts as an append if it has one, else as a read.</summary>
+    /// <summary>Draws a transaction. Its type is Append if it contains an append, and Read otherwise.</summary>
     public WorkloadOperation Draw()
     {
         var steps = new ListStep[1 + _lengths.Below(spec.MaxTransactionSteps)];

@@ -4,13 +4,13 @@ using Testbed.Operations;
 
 namespace Testbed.Workloads;
 
-/// <summary>A stream as text, for people and for comparing machines.</summary>
+/// <summary>Formats an operation stream as text, for inspection and for comparison across machines.</summary>
 public static class WorkloadDump
 {
     /// <summary>
-    /// The run's first <paramref name="count"/> operations, one line each (<c>0 read
-    /// user6284781860667377211</c>, a scan with <c>keys=N</c>, a write with <c>bytes=N</c> and, if partial,
-    /// <c>field=N</c>), then a line with the FNV-1a hash of the lines before it, each with its line feed.
+    /// Returns one line for each of the first <paramref name="count"/> operations, such as <c>0 read
+    /// user6284781860667377211</c>. Scans add <c>keys=N</c>, writes add <c>bytes=N</c>, and partial writes add
+    /// <c>field=N</c>. A final line gives the FNV-1a hash of the preceding lines, including their newlines.
     /// </summary>
     public static IEnumerable<string> Lines(IOperationStream stream, KeyFormat keys, long count)
     {

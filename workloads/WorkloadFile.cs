@@ -2,14 +2,15 @@ using Testbed.Operations;
 
 namespace Testbed.Workloads;
 
-/// <summary>A workload file: its name as errors show it, and its text.</summary>
+/// <summary>A workload file's text, and its name for error messages.</summary>
 public sealed record WorkloadFile(string Name, string Text)
 {
     /// <summary>Short names of the workloads that come with this program.</summary>
     public static IReadOnlyList<string> ShippedNames { get; } = ["a", "b", "c", "d", "e", "f"];
 
     /// <summary>
-    /// The shipped workload <c>a</c> to <c>f</c> (also <c>workloada</c>, either case); null for other names.
+    /// Returns a built-in workload by its case-insensitive name (<c>a</c> to <c>f</c>, or <c>workloada</c> and so on),
+    /// or null if there is none.
     /// </summary>
     public static WorkloadFile? Shipped(string name)
     {
@@ -32,10 +33,10 @@ public sealed record WorkloadFile(string Name, string Text)
     }
 }
 
-/// <summary>A workload that is not YCSB's CoreWorkload, as the reader of properties needs to know it.</summary>
-/// <param name="Name">What <c>--workload</c> and the property <c>workload</c> call it.</param>
-/// <param name="Defaults">Its properties, separated by spaces.</param>
-/// <param name="Types">The operations that it can have.</param>
+/// <summary>Describes a workload class other than YCSB's CoreWorkload for the property parser.</summary>
+/// <param name="Name">The name used in <c>--workload</c> and the <c>workload</c> property.</param>
+/// <param name="Defaults">The default properties, separated by spaces.</param>
+/// <param name="Types">The supported operation types.</param>
 public record WorkloadClass(string Name, string Defaults, IReadOnlyList<OperationType> Types)
 {
     /// <inheritdoc cref="WorkloadSpec.FillsMisses"/>
@@ -45,7 +46,7 @@ public record WorkloadClass(string Name, string Defaults, IReadOnlyList<Operatio
 }
 
 /// <summary>
-/// What came of reading a workload: a spec, or errors, each one line that says where, what and what to do.
+/// The result of parsing a workload: a spec, or one-line errors that give the location, problem and fix.
 /// </summary>
 public sealed record WorkloadParseResult(
     WorkloadSpec? Spec, IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings);

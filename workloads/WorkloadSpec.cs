@@ -6,49 +6,49 @@ namespace Testbed.Workloads;
 /// <summary>How record numbers are chosen.</summary>
 public enum RequestDistribution : byte
 {
-    /// <summary>Each record equally often.</summary>
+    /// <summary>All records are equally likely.</summary>
     Uniform = 0,
 
     /// <summary>YCSB's scrambled zipfian.</summary>
     Zipfian = 1,
 
-    /// <summary>Zipfian distances from the newest record.</summary>
+    /// <summary>Favours recent records, with a zipfian distance from the newest.</summary>
     Latest = 2,
 
-    /// <summary>A hot set and the rest.</summary>
+    /// <summary>A fixed fraction of the requests goes to a set of hot records.</summary>
     Hotspot = 3,
 
-    /// <summary>Exponential distances from the newest record.</summary>
+    /// <summary>Favours recent records, with an exponentially distributed distance from the newest.</summary>
     Exponential = 4,
 
-    /// <summary>One after the other.</summary>
+    /// <summary>Cycles through the records in order.</summary>
     Sequential = 5,
 
-    /// <summary>Beyond YCSB: exact zipf with exponent 0.99.</summary>
+    /// <summary>An exact Zipf distribution with exponent 0.99. Not available in YCSB.</summary>
     ZipfExact = 6,
 }
 
-/// <summary>How a length is drawn between its least and its most.</summary>
+/// <summary>The distribution of a length between its minimum and maximum.</summary>
 public enum LengthDistribution : byte
 {
-    /// <summary>Always the most.</summary>
+    /// <summary>Always the maximum length.</summary>
     Constant = 0,
 
-    /// <summary>Each length equally often.</summary>
+    /// <summary>All lengths are equally likely.</summary>
     Uniform = 1,
 
-    /// <summary>Short lengths more often, YCSB's zipfian.</summary>
+    /// <summary>YCSB's zipfian distribution, which favours short lengths.</summary>
     Zipfian = 2,
 
     Histogram = 3,
 }
 
-/// <summary>A law for lengths. Weights and block size are those of a histogram.</summary>
+/// <summary>A length distribution and its parameters. The weights and block size apply only to histograms.</summary>
 public sealed record LengthSpec(
     LengthDistribution Distribution, long Min, long Max, long BlockSize = 0,
     IReadOnlyList<long>? Weights = null);
 
-/// <summary>A workload, checked and complete. Built by <see cref="Parse"/>.</summary>
+/// <summary>A validated workload with all defaults resolved. Created by <see cref="Parse"/>.</summary>
 public sealed record WorkloadSpec
 {
     public const long MaxRecordBytes = 16 * 1024 * 1024;
@@ -56,35 +56,33 @@ public sealed record WorkloadSpec
     /// <summary>Name of the file, or of the shipped workload.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What the property <c>workload</c> names; null: YCSB's CoreWorkload.</summary>
+    /// <summary>The class named by the <c>workload</c> property, or null for YCSB's CoreWorkload.</summary>
     public string? Class { get; init; }
 
-    /// <summary>Every effective property as resolved, by name in ordinal order; for the manifest.</summary>
+    /// <summary>The resolved values of all effective properties, sorted ordinally by name, for the manifest.</summary>
     public required IReadOnlyList<KeyValuePair<string, string>> Properties { get; init; }
 
-    /// <summary>Records there are once loaded; inserts of the run get the numbers from here on.</summary>
+    /// <summary>The number of records after loading. Inserts during the run are numbered from this value.</summary>
     public required long RecordCount { get; init; }
 
     /// <summary>
-    /// Operations after which the run ends, 0 for none; expected inserts depend on it too.
+    /// The number of operations after which the run ends, or 0 for no limit. Also determines <c>ExpectedInserts</c>.
     /// </summary>
     public required long OperationCount { get; init; }
 
     /// <summary>First record of the load phase.</summary>
     public required long InsertStart { get; init; }
 
-    /// <summary>Records of the load phase.</summary>
+    /// <summary>The number of records inserted in the load phase.</summary>
     public required long InsertCount { get; init; }
 
-    /// <summary>True: keys carry the number itself; false: its hash.</summary>
+    /// <summary>True if keys contain the record number, false if they contain its hash.</summary>
     public required bool OrderedKeys { get; init; }
 
-    /// <summary>Least number of digits in a key.</summary>
+    /// <summary>The minimum number of digits in a key.</summary>
     public required int ZeroPadding { get; init; }
 
-    /// <summary>
-    /// What every key begins with; empty but for runs in a cluster that holds keys of others too.
-    /// </summary>
+    /// <summary>The prefix of every key. Empty unless the run shares its cluster with other data.</summary>
     public string KeyPrefix { get; init; } = "";
 
     public required int FieldCount { get; init; }
@@ -95,31 +93,33 @@ public sealed record WorkloadSpec
     /// <summary>True when <c>valuesize</c> gives the length of the whole record.</summary>
     public required bool LengthIsOfRecord { get; init; }
 
-    /// <summary>False: an update reads the record, replaces one field and writes it back.</summary>
+    /// <summary>
+    /// True if an update writes the whole record. Otherwise it reads it, replaces one field and writes it back.
+    /// </summary>
     public required bool WriteAllFields { get; init; }
 
-    /// <summary>The weights of all types of operations, in the order of the types.</summary>
+    /// <summary>The relative frequency of each operation type, indexed by <c>OperationType</c>.</summary>
     public required IReadOnlyList<double> Weights { get; init; }
 
     public double ScanProportion => Weights[(int)OperationType.Scan];
 
-    /// <summary>0: operations are no transactions.</summary>
+    /// <summary>The maximum number of steps per transaction, or 0 if the workload has no transactions.</summary>
     public int MaxTransactionSteps { get; init; }
 
     public bool HasTransactions => MaxTransactionSteps > 0;
 
-    /// <summary>A read that finds nothing goes on to write its key, as an application does with a cache.</summary>
+    /// <summary>True if a read miss is followed by a write of the key, as in the cache-aside pattern.</summary>
     public bool FillsMisses { get; init; }
 
-    /// <summary>After so many a list is replaced.</summary>
+    /// <summary>The number of appends after which a list is replaced by a new one.</summary>
     public int MaxAppendsPerList { get; init; }
 
     public required RequestDistribution RequestDistribution { get; init; }
 
-    /// <summary>Share of the records that is hot.</summary>
+    /// <summary>The fraction of records that are hot.</summary>
     public required double HotspotDataFraction { get; init; }
 
-    /// <summary>Share of the operations that goes to the hot records.</summary>
+    /// <summary>The fraction of operations that go to the hot records.</summary>
     public required double HotspotOperationFraction { get; init; }
 
     /// <summary>
@@ -132,15 +132,15 @@ public sealed record WorkloadSpec
 
     public required LengthSpec ScanLength { get; init; }
 
-    /// <summary>Seconds after which the run ends; 0 when not said.</summary>
+    /// <summary>The time limit of the run in seconds, or 0 if there is none.</summary>
     public required long MaxExecutionSeconds { get; init; }
 
     /// <summary>
-    /// How often a failed insert of the load phase is tried again; null: not said, the host decides.
+    /// The number of retries for a failed insert in the load phase. If null, the caller's default applies.
     /// </summary>
     public required int? InsertRetryLimit { get; init; }
 
-    /// <summary>Pause before trying again; null: not said, the host decides.</summary>
+    /// <summary>The delay before retrying an insert. If null, the caller's default applies.</summary>
     public required double? InsertRetrySeconds { get; init; }
 
     /// <summary>Largest record this workload writes.</summary>
@@ -148,8 +148,8 @@ public sealed record WorkloadSpec
         (int)Math.Max(RecordValue.HeaderBytes, LengthIsOfRecord ? Length.Max : Length.Max * FieldCount);
 
     /// <summary>
-    /// Inserts YCSB's zipfian reserves numbers for: operations x insert proportion x 2, so that the set of
-    /// popular records does not change while records are added.
+    /// The number of inserts for which YCSB's zipfian distribution reserves record numbers: operations x insert
+    /// proportion x 2. The reserve keeps the set of popular records stable while records are added.
     /// </summary>
     public long ExpectedInserts => (long)(OperationCount * Weights[(int)OperationType.Insert] * 2.0);
 

@@ -3,10 +3,10 @@ using System.Numerics;
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>
-/// Beyond YCSB (<c>requestdistribution=zipf-exact</c>): rank r of n with probability exactly proportional to
-/// r^-0.99, by rejection-inversion (Hormann, Derflinger, "Rejection-inversion to generate variates from
-/// monotone discrete distributions", ACM TOMACS 1996). Ranks are scattered over the numbers one to one, so no
-/// two share a key.
+/// An exact Zipf distribution (<c>requestdistribution=zipf-exact</c>, not in YCSB). Rank r has a probability
+/// proportional to r^-0.99. It is sampled by rejection-inversion (Hormann, Derflinger, "Rejection-inversion to generate
+/// variates from monotone discrete distributions", ACM TOMACS 1996). A permutation scatters the ranks over the key
+/// range, so no two ranks share a key.
 /// </summary>
 internal sealed class ExactZipfDistribution : Distribution
 {
@@ -34,7 +34,7 @@ internal sealed class ExactZipfDistribution : Distribution
         return _min + (long)scattered;
     }
 
-    /// <summary>A rank from 1 to n. Rejects less than one draw in ten, so the loop is short.</summary>
+    /// <summary>Returns a rank from 1 to n. Fewer than one sample in ten is rejected, so the loop is short.</summary>
     internal long NextRank(SeededRandom random)
     {
         while (true)
@@ -54,7 +54,7 @@ internal sealed class ExactZipfDistribution : Distribution
 
     private static double InverseArea(double area) => StableMath.Pow(area * OneMinusTheta, 1 / OneMinusTheta);
 
-    // A step near n / golden ratio with no common divisor: r -> r x step mod n is one to one.
+    // Returns a stride near n / golden ratio that is coprime to n, so that (r * stride) mod n is a permutation.
     private static long CoprimeStride(long items)
     {
         var stride = Math.Max(1, (long)(items * 0.6180339887498949));

@@ -1,8 +1,8 @@
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>
-/// A share of the operations goes to the hot set, the first share of the numbers; uniform within each set.
-/// Where a set is empty (YCSB divides by zero there) the other one serves.
+/// Sends a given fraction of operations to a hot set at the start of the key range, choosing uniformly within the hot
+/// and cold sets. If one set is empty, the other is used (YCSB divides by zero in that case).
 /// </summary>
 internal sealed class HotspotDistribution : Distribution
 {

@@ -1,22 +1,20 @@
 namespace Testbed.Workloads.Distributions;
 
 /// <summary>
-/// YCSB's scrambled zipfian: a zipfian rank among 10^10 + 1, hashed, modulo the number of items. Popular
-/// numbers lie scattered over min to max, and stay popular when items are added.
+/// YCSB's scrambled zipfian distribution. It draws one of 10^10 + 1 zipfian ranks, hashes it, and reduces it modulo the
+/// item count. Popular items are scattered over the range and stay popular when items are added.
 /// </summary>
-/// <param name="min">The least number.</param>
-/// <param name="max">The largest number; with <paramref name="growing"/> only the first largest.</param>
-/// <param name="growing">
-/// The records there are, when they may outgrow max: each time they do, the range doubles, and a number whose
-/// record is still to come stands for the one it had in half the range (linear hashing). Null: it stays.
-/// </param>
+/// <param name="min">The smallest value.</param>
+/// <param name="max">The largest value, or its initial setting if <paramref name="growing"/> is given.</param>
+/// <param name="growing">The record counter, or null for a fixed range. The range doubles whenever the records outgrow
+/// it. A value whose record does not exist yet maps to its value in the previous range (linear hashing).</param>
 internal sealed class ScrambledZipfianDistribution(long min, long max, RecordCounter? growing = null)
     : Distribution
 {
-    /// <summary>YCSB's range of ranks is 0 to this number, both included.</summary>
+    /// <summary>YCSB's ranks range from 0 to this number, inclusive.</summary>
     public const long LastRank = 10_000_000_000;
 
-    /// <summary>Zeta of 10^10 + 1 items as YCSB has it.</summary>
+    /// <summary>YCSB's precomputed zeta for 10^10 + 1 items.</summary>
     public const double ZetaN = 26.46902820178302;
 
     private readonly ZipfianDistribution _rank = new(0, LastRank, ZetaN);

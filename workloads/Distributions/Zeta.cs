@@ -12,7 +12,8 @@ internal static class Zeta
     private static readonly double Head = Sum(SummedTerms);
 
     /// <summary>
-    /// The sum, term by term up to 1,000 and by the Euler-Maclaurin formula beyond (error below 1e-13).
+    /// Computes the sum directly for the first 1,000 terms, and with the Euler-Maclaurin formula for the rest (error
+    /// below 1e-13).
     /// </summary>
     public static double Of(long n)
     {

@@ -19,7 +19,9 @@ internal sealed class ZipfianDistribution : Distribution
     {
     }
 
-    /// <summary>For a known zeta, as YCSB's scrambled zipfian has it for 10^10 + 1 items.</summary>
+    /// <summary>
+    /// Creates a distribution with a precomputed zeta, as YCSB's scrambled zipfian does for 10^10 + 1 items.
+    /// </summary>
     public ZipfianDistribution(long min, long max, double zetaN)
     {
         _min = min;
@@ -32,8 +34,8 @@ internal sealed class ZipfianDistribution : Distribution
     public override long Next(SeededRandom random) => NextAmong(random, _items);
 
     /// <summary>
-    /// The next number when there are <paramref name="items"/> of them by now. More than before: zeta is
-    /// extended. Fewer: it stays, as in YCSB.
+    /// Draws a value for the current number of <paramref name="items"/>. Zeta is extended if the count has grown and,
+    /// as in YCSB, left unchanged if it has shrunk.
     /// </summary>
     public long NextAmong(SeededRandom random, long items)
     {
@@ -54,8 +56,8 @@ internal sealed class ZipfianDistribution : Distribution
             return _min + 1;
         }
 
-        // Gray's exponent 1 / (1 - theta) is 100 for theta 0.99: eight multiplications, the same on any
-        // machine.
+        // Gray's exponent 1 / (1 - theta) is 100 for theta 0.99. Eight multiplications compute the power identically on
+        // every machine.
         var x = (_eta * u) - _eta + 1;
         var x2 = x * x;
         var x4 = x2 * x2;
@@ -76,7 +78,7 @@ internal sealed class ZipfianDistribution : Distribution
         _eta = Eta();
     }
 
-    // With one item or two the curve is never reached; YCSB keeps the first item count here when items are
+    // With one or two items, eta is never used. As in YCSB, the formula keeps the initial item count when items are
     // added.
     private double Eta() =>
         _items <= 2

@@ -3,16 +3,16 @@ using System.Globalization;
 namespace Testbed.Workloads.Properties;
 
 /// <summary>
-/// YCSB's histogram files: <c>BlockSize N</c>, then one <c>bucket weight</c> pair per line, buckets from 0.
-/// Bucket i stands for (i + 1) x block size, but for the last one, which YCSB gives the size before it. Words
-/// may also be parted as in tables of a spreadsheet, and <c>#</c> begins a comment line.
+/// Parses YCSB histogram files: <c>BlockSize N</c>, then one <c>bucket weight</c> pair per line, starting at bucket 0.
+/// Bucket i has the size (i + 1) x block size, except that YCSB gives the last bucket the size of the previous one.
+/// Commas and semicolons are also accepted as separators, and <c>#</c> starts a comment line.
 /// </summary>
 internal static class HistogramFile
 {
     private const int MaxBuckets = 1_000_000;
     private static readonly char[] Whitespace = [' ', '\t', ';', ','];
 
-    /// <summary>The lengths it describes; null after adding an error.</summary>
+    /// <summary>Returns the file's length distribution, or adds an error and returns null.</summary>
     public static LengthSpec? Read(WorkloadFile file, List<string> errors, List<string> warnings)
     {
         var lines = file.Text.ReplaceLineEndings("\n").Split('\n');
@@ -82,9 +82,9 @@ internal static class HistogramFile
     }
 
     /// <summary>
-    /// How many of YCSB's draws, 0 to the sum of weights - 1, give each size: a draw goes to the first bucket
-    /// whose weight, added to those before, is not less. So the first one gets one more than its weight, and
-    /// what no bucket but the last would take falls to the size before.
+    /// Converts the weights to those that YCSB effectively uses. YCSB draws a number from 0 to the total weight - 1 and
+    /// picks the first bucket whose cumulative weight is at least that number. The first bucket therefore gains one
+    /// draw, and draws for the last bucket get the previous bucket's size.
     /// </summary>
     private static List<long> AsDrawn(List<long> weights)
     {

@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace Testbed.Workloads.Properties;
 
-/// <summary>
-/// The properties in force, read one by one; problems become lines in <see cref="Errors"/>.
-/// </summary>
+/// <summary>Holds a workload's properties and parses them on demand, adding problems to <see cref="Errors"/>.</summary>
 internal sealed class PropertyBag(string fileName)
 {
     private readonly Dictionary<string, PropertyLine> _lines = new(StringComparer.Ordinal);
@@ -12,20 +10,20 @@ internal sealed class PropertyBag(string fileName)
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
     private readonly List<string> _withoutEffect = [];
 
-    /// <summary>One line each: where, what is wrong, what to do.</summary>
+    /// <summary>One line per error, giving the location, the problem and the fix.</summary>
     public List<string> Errors { get; } = [];
 
     public List<string> Warnings { get; } = [];
 
-    /// <summary>Every property that was asked for, as resolved.</summary>
+    /// <summary>The resolved value of every property that has been read.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Resolved => [.. _resolved];
 
-    /// <summary>Takes a property; one given before under this name is replaced.</summary>
+    /// <summary>Sets a property, replacing any earlier value.</summary>
     public void Set(in PropertyLine line) => _lines[line.Name] = line;
 
     public bool Has(string name) => _lines.ContainsKey(name);
 
-    /// <summary>Where a property was given; the file's name when it was not.</summary>
+    /// <summary>Returns the location where a property was set, or the file name if it was not set.</summary>
     public string Where(string name) => _lines.TryGetValue(name, out var line) ? line.Where : fileName;
 
     public void Error(string name, string text) => Errors.Add($"{Where(name)}: {text}");
@@ -33,7 +31,7 @@ internal sealed class PropertyBag(string fileName)
     public void Warn(string name, string text) => Warnings.Add($"{Where(name)}: {text}");
 
     /// <summary>
-    /// Notes properties that do nothing here, unless nothing is what their values, the defaults, would do.
+    /// Records that the given properties have no effect, skipping those that have their default values.
     /// </summary>
     public void Unused(string why, params ReadOnlySpan<string> names)
     {
@@ -46,7 +44,7 @@ internal sealed class PropertyBag(string fileName)
         }
     }
 
-    /// <summary>Notes a property that does nothing here, and why or what does instead.</summary>
+    /// <summary>Records that a property has no effect, with an optional reason or alternative.</summary>
     public void HasNoEffect(string name, string? why)
     {
         var text = why is null ? name : $"{name} ({why})";
@@ -56,7 +54,7 @@ internal sealed class PropertyBag(string fileName)
         }
     }
 
-    /// <summary>Turns what was noted as without effect into one warning.</summary>
+    /// <summary>Adds a single warning that lists all properties without effect.</summary>
     public void WarnOfWhatHasNoEffect()
     {
         if (_withoutEffect.Count > 0)
@@ -67,7 +65,7 @@ internal sealed class PropertyBag(string fileName)
         }
     }
 
-    /// <summary>A whole number within bounds.</summary>
+    /// <summary>Reads an integer property and checks its range.</summary>
     public long Number(string name, long fallback, long min, long max)
     {
         var value = fallback;
@@ -86,8 +84,8 @@ internal sealed class PropertyBag(string fileName)
     }
 
     /// <summary>
-    /// A number within bounds. 100% stands for <paramref name="ofHundred"/>: 1 in shares, 100 in percentages; 0:
-    /// it is neither, and % is refused.
+    /// Reads a floating-point property and checks its range. <paramref name="ofHundred"/> is the value of "100%": 1 for
+    /// fractions, 100 for percentages, or 0 to reject the % sign.
     /// </summary>
     public double Real(
         string name, double fallback, double min, double max, string range, double ofHundred = 0)
@@ -113,7 +111,7 @@ internal sealed class PropertyBag(string fileName)
         return isRead;
     }
 
-    /// <summary>true or false, in either case.</summary>
+    /// <summary>Reads a Boolean property, ignoring case.</summary>
     public bool Flag(string name, bool fallback)
     {
         var value = fallback;

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Testbed.Workloads.Properties;
 
-/// <summary>A property as written: where, name, value.</summary>
+/// <summary>A property's source location, name and unparsed value.</summary>
 internal readonly record struct PropertyLine(string Where, string Name, string Value);
 
 /// <summary>
@@ -14,7 +14,7 @@ internal readonly record struct PropertyLine(string Where, string Name, string V
 internal static partial class PropertyFile
 {
     /// <summary>
-    /// All properties in the order of the file; lines that are none go to <paramref name="errors"/>.
+    /// Returns the properties in file order. Invalid lines are reported in <paramref name="errors"/>.
     /// </summary>
     public static List<PropertyLine> Read(WorkloadFile file, List<string> errors)
     {

@@ -2,7 +2,7 @@ namespace Testbed.Workloads.Properties;
 
 internal static class PropertyNames
 {
-    /// <summary>Names that change the workload.</summary>
+    /// <summary>The properties that affect the workload.</summary>
     public static readonly string[] Effective =
     [
         "appendproportion", "compareandsetproportion", "maxlistlength", "maxtransactionlength",
@@ -16,7 +16,7 @@ internal static class PropertyNames
         "workload", "writeallfields", "zeropadding",
     ];
 
-    /// <summary>Names of YCSB's own that do nothing here, with what does the same instead.</summary>
+    /// <summary>The YCSB properties that Testbed ignores, each with the equivalent option if there is one.</summary>
     private static readonly Dictionary<string, string?> WithoutEffect = new(StringComparer.Ordinal)
     {
         ["columnfamily"] = null,
@@ -36,12 +36,12 @@ internal static class PropertyNames
 
     public static bool IsEffective(string name) => Array.IndexOf(Effective, name) >= 0;
 
-    /// <summary>The option that does here what a property does in YCSB; null: there is none.</summary>
+    /// <summary>Returns the command-line option equivalent to a YCSB property, or null if there is none.</summary>
     public static string? OptionFor(string name) => WithoutEffect.GetValueOrDefault(name);
 
     /// <summary>
-    /// The effective name that was meant: at most a quarter of its letters are wrong, three at most. Null:
-    /// the name is another's, such as a setting of a database binding.
+    /// Returns the property that a misspelled name probably means, allowing edits to a quarter of its letters, up to
+    /// three. Returns null for an unrelated name, such as a setting of a database binding.
     /// </summary>
     public static string? Meant(string name)
     {
@@ -50,7 +50,7 @@ internal static class PropertyNames
             return null;
         }
 
-        // As a spreadsheet saves it, recordcount;1000 is a name without a value.
+        // A spreadsheet export such as "recordcount;1000" parses as a name without a value, so use its first field.
         var plain = Plain(name.Trim(';', ',').Split(';', ',')[0]);
         return Effective
             .Select(known => (Known: known, Wrong: EditDistance(plain, Plain(known))))
@@ -60,7 +60,9 @@ internal static class PropertyNames
             .FirstOrDefault();
     }
 
-    /// <summary>Letters and digits in lower case: recordCount and record-count are recordcount.</summary>
+    /// <summary>
+    /// Normalizes a name to lowercase letters and digits, so recordCount and record-count match recordcount.
+    /// </summary>
     private static string Plain(string name) =>
         string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
@@ -71,7 +73,7 @@ internal static class PropertyNames
         .Where(candidate => EditDistance(name.ToLowerInvariant(), candidate) <= candidate.Length / 2)
         .MinBy(candidate => EditDistance(name.ToLowerInvariant(), candidate));
 
-    // Wagner and Fischer, one row at a time.
+    // The Wagner-Fischer algorithm, keeping only one row of the matrix.
     private static int EditDistance(string a, string b)
     {
         int[] row = [.. Enumerable.Range(0, b.Length + 1)];

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Testbed.Workloads.Properties;
 
-/// <summary>What is worth saying about a workload whose properties are right one by one.</summary>
+/// <summary>Checks for problems in the combination of properties that are individually valid.</summary>
 internal static class SpecAdvice
 {
-    /// <summary>Adds it to the warnings, or to the errors where nothing could run.</summary>
+    /// <summary>Adds a warning for each problem, or an error if the workload cannot run.</summary>
     public static void Give(WorkloadSpec spec, PropertyBag bag)
     {
         WarnOfMissingRecords(spec, bag);
@@ -14,8 +14,8 @@ internal static class SpecAdvice
     }
 
     /// <summary>
-    /// In YCSB other clients load the records this one does not; here nobody does. Inserts of the run take
-    /// the numbers after all of them.
+    /// Warns if only part of the records is loaded. YCSB expects other clients to load the rest, but here they stay
+    /// missing, because inserts during the run start at <c>recordcount</c>.
     /// </summary>
     private static void WarnOfMissingRecords(WorkloadSpec spec, PropertyBag bag)
     {
@@ -40,7 +40,7 @@ internal static class SpecAdvice
         }
     }
 
-    /// <summary>Notes what the other properties leave without a use.</summary>
+    /// <summary>Records the properties that have no effect because of other settings.</summary>
     private static void FindUnused(WorkloadSpec spec, PropertyBag bag)
     {
         var request = spec.RequestDistribution;

@@ -3,9 +3,7 @@ using Testbed.Operations;
 
 namespace Testbed.Workloads.Properties;
 
-/// <summary>
-/// Builds a <see cref="WorkloadSpec"/> from a file and overrides, or says line by line why it cannot.
-/// </summary>
+/// <summary>Builds a <see cref="WorkloadSpec"/> from a file and overrides, or reports one line per error.</summary>
 internal sealed class SpecReader(
     WorkloadFile file, IReadOnlyList<string> overrides, Func<string, string?>? readText,
     IReadOnlyList<WorkloadClass> classes)
@@ -58,13 +56,13 @@ internal sealed class SpecReader(
             }
             else
             {
-                // YCSB hands every property to its database binding, whose names are without number.
+                // Not an error: YCSB passes all properties to its database binding, which may define any name.
                 _bag.HasNoEffect(line.Name, PropertyNames.OptionFor(line.Name));
             }
         }
     }
 
-    /// <summary>Null: YCSB's CoreWorkload.</summary>
+    /// <summary>Returns the workload class, or null for YCSB's CoreWorkload.</summary>
     private WorkloadClass? ReadClass()
     {
         const string core = "CoreWorkload";
@@ -72,7 +70,7 @@ internal sealed class SpecReader(
         var known = classes.FirstOrDefault(each => each.Name == name);
         if (known is null && name is not (core or "core") && !name.EndsWith("." + core, StringComparison.Ordinal))
         {
-            // First: what else is wrong may only be so because the file is for another class.
+            // Report this first, because the wrong class may be the cause of the other errors.
             _bag.Errors.Insert(0, $"{_bag.Where("workload")}: workload={name} is not supported; "
                 + "remove the line to use YCSB's CoreWorkload");
         }
@@ -165,7 +163,7 @@ internal sealed class SpecReader(
             _ => 0,
         };
 
-        // Not given, it stays out of the resolved properties, so that runs equal those of earlier releases.
+        // A non-YCSB proportion is resolved only if it is set, so runs stay comparable with earlier releases.
         var isOfYcsb = type is not (OperationType.CompareAndSet or OperationType.Append);
         var weight = isOfYcsb || _bag.Has(name) ? _bag.Real(name, fallback, 0, 1e9, FromZero, ofHundred: 1) : 0;
         if (weight > 0 && !(known?.Types.Contains(type) ?? isOfYcsb))
@@ -176,7 +174,10 @@ internal sealed class SpecReader(
         return weight;
     }
 
-    /// <summary>YCSB takes any int: below 1 is no limit, and a huge one means "for ever".</summary>
+    /// <summary>
+    /// Reads the time limit. YCSB accepts any int: values below 1 mean no limit, and huge values are used to mean
+    /// "forever", so they are clamped.
+    /// </summary>
     private long ReadMaxExecutionTime() => _bag.Has("maxexecutiontime")
         ? Math.Clamp(_bag.Number("maxexecutiontime", 0, int.MinValue, int.MaxValue), 0, MaxSeconds) : 0;
 
