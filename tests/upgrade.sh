@@ -1,15 +1,15 @@
 #!/bin/sh
 # Upgrades clusters of the released nodes to today's under load, with both strategies:
 #   tests/upgrade.sh [OPTION OF harness run...]
-# The released nodes are built from git history into artifacts/releases, once. Ten runs follow: from each
-# release, and from a cluster in which all releases and today's nodes are mixed. Exit code 0: all were VALID.
+# The released nodes are built from git history into artifacts/releases, once. Twelve runs follow: from each
+# release, and from a cluster in which every node runs a different release. Exit code 0: all were VALID.
 # HARNESS names another command than ./harness.sh, NODE another program than the one built with it.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
 harness=${HARNESS:-$root/harness.sh}
 today=${NODE:-$root/harness/bin/Release/net10.0/node/testbed-node}
 kept=$root/artifacts/releases
-releases='2abd54a b8afb92 eaafa815 6a48e52e'
+releases='2abd54a b8afb92 eaafa815 6a48e52e 1b876868'
 export TESTBED_NODE_PROGRAM=''
 
 for commit in $releases; do
@@ -27,13 +27,13 @@ for commit in $releases; do
   touch "$kept/$commit/built"
 done
 
-# One program that is another build for each node.
+# This script starts a different release for each node.
 mkdir -p "$kept/mixed/node"
-export TESTBED_RELEASES="$kept" TESTBED_TODAY="$today"
+export TESTBED_RELEASES="$kept"
 cat >"$kept/mixed/node/testbed-node" <<'END'
 #!/bin/sh
 case " $* " in
-  *" --id 0 "*) exec "$TESTBED_TODAY" "$@" ;;
+  *" --id 0 "*) exec "$TESTBED_RELEASES/1b876868/node/testbed-node" "$@" ;;
   *" --id 4 "*) exec "$TESTBED_RELEASES/6a48e52e/node/testbed-node" "$@" ;;
   *" --id 1 "*) exec "$TESTBED_RELEASES/eaafa815/node/testbed-node" "$@" ;;
   *" --id 3 "*) exec "$TESTBED_RELEASES/b8afb92/node/testbed-node" "$@" ;;
