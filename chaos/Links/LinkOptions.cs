@@ -29,6 +29,7 @@ internal sealed record LinkOptions
           --party NAME=IP       who dials a shared LISTEN is found by the address instead; once for each party
           --control IP:PORT     where commands are taken
           --certificates DIR    take them only over TLS, from who shows the directory's cert.pem
+          --mirror-ports        refuse connections at LISTEN while TARGET refuses them (Linux; not for port 0)
           --exit-with-parent    end when standard input ends, and not at Ctrl-C
           --help                print this
 
@@ -42,6 +43,7 @@ internal sealed record LinkOptions
                                 rate=BYTES: no more pass in a second; egress=BYTES, ingress=BYTES:
                                 a rate that the pairs of one SOURCE, or of one SINK, share
           reset SOURCE>SINK ... resets the living connections that carry such bytes, once
+          refresh               with --mirror-ports, probes every TARGET now
           delays                one line per pair that is slow now, with the time that bytes took
           counters              one line per link
           links                 one line per link: name, where it listens, where it leads
@@ -62,6 +64,9 @@ internal sealed record LinkOptions
     /// <summary>True: the proxy ends with its standard input.</summary>
     public bool ExitWithParent { get; init; }
 
+    /// <summary>True if a link refuses connections while its target does.</summary>
+    public bool MirrorsPorts { get; init; }
+
     /// <summary>Reads a command line; throws <see cref="LinkOptionsException"/>.</summary>
     public static LinkOptions Parse(IReadOnlyList<string> args)
     {
@@ -70,12 +75,18 @@ internal sealed record LinkOptions
         IPEndPoint? control = null;
         string? certificates = null;
         var exitWithParent = false;
+        var mirrorsPorts = false;
         for (var i = 0; i < args.Count; i++)
         {
             switch (args[i])
             {
                 case "--exit-with-parent":
                     exitWithParent = true;
+                    break;
+                case "--mirror-ports" when !OperatingSystem.IsLinux():
+                    throw new LinkOptionsException("--mirror-ports works only on Linux; omit it");
+                case "--mirror-ports":
+                    mirrorsPorts = true;
                     break;
                 case "--control" when control is not null:
                     throw new LinkOptionsException("--control is given twice");
@@ -104,6 +115,7 @@ internal sealed record LinkOptions
             Parties = parties,
             Certificates = certificates,
             ExitWithParent = exitWithParent,
+            MirrorsPorts = mirrorsPorts,
         };
     }
 

@@ -18,7 +18,7 @@ if (args.Contains("--help") || args.Contains("-h"))
 try
 {
     var options = LinkOptions.Parse(args);
-    await using var proxy = new ProxyServer(options.Links, options.Parties);
+    await using var proxy = new ProxyServer(options.Links, options.Parties, options.MirrorsPorts);
     await using var control = new ControlServer(proxy, Log, ControlTls.Load(options.Certificates))
         .Listen(options.Control);
     var end = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);

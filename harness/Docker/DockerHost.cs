@@ -312,6 +312,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         var outside = _containers!.Publishes ? _reservation.Take(inside.Length) : inside;
         var plan = _containers.Plan("links", image.Name,
         [
+            LinkPlan.MirrorPorts,
             .. links.Arguments(At(address, LinkControlPort), exitWithParent: false, CertificatesOf(options)),
             .. links.Places.SelectMany((_, node) =>
                 new[] { "--party", $"{LinkPlan.NodeName(node)}={_network.AddressOf(node)}" }),
@@ -330,6 +331,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                     + await proxy.LastLogLineAsync().ConfigureAwait(false)),
             options.Nodes)
         {
+            MirrorsPorts = true,
             Bypasses = !HasSandboxes ? null : new BypassWatch(links.Places, () => Task.WhenAll(_sandboxes.Select(
                 sandbox => sandbox?.SocketsAsync() ?? Task.FromResult<IReadOnlyList<OpenSocket>>([])))),
         };

@@ -16,7 +16,8 @@ internal static class Commands
             ("links", 1) => Ok(proxy.Links.Select(l => $"link {l.Spec.Name} {proxy.AddressOf(l)} {l.Spec.Target}")),
             ("delays", 1) => Ok(proxy.Board.SlowPairs().Select(slow => Line(slow.Pair, slow.Metrics))),
             ("reset", > 1) => Reset(proxy, words[1..], log),
-            _ => "error unknown command: use rules, counters, links, delays or reset\n",
+            ("refresh", 1) => Refresh(proxy),
+            _ => "error unknown command: use rules, counters, links, delays, refresh or reset\n",
         };
     }
 
@@ -57,6 +58,12 @@ internal static class Commands
         var count = proxy.Reset(pairs);
         log(Invariant($"reset {count} connections: {string.Join(' ', pairs)}"));
         return Ok([Invariant($"connections {count}")]);
+    }
+
+    private static string Refresh(ProxyServer proxy)
+    {
+        proxy.RefreshPorts();
+        return Ok([]);
     }
 
     private static string Unknown(string word) => $"error {word}: no link carries such bytes\n";

@@ -37,13 +37,18 @@ internal sealed class Link(LinkSpec spec, RuleBoard board)
 
     public ICollection<LinkConnection> Connections => _connections.Keys;
 
+    public bool IsStalled => board.Current.Of(_upPair).Stalls || board.Current.Of(_downPair).Stalls;
+
+    /// <summary>Called when the target closes or refuses a connection, before the other side learns of it.</summary>
+    public Action TargetClosed { get; set; } = () => { };
+
     public async Task CarryAsync(Socket client, CancellationToken stop)
     {
         await _slots.WaitAsync(stop).ConfigureAwait(false);
         var connection = new LinkConnection(
-            board, client, spec.Target, new Flow(_upPair, _up), new Flow(_downPair, _down));
+            board, client, spec.Target, new Flow(_upPair, _up), new Flow(_downPair, _down), TargetClosed);
         Interlocked.Increment(ref _accepted);
-        Interlocked.Add(ref _acceptedStalled, connection.IsStalledBy(board.Current) ? 1 : 0);
+        Interlocked.Add(ref _acceptedStalled, IsStalled ? 1 : 0);
         _connections[connection] = true;
         using var end = stop.Register(() => connection.Abort());
         try

@@ -10,7 +10,7 @@ namespace Testbed.Links;
 /// not stalled.
 /// </summary>
 internal sealed partial class LinkConnection(
-    RuleBoard board, Socket client, IPEndPoint target, Flow up, Flow down)
+    RuleBoard board, Socket client, IPEndPoint target, Flow up, Flow down, Action targetClosed)
 {
     private const int BufferBytes = 64 * 1024;
 
@@ -42,6 +42,8 @@ internal sealed partial class LinkConnection(
         await OpenAsync().ConfigureAwait(false);
         if (!await DialAsync().ConfigureAwait(false))
         {
+            targetClosed();
+
             // The refusal is an answer of the one who was dialled.
             await PassAsync(Down, 0).ConfigureAwait(false);
             Abort();
@@ -60,7 +62,7 @@ internal sealed partial class LinkConnection(
     /// <summary>True when it carries the bytes of one of these pairs, by their numbers.</summary>
     public bool IsOf(IReadOnlySet<int> pairs) => pairs.Contains(Up.Pair) || pairs.Contains(Down.Pair);
 
-    public bool IsStalledBy(RuleSnapshot rules) => rules.Of(Up.Pair).Stalls || rules.Of(Down.Pair).Stalls;
+    private bool IsStalledBy(RuleSnapshot rules) => rules.Of(Up.Pair).Stalls || rules.Of(Down.Pair).Stalls;
 
     /// <summary>Resets both sides when a rule wants it.</summary>
     public void Obey(RuleSnapshot rules)
@@ -139,9 +141,20 @@ internal sealed partial class LinkConnection(
                 count = await CarryAsync(flow, buffer, count).ConfigureAwait(false);
             }
 
+            // If the target has exited, the other side's next connection must already be refused.
+            if (count <= 0 && flow == Down)
+            {
+                targetClosed();
+            }
+
             if (count >= 0 && !await TrySendAsync(flow, sink, buffer[..count]).ConfigureAwait(false))
             {
                 count = SinkGone;
+            }
+
+            if (count == SinkGone && flow == Up)
+            {
+                targetClosed();
             }
 
             if (count < 0)

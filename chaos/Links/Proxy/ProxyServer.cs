@@ -14,9 +14,12 @@ internal sealed class ProxyServer : IAsyncDisposable
 
     private readonly IReadOnlyDictionary<IPAddress, string>? _parties;
     private readonly Dictionary<Link, Listener> _listeners = [];
+    private readonly PortMirrors? _mirrors;
 
     /// <summary>Throws <see cref="AddressTakenException"/> at the first address that is taken.</summary>
-    public ProxyServer(IReadOnlyList<LinkSpec> links, IReadOnlyDictionary<IPAddress, string>? parties = null)
+    public ProxyServer(
+        IReadOnlyList<LinkSpec> links, IReadOnlyDictionary<IPAddress, string>? parties = null,
+        bool mirrorsPorts = false)
     {
         _parties = parties;
         Board = new RuleBoard(links);
@@ -29,6 +32,8 @@ internal sealed class ProxyServer : IAsyncDisposable
                 isAlone ? first.CarryAsync : (client, stop) => RouteAsync([.. shared], client, stop));
             shared.ToList().ForEach(link => _listeners[link] = listener);
         }
+
+        _mirrors = mirrorsPorts ? new PortMirrors(_listeners) : null;
     }
 
     public RuleBoard Board { get; }
@@ -45,7 +50,11 @@ internal sealed class ProxyServer : IAsyncDisposable
     {
         Board.Swap(rules);
         Connections.ToList().ForEach(connection => connection.Obey(Board.Current));
+        RefreshPorts();
     }
+
+    /// <summary>Probes every target now instead of at the next poll.</summary>
+    public void RefreshPorts() => _mirrors?.Refresh();
 
     /// <summary>Resets the living connections of some pairs once; returns how many there were.</summary>
     public int Reset(IEnumerable<string> pairs)
@@ -54,9 +63,12 @@ internal sealed class ProxyServer : IAsyncDisposable
         return Connections.Count(connection => connection.IsOf(numbers) && connection.Abort());
     }
 
-    public async ValueTask DisposeAsync() =>
+    public async ValueTask DisposeAsync()
+    {
+        _mirrors?.Dispose();
         await Task.WhenAll(_listeners.Values.Distinct().Select(listener => listener.DisposeAsync().AsTask()))
             .ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Where several parties dial one address, each connection goes over the link of whoever dials.

@@ -91,7 +91,7 @@ internal sealed class Cluster : ICluster
 
     public IReadOnlyDictionary<string, string> Facts => Host.Facts;
 
-    public IReadOnlyList<string> Notes => [.. Host.Notes, .. Syncs?.Notes ?? []];
+    public IReadOnlyList<string> Notes => [.. Host.Notes, .. Syncs?.Notes ?? [], .. InstrumentationNotes()];
 
     public string? WhyNoLeader => Array.Find(_nodes, node => node.State == NodeState.Up) is { } asked
         && Probe.LeaderFailureAt(Site.Nodes[asked.Index].Address) is { } failure ? $"at {asked.Name} {failure.Why}" : null;
@@ -257,6 +257,27 @@ internal sealed class Cluster : ICluster
         foreach (var watch in Launch.Watches)
         {
             watch.Disk?.Dispose();
+        }
+    }
+
+    /// <summary>Names the effects of fault injection on the store that cannot be hidden on this platform.</summary>
+    private IEnumerable<string> InstrumentationNotes()
+    {
+        if (Site.Links is { MirrorsPorts: false })
+        {
+            yield return "on this platform the link proxy resets connections to a closed port instead of refusing them, "
+                + "which can prolong a failover";
+        }
+
+        if (Syncs is not null)
+        {
+            yield return "the nodes' syncs ran through a seccomp filter: latencies include its overhead";
+        }
+
+        if (Options.System.HasInProcessClient && Options.Faults.Any(kind => kind.Links is { Clients: true }))
+        {
+            yield return "WARNING: the client runs inside the harness, so connections that bypass a link fault cannot be detected; "
+                + "make sure that it uses only the addresses that it is given";
         }
     }
 

@@ -233,6 +233,7 @@ internal sealed class ClusterNode(Cluster cluster, int index)
             await Task.Delay(waited.TotalSeconds < 1 ? FirstPoll : SlowPoll, Time, cancel).ConfigureAwait(false);
         }
 
+        await (cluster.Site.Links?.RefreshPortsAsync(cancel) ?? Task.CompletedTask).ConfigureAwait(false);
         if (!TryBecome(NodeState.Up))
         {
             throw await FailedAsync(StartStage.Launch, $"came up and ended again: {LastExit}").ConfigureAwait(false);

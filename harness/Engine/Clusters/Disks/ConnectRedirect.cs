@@ -6,13 +6,38 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Testbed.Harness.Clusters.Disks;
 
+/// <summary>A port of another node, and the port of the link proxy that leads to it.</summary>
+internal sealed record ConnectRoute(int TargetPort, int ProxyPort)
+{
+    /// <summary>No socket can listen on port 0, so Linux refuses every connection to it.</summary>
+    private const int RefusingPort = 0;
+
+    /// <summary>Returns true during a partition, which a refusal cannot cross.</summary>
+    public Func<bool> IsCut { get; init; } = () => false;
+
+    /// <summary>
+    /// Chooses the port for a new connection. A closed target is not dialled directly, because it might start listening
+    /// in the meantime, and the connection would then bypass the proxy.
+    /// </summary>
+    public int ChoosePort()
+    {
+        var isRefused = !IsCut() && PortProbe.IsListening(new IPEndPoint(IPAddress.Loopback, TargetPort)) == false;
+        return isRefused ? RefusingPort : ProxyPort;
+    }
+}
+
 /// <summary>
 /// Leads a node's TCP connections to other nodes through the link proxy, whatever address the store advertises. The
 /// harness connects the node's own socket in its place, so the node's memory and socket options stay as they are.
 /// </summary>
-/// <param name="proxyPorts">For each port of another node, the port at which the proxy stands in for it.</param>
-internal sealed class ConnectRedirect(IReadOnlyDictionary<int, int> proxyPorts)
+/// <param name="routes">The route for each port at which the node may dial another node.</param>
+internal sealed class ConnectRedirect(IReadOnlyDictionary<int, ConnectRoute> routes)
 {
+    /// <summary>The summary's note on a side effect that seccomp_unotify(2) offers no way to prevent.</summary>
+    public const string SignalNote =
+        "connections between nodes were redirected by a seccomp filter, under which a signal can make connect fail with EINTR; "
+        + "to avoid this, install signal handlers with SA_RESTART, or use {reach} and {peers} with --cluster docker";
+
     // struct sockaddr_in and sockaddr_in6 both begin with the family and the port.
     private const int Inet = 2;
     private const int Inet6 = 10;
@@ -58,12 +83,12 @@ internal sealed class ConnectRedirect(IReadOnlyDictionary<int, int> proxyPorts)
             _ => false,
         };
         var port = address[PortOffset..];
-        if (!isLoopback || !proxyPorts.TryGetValue(BinaryPrimitives.ReadUInt16BigEndian(port), out var proxyPort))
+        if (!isLoopback || !routes.TryGetValue(BinaryPrimitives.ReadUInt16BigEndian(port), out var route))
         {
             return false;
         }
 
-        BinaryPrimitives.WriteUInt16BigEndian(port, (ushort)proxyPort);
+        BinaryPrimitives.WriteUInt16BigEndian(port, (ushort)route.ChoosePort());
         return true;
     }
 

@@ -29,6 +29,24 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// <summary>Null where nodes know no other way to each other than the proxy.</summary>
     public BypassWatch? Bypasses { get; init; }
 
+    /// <summary>True if the proxy was started with <see cref="LinkPlan.MirrorPorts"/>.</summary>
+    public bool MirrorsPorts { get; init; }
+
+    /// <summary>Returns true if a fault currently stalls either direction between two parties.</summary>
+    public bool IsCut(string one, string other) => _inForce.Values.Any(rules => rules.Effect.Stalls
+        && (rules.Links.All.Contains(new(one, other)) || rules.Links.All.Contains(new(other, one))));
+
+    /// <summary>Ensures that a node which has just become ready is reachable through the proxy too.</summary>
+    public async Task RefreshPortsAsync(CancellationToken cancel)
+    {
+        if (MirrorsPorts)
+        {
+            // If the proxy has exited, its host reports that.
+            Task refresh = control.AskAsync("refresh", cancel);
+            await refresh.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     public async Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var (links, effect) = (LinkSet.Of(fault, node, nodes), LinkEffect.Of(fault));

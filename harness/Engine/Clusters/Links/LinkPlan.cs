@@ -16,6 +16,9 @@ internal sealed class LinkPlan
 {
     public const string Client = "client";
 
+    /// <summary>The option that makes the proxy refuse connections to closed ports. Linux only.</summary>
+    public const string MirrorPorts = "--mirror-ports";
+
     /// <summary>A node that dials its own listener, which no fault is about.</summary>
     private const string Others = "others";
 

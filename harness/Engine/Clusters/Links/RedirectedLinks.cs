@@ -6,8 +6,9 @@ using Testbed.Injectors;
 namespace Testbed.Harness.Clusters.Links;
 
 /// <summary>
-/// The links that carry connections which nodes make straight to each other's ports. Each has a listener of its own:
-/// at a shared one the proxy must search for the process that dials, which is too slow for a store that dials often.
+/// The links that carry redirected connections between nodes, whether a node dials its peer's real port or a shared
+/// listener of the proxy. Each link has its own listener, because at a shared one the proxy must search for the process
+/// that connected, which takes milliseconds.
 /// </summary>
 internal static class RedirectedLinks
 {
@@ -23,16 +24,25 @@ internal static class RedirectedLinks
 
     /// <summary>The redirect of each node that has one, by name. Throws <see cref="ClusterStartException"/>.</summary>
     public static async Task<Dictionary<string, ConnectRedirect>> AskAsync(
-        ILinkControl proxy, LinkPlan plan, CancellationToken cancel)
+        ILinkControl proxy, LinkController controller, LinkPlan plan, CancellationToken cancel)
     {
         try
         {
             // The lines are "link NAME LISTEN TARGET", in the order of the plan.
             var lines = await proxy.AskAsync("links", cancel).ConfigureAwait(false);
-            return plan.Links.Zip(lines, (link, line) => (Link: link, Chosen: line.Split(' ')[2]))
-                .Where(each => each.Link.Listen == AnyPort)
-                .GroupBy(each => each.Link.From, each => (PortOf(each.Link.Target), PortOf(each.Chosen)))
-                .ToDictionary(ports => ports.Key, ports => new ConnectRedirect(ports.ToDictionary()));
+            var sharedListeners = plan.Links.Where(link => link.Listen != AnyPort)
+                .ToLookup(link => (link.From, link.Target), link => link.Listen);
+            var routes =
+                from each in plan.Links.Zip(lines)
+                let link = each.First
+                where link.Listen == AnyPort
+                let route = new ConnectRoute(PortOf(link.Target), PortOf(each.Second.Split(' ')[2]))
+                {
+                    IsCut = () => controller.IsCut(link.From, link.To),
+                }
+                from dialled in sharedListeners[(link.From, link.Target)].Append(link.Target)
+                group (PortOf(dialled), route) by link.From;
+            return routes.ToDictionary(node => node.Key, node => new ConnectRedirect(node.ToDictionary()));
         }
         catch (NodeControlException e)
         {

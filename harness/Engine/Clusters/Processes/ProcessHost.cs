@@ -64,6 +64,11 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
                 notes.Add($"the nodes' data lay in {SharedTemporary}, since the user {_user!.Name} may not enter the run's directory");
             }
 
+            if (_redirects.Count > 0)
+            {
+                notes.Add(ConnectRedirect.SignalNote);
+            }
+
             if (_strayOutput.Warning is { } stray)
             {
                 notes.Add(stray);
@@ -311,9 +316,11 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
 
     private async Task StartProxyAsync(LinkPlan plan, string control, CancellationToken cancel)
     {
+        var mirrorsPorts = OperatingSystem.IsLinux();
+        string[] mirroring = mirrorsPorts ? [LinkPlan.MirrorPorts] : [];
         var proxy = Start(
             "the link proxy", "links",
-            [.. LinkProgram.Command(),
+            [.. LinkProgram.Command(), .. mirroring,
                 .. plan.Arguments(control, exitWithParent: true, options.Certificates)]);
         for (var waited = TimeSpan.Zero; waited <= ProxyTimeout && proxy.Ended is null; waited += ConnectStep)
         {
@@ -322,9 +329,10 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
             {
                 _links = new LinkController(connection, plan.Nodes)
                 {
+                    MirrorsPorts = mirrorsPorts,
                     Bypasses = IsBuiltIn ? null : new BypassWatch(plan.Places, () => Task.FromResult(Sockets())),
                 };
-                _redirects = await RedirectedLinks.AskAsync(connection, plan, cancel).ConfigureAwait(false);
+                _redirects = await RedirectedLinks.AskAsync(connection, _links, plan, cancel).ConfigureAwait(false);
                 _ = ReportExitAsync(proxy, isProxy: true);
                 return;
             }
