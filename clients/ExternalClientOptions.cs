@@ -5,6 +5,9 @@ namespace Testbed.Clients;
 /// <summary>How to reach an external store. Placeholders are already expanded.</summary>
 public sealed record ExternalClientOptions
 {
+    /// <summary>The environment variable that identifies the processes of a client program.</summary>
+    public const string ProgramVariable = "TESTBED_CLIENT_PROCESS";
+
     /// <summary>The setting that has the engine give gets <see cref="Client.KvOperation.ReadsReplica"/>.</summary>
     public const string ReplicaReadsSetting = "replica_reads";
 

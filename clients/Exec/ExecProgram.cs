@@ -47,6 +47,7 @@ internal sealed class ExecProgram : IDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            Environment = { [ExternalClientOptions.ProgramVariable] = "1" },
         };
         string[] command = OperatingSystem.IsWindows()
             ? [program, .. options.Arguments]

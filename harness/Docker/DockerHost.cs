@@ -32,6 +32,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     private NodeImage? _idleImage;
     private DockerNetwork? _network;
     private readonly PortReservation _reservation = new();
+    private readonly ClientProcesses _clients = new();
     private IReadOnlyList<int> _ports = [];
     private RunningContainer? _proxy;
     private LinkController? _links;
@@ -332,11 +333,17 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             options.Nodes)
         {
             MirrorsPorts = true,
-            Bypasses = !HasSandboxes ? null : new BypassWatch(links.Places, () => Task.WhenAll(_sandboxes.Select(
-                sandbox => sandbox?.SocketsAsync() ?? Task.FromResult<IReadOnlyList<OpenSocket>>([])))),
+            Bypasses = !HasSandboxes ? null : new BypassWatch(links.Places, SocketsAsync),
         };
         _ = proxy.ReportExitAsync("the link proxy", cluster, isProxy: true);
         return ways[1..];
+    }
+
+    private async Task<IReadOnlyList<OpenSocket>[]> SocketsAsync()
+    {
+        var none = Task.FromResult<IReadOnlyList<OpenSocket>>([]);
+        var nodes = _sandboxes.Select(sandbox => sandbox?.SocketsAsync() ?? none);
+        return [.. await Task.WhenAll(nodes).ConfigureAwait(false), _clients.Sockets()];
     }
 
     private string WayTo(int place, int port) =>

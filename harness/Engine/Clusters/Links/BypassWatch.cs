@@ -13,9 +13,14 @@ namespace Testbed.Harness.Clusters.Links;
 /// <param name="Name">Of the port in the description; null: it has none.</param>
 internal sealed record Bypass(int? From, int To, int Port, string? Name)
 {
+    /// <summary>The value of <see cref="From"/> for a client program.</summary>
+    public const int Client = -1;
+
     public override string ToString() => (From, Name) switch
     {
         (null, _) => $"n{To} takes UDP at {Placeholder}, and the link proxy carries only TCP",
+        (Client, _) => Invariant($"the client connects directly to port {Port} of n{To}, bypassing the link proxy; ")
+            + "make it use only the addresses in its init message, or have nodes advertise {reach_client}",
         (_, null) => Invariant($"n{From} dials port {Port} of n{To} directly, which the description does not name; ")
             + "make it a placeholder such as {bus_port}, and have other nodes dial {reach_bus}",
         _ => $"n{From} dials {Placeholder} of n{To} directly; in the description, have other nodes dial "
@@ -31,7 +36,9 @@ internal sealed record Bypass(int? From, int To, int Port, string? Name)
 /// connections escape is not the one that the run reports.
 /// </summary>
 /// <param name="places">Where the nodes listen, as they see it.</param>
-/// <param name="look">The sockets of each node, with those of its sidecars. Never fails.</param>
+/// <param name="look">
+/// Returns the sockets of each node with its sidecars, followed by those of the client programs. Never throws.
+/// </param>
 internal sealed class BypassWatch(
     IReadOnlyList<NodePlace> places, Func<Task<IReadOnlyList<OpenSocket>[]>> look) : IDisposable
 {
@@ -51,9 +58,9 @@ internal sealed class BypassWatch(
     {
         foreach (var (to, place) in places.Index())
         {
-            var others = Enumerable.Range(0, places.Count).Where(node =>
-                links.All.Contains(new(LinkPlan.NodeName(node), LinkPlan.NodeName(to)))
-                || links.All.Contains(new(LinkPlan.NodeName(to), LinkPlan.NodeName(node)))).ToList();
+            var others = Enumerable.Range(0, sockets.Length).Where(party =>
+                links.All.Contains(new(NameOf(party), NameOf(to)))
+                || links.All.Contains(new(NameOf(to), NameOf(party)))).ToList();
             var host = IPEndPoint.Parse(place.Address).Address;
             foreach (var server in sockets[to].Where(socket => socket.Role != SocketRole.Connected && others.Count > 0))
             {
@@ -67,10 +74,12 @@ internal sealed class BypassWatch(
                 foreach (var from in others.Where(node => server.Role == SocketRole.Listening
                     && sockets[node].Any(socket => Dials(socket, host, port))))
                 {
-                    yield return new Bypass(from, to, port, name);
+                    yield return new Bypass(from == places.Count ? Bypass.Client : from, to, port, name);
                 }
             }
         }
+
+        string NameOf(int party) => party == places.Count ? LinkPlan.Client : LinkPlan.NodeName(party);
     }
 
     public void Begin(PlannedFault fault, LinkSet links)

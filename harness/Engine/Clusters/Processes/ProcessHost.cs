@@ -41,6 +41,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private readonly Lock _telling = new();
     private readonly PortReservation _reservation = new();
     private readonly SharedSegments _segments = new();
+    private readonly ClientProcesses _clients = new();
     private IReadOnlyList<int> _ports = [];
     private NodeUser? _user;
     private string? _movedData;
@@ -345,7 +346,7 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     /// <summary>The logs of a node's sidecars begin with its name.</summary>
     private IReadOnlyList<OpenSocket>[] Sockets() => ProcessSockets.Of(Enumerable.Range(0, options.Nodes).Select(
         node => _processes.Where(each => each.Key.Split('-')[0] == LinkPlan.NodeName(node))
-            .SelectMany(each => each.Value.Processes, (_, process) => process.Pid)));
+            .SelectMany(each => each.Value.Processes, (_, process) => process.Pid)).Append(_clients.Pids));
 
     private NodeProcess Start(
         string name, string log, IReadOnlyList<string> words, NodeLaunch? node = null, int sidecar = 0)
