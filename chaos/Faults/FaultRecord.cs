@@ -40,6 +40,9 @@ public sealed record FaultRecord
     /// <summary>The time at which healing was requested, by the plan or because the run ended.</summary>
     public long? HealRequestedNanos { get; init; }
 
+    /// <summary>The time at which the fault would have been healed if nothing had delayed it.</summary>
+    public long? PlannedHealNanos { get; init; }
+
     /// <summary>The time at which the node responded again.</summary>
     public long? HealedNanos { get; init; }
 

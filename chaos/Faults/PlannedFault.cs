@@ -56,6 +56,20 @@ public sealed record PlannedFault
         }
     }
 
+    /// <summary>The time until the fault must be healed. Set only during injection; null means no limit.</summary>
+    public long? RemainingNanos { get; init; }
+
+    /// <summary>Shortens a wait for evidence so that it ends before the fault is due to be healed.</summary>
+    /// <param name="minimum">The time before which no evidence can exist, such as the delay of a slow link.</param>
+    public TimeSpan EvidenceTimeout(TimeSpan usual, TimeSpan minimum = default)
+    {
+        // The rest of the time is for the last poll and for recording the evidence.
+        const double UsableShare = 0.9;
+        var usableNanos = RemainingNanos * UsableShare ?? double.PositiveInfinity;
+        var nanos = Math.Min(usual.TotalNanoseconds, Math.Max(usableNanos, minimum.TotalNanoseconds));
+        return TimeSpan.FromMilliseconds(Math.Round(nanos / 1e6));
+    }
+
     public bool Equals(PlannedFault? other) =>
         other is not null && Id == other.Id && Kind == other.Kind && Target == other.Target
         && AtNanos == other.AtNanos && HealAtNanos == other.HealAtNanos

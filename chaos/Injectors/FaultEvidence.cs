@@ -12,6 +12,9 @@ public abstract record FaultEvidence
     /// <summary>Of a healing: why the fault, seen over its whole time, was not the one asked for; else null.</summary>
     public virtual string? Refutation => null;
 
+    /// <summary>The time spent collecting this evidence after the fault had already been healed.</summary>
+    public virtual TimeSpan Lag => TimeSpan.Zero;
+
     public FaultEvidence Then(FaultEvidence next) => new Sequence(this, next);
 
     public sealed override string ToString() => FormattableString.Invariant(Words);

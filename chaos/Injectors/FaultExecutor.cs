@@ -20,6 +20,10 @@ public sealed class FaultExecutor(
 {
     private const long CatchUpTimeoutNanos = 30_000_000_000;
     private const long LeaderTimeoutNanos = 5_000_000_000;
+
+    /// <summary>A fault that starts late by at most this share of its length keeps its planned end.</summary>
+    private const double NegligibleDelay = 0.05;
+
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(15);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
@@ -180,14 +184,15 @@ public sealed class FaultExecutor(
                 await AdmitAsync(record.Fault, record.Away(control.Count), cancel).ConfigureAwait(false);
             }
 
-            record = record with { AppliedNanos = nowNanos() };
+            record = StartingNow(record);
+            var fault = record.Fault with { RemainingNanos = record.HealRequestedNanos - record.AppliedNanos };
             using var release = wait is null || record.Fault.Kind.StopsAtOnce ? null
                 : _time.CreateTimer(_ => wait.Release(), null, ShortHold, Timeout.InfiniteTimeSpan);
 
             // Not cancelled half-way: a signal that was sent without its evidence would be a fault nobody
             // knows of. The cluster bounds each of these itself.
             var evidence = await control.InjectAsync(
-                record.Fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
+                fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
             var observed = nowNanos();
             record = record with
             {
@@ -212,6 +217,20 @@ public sealed class FaultExecutor(
         return record;
     }
 
+    /// <summary>Records the start of a fault. One that had to wait keeps its length, unless the phase ends.</summary>
+    private FaultRecord StartingNow(FaultRecord record)
+    {
+        var now = nowNanos();
+        var delay = now - record.RequestedNanos;
+        record = record with { AppliedNanos = now, PlannedHealNanos = record.HealRequestedNanos };
+        if (record.HealRequestedNanos is { } heal && delay > NegligibleDelay * (heal - record.RequestedNanos))
+        {
+            return record with { HealRequestedNanos = Math.Min(heal + delay, EndNanos) };
+        }
+
+        return record;
+    }
+
     /// <summary>Finds the nodes that the fault's target means now.</summary>
     private async Task<FaultRecord> PlaceAsync(FaultRecord record, ClusterEvent? seen, CancellationToken cancel)
     {
@@ -233,6 +252,7 @@ public sealed class FaultExecutor(
     private async Task HealAsync(FaultRecord record, CancellationToken cancel)
     {
         var node = record.Node ?? FaultTarget.NoNode;
+        var begunNanos = nowNanos();
         _claims.BeginHealing(record.Fault);
         try
         {
@@ -240,7 +260,7 @@ public sealed class FaultExecutor(
             record = record with
             {
                 State = FaultState.Healed,
-                HealedNanos = nowNanos(),
+                HealedNanos = Math.Max(begunNanos, nowNanos() - (long)evidence.Lag.TotalNanoseconds),
                 HealEvidence = evidence.ToString(),
                 IsRefuted = evidence.Refutation is not null,
                 Evidence = evidence.Refutation ?? record.Evidence,

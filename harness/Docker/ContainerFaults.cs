@@ -68,7 +68,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     private FaultProvider Throttle(FaultKind kind, FaultArgument cpus) => new(
         kind,
         (fault, node, cancel) =>
-            cluster[node].ActAsync(() => ThrottleAsync(cluster[node], fault[cpus], cancel), cancel),
+            cluster[node].ActAsync(() => ThrottleAsync(cluster[node], fault, fault[cpus], cancel), cancel),
         (_, node, cancel) => cluster[node].ActAsync(() => UnthrottleAsync(cluster[node]), cancel));
 
     /// <summary>Returns a heal action that undoes a fault and restarts the node if it has exited.</summary>
@@ -80,8 +80,10 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
     };
 
     /// <summary>Lowers the CPU quota and waits until the kernel has throttled the node.</summary>
-    private async Task<FaultEvidence> ThrottleAsync(ClusterNode node, double cpus, CancellationToken cancel)
+    private async Task<FaultEvidence> ThrottleAsync(
+        ClusterNode node, PlannedFault fault, double cpus, CancellationToken cancel)
     {
+        var timeout = fault.EvidenceTimeout(EffectTimeout, minimum: TimeSpan.FromMicroseconds(2 * CpuPeriodMicros));
         var life = Up(node);
         if (cpus >= cluster.Options.NodeCpus)
         {
@@ -91,7 +93,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 
         var before = _throttledBefore[node.Index] = life.ThrottledPeriods() ?? 0;
         await SetCpusAsync(node, cpus).ConfigureAwait(false);
-        for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < EffectTimeout;)
+        for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < timeout;)
         {
             await Task.Delay(Poll, cancel).ConfigureAwait(false);
             if (life.ThrottledPeriods() > before)
@@ -103,7 +105,7 @@ internal sealed class ContainerFaults(DockerHost host, Cluster cluster)
 
         await UnthrottleAsync(node).ConfigureAwait(false);
         throw new NodeControlException(Invariant(
-            $"{node.Name} never needed more than {cpus} CPUs within {EffectTimeout.TotalSeconds} s"));
+            $"{node.Name} never needed more than {cpus} CPUs within {timeout.TotalSeconds} s"));
     }
 
     private async Task<FaultEvidence> UnthrottleAsync(ClusterNode node)

@@ -125,6 +125,15 @@ internal sealed class TimeFrame
     private void AddFault(List<Mark> marks, FaultSpan fault, double y)
     {
         string label = ChartNames.FaultLabel(fault);
+        if (findings.Run.Summary.Faults.FirstOrDefault(f => f.Id == fault.Id)?.Deviation is { } deviation)
+        {
+            // A thin bar below the fault shows its planned interval.
+            double from = findings.Clock.Seconds(deviation.PlannedAtNs);
+            double until = from + (deviation.PlannedForNs / 1e9) ?? fault.End;
+            marks.Add(new BoxMark(from, until, y - 0.48, y - 0.38, Tone.Ink) { Opacity = 0.6 });
+            label += ", " + FaultSentences.Planned(deviation, findings.Clock);
+        }
+
         marks.Add(new BoxMark(fault.Start, fault.End, y - 0.38, y + 0.38,
             Tone.Vermilion) { Opacity = 0.28 });
         marks.Add(new TextMark(fault.Start, y, label, Tone.Ink, Side(fault.Start, label))

@@ -6,6 +6,9 @@ namespace Testbed.Reports;
 /// <summary>Describes a run's faults and their effects in sentences.</summary>
 internal static class FaultSentences
 {
+    /// <summary>The time that a store may take to settle before a missing recovery is held against it.</summary>
+    private const long SettlingNanos = 2_000_000_000;
+
     /// <summary>Describes when a fault was applied, when it was healed, and when the node caught up.</summary>
     public static string Sentence(FaultRow row, FaultMetrics? metrics, ReportClock clock, bool hidesCatchUp = false)
     {
@@ -21,6 +24,12 @@ internal static class FaultSentences
         bool areSeveral = FaultText.TryTarget(row.Node, out FaultTarget target) && target.IsGroup;
         string done = (areSeveral ? kind?.WordBetween : kind?.Word) ?? $"under {row.Kind}";
         string text = $"{node} {done} at {Units.Seconds(clock.Seconds(applied))}";
+        if (metrics?.Deviation is { } deviation)
+        {
+            text += deviation.PlannedForNs is null ? "" : $" for {Units.Nanos(deviation.ActualForNs)}";
+            text += $", but {Planned(deviation, clock)}";
+        }
+
         if (metrics?.DetectNs is long detect)
         {
             text += $" (noticed {WithinWindow(detect)}{ServedAgain(metrics)})";
@@ -36,6 +45,15 @@ internal static class FaultSentences
             : hidesCatchUp ? text + " and accepting connections"
             : text + $", caught up {Units.Nanos(catchUp)} later" + (metrics!.BySnapshot ? " from a snapshot" : "");
     }
+
+    /// <summary>Describes the plan of a fault that deviated from it: "planned at 2.0 s for 4.00 s".</summary>
+    public static string Planned(PlanDeviation deviation, ReportClock clock) =>
+        $"planned at {Units.Seconds(clock.Seconds(deviation.PlannedAtNs))}"
+        + (deviation.PlannedForNs is long length ? $" for {Units.Nanos(length)}" : "");
+
+    public static string WrongLength(FaultMetrics fault) =>
+        $"{fault.Kind} of {fault.Node} lasted {Units.Nanos(fault.Deviation?.ActualForNs)} "
+        + $"instead of the planned {Units.Nanos(fault.Deviation?.PlannedForNs)}";
 
     /// <summary>Describes when service resumed. Returns an empty string if it was never interrupted.</summary>
     private static string ServedAgain(FaultMetrics metrics) =>
@@ -96,14 +114,35 @@ internal static class FaultSentences
 
         FaultMetrics[] faults =
             [.. findings.Run.Summary.Faults.Where(f => findings.Faults.Any(shown => shown.Id == f.Id))];
-        long? recovery = faults.Max(f => f.FullRecoveryNs);
-        bool all = faults.All(f => f.FullRecoveryNs is not null);
         if (faults.Length > 0)
         {
-            yield return (all
-                ? $"goodput and latency recovered {WithinWindow(recovery)} of the fault"
-                : "no full recovery of goodput and latency was observed after some faults") + Doubt(findings.AreFaultsDisturbed);
+            yield return Recovery(findings, faults);
         }
+    }
+
+    /// <summary>Distinguishes a store that did not recover from a run that was too short to show a recovery.</summary>
+    private static string Recovery(Findings findings, FaultMetrics[] faults)
+    {
+        string doubt = Doubt(findings.AreFaultsDisturbed);
+        if (faults.All(f => f.FullRecoveryNs is not null))
+        {
+            return $"goodput and latency recovered {WithinWindow(faults.Max(f => f.FullRecoveryNs))} of the fault{doubt}";
+        }
+
+        long start = findings.Clock.Nanos(0);
+        long end = start + findings.Run.Summary.MeasuredNs;
+        if (faults.Min(f => f.AppliedNs) - start < Availability.BaselineNanos + WindowSeries.WindowNs)
+        {
+            return $"recovery was not measured: it needs more than {Units.Nanos(Availability.BaselineNanos)} before the first fault";
+        }
+
+        long observed = end - faults.Max(f => f.CaughtUpNs ?? f.HealedNs ?? end);
+        if (observed < Availability.RecoveryNanos + SettlingNanos)
+        {
+            return $"recovery was not measured: it needs {Units.Nanos(Availability.RecoveryNanos + SettlingNanos)} after the last node is back";
+        }
+
+        return $"goodput or latency did not recover in the {Units.Nanos(observed)} after the last node was back{doubt}";
     }
 
     /// <summary>Returns the suffix that marks a metric as possibly affected by other load on the machine.</summary>

@@ -7,21 +7,39 @@ public static class ThresholdCheck
 {
     /// <summary>
     /// Adds the threshold results to the summary. If a valid run misses a threshold, its exit code and reason reflect
-    /// that. Thresholds are not judged for other runs, whose metrics are unreliable.
+    /// that. Thresholds are not judged for other runs, whose metrics are unreliable. Nor is a threshold judged if a
+    /// fault of the wrong length may have decided it. The run is then void, unless it missed another threshold.
     /// </summary>
     public static Summary Judge(Summary run, IReadOnlyList<Threshold> thresholds)
     {
         bool counts = VerdictTable.AllowsThresholds(run.Causes);
         List<ThresholdFinding> findings = [.. run.Limits];
         List<Cause> missed = [];
+        List<Cause> unjudged = [];
         foreach (Threshold threshold in thresholds)
         {
             (ThresholdFinding finding, string? why) = threshold.Hold(run);
+            if (counts && threshold.Phase != PhaseNames.Steady && DistortingFault(run, isMet: why is null) is { } fault)
+            {
+                string reason = FaultSentences.WrongLength(fault);
+                findings.Add(finding with { IsMet = null });
+                unjudged.Add(new Cause(CauseKind.FaultNotAsPlanned, $"{reason}, so \"{finding.Limit}\" was not judged")
+                {
+                    Threshold = finding.Limit,
+                });
+                continue;
+            }
+
             findings.Add(counts ? finding : finding with { IsMet = null });
             if (counts && why is not null)
             {
                 missed.Add(new Cause(CauseKind.ThresholdMissed, why) { Threshold = finding.Limit });
             }
+        }
+
+        if (missed.Count == 0 && unjudged.Count > 0)
+        {
+            return run.WithCauses(unjudged) with { Limits = findings, VerdictReason = unjudged[0].Detail };
         }
 
         if (missed.Count == 0)
@@ -31,5 +49,22 @@ public static class ThresholdCheck
 
         string details = string.Join(" and ", missed.Select(cause => cause.Detail));
         return run.WithCauses(missed) with { Limits = findings, VerdictReason = $"{run.VerdictReason}, but {details}" };
+    }
+
+    /// <summary>
+    /// Finds a fault that may have decided a threshold: one that was too long if the threshold was missed, or too short
+    /// if it was met. Short faults are ignored if nine in ten of their kind had their full length, as in a soak test.
+    /// </summary>
+    private static FaultMetrics? DistortingFault(Summary run, bool isMet)
+    {
+        if (!isMet)
+        {
+            return run.Faults.FirstOrDefault(fault => fault.Deviation is { IsLonger: true });
+        }
+
+        var shortened = run.Faults.Where(fault => fault.Deviation is { IsShorter: true }).GroupBy(fault => fault.Kind);
+        return shortened.FirstOrDefault(kind => 10 * kind.Count() > AppliedCount(kind.Key))?.First();
+
+        int AppliedCount(string kind) => run.Faults.Count(fault => fault.Kind == kind && fault.AppliedNs is not null);
     }
 }

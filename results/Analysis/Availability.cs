@@ -13,6 +13,9 @@ public static class Availability
     /// <summary>How long goodput and latency must be back to normal to count as recovered.</summary>
     public const long RecoveryNanos = 5_000_000_000;
 
+    /// <summary>The shortest time before the first fault that can serve as a baseline.</summary>
+    public const long BaselineNanos = 1_000_000_000;
+
     /// <summary>Share of the baseline's goodput that counts as normal.</summary>
     public const double RecoveredGoodput = 0.95;
 
@@ -213,7 +216,7 @@ public static class Availability
         var p99 = Median([.. stretch.Where(slot => slot.Good > 0).Select(slot => slot.P99Us)]);
         return !stretch.Exists(slot => slot is { AllReads: > 0, GoodReads: 0 } or { AllWrites: > 0, GoodWrites: 0 })
             && stretch.Count(baseline.IsSlow) <= MaxSlowWindows
-            && stretch.Sum(slot => slot.Good) >= goodputShare * baseline.GoodPerWindow * windows
+            && stretch.Sum(slot => slot.Good) >= baseline.MinGood(windows, goodputShare)
             && p99 <= RecoveredLatency * baseline.P99Us;
     }
 
@@ -263,6 +266,8 @@ public static class Availability
     /// <summary>The normal goodput and latency, taken from the measured windows before the first fault.</summary>
     private sealed class Baseline
     {
+        private readonly long _windows;
+
         public Baseline(SortedDictionary<long, Slot> slots, long firstFaultNanos)
         {
             var latencies = new List<double>();
@@ -282,7 +287,8 @@ public static class Availability
             }
 
             // Less than one second of data is not a reliable baseline.
-            Known = count >= 10 && good > 0;
+            Known = count * WindowRow.LengthNanos >= BaselineNanos && good > 0;
+            _windows = count;
             GoodPerWindow = Known ? good / (double)count : 0;
             P99Us = Known ? Median(latencies) : 0;
         }
@@ -294,6 +300,17 @@ public static class Availability
 
         /// <summary>The median of the windows' p99.</summary>
         public double P99Us { get; }
+
+        /// <summary>
+        /// Returns the fewest successes in so many windows that count as normal. At low rates, random arrivals alone
+        /// vary by more than the share allows, so three standard deviations of a Poisson count are always tolerated.
+        /// </summary>
+        public double MinGood(int windows, double share)
+        {
+            var expected = GoodPerWindow * windows;
+            var deviation = Math.Sqrt(expected * (1 + ((double)windows / Math.Max(1, _windows))));
+            return Math.Min(share * expected, expected - (3 * deviation));
+        }
 
         /// <summary>
         /// Returns true if an operation took longer than both 50 ms and ten times the baseline p99, which a client

@@ -314,6 +314,10 @@ public sealed record FaultMetrics(
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? WriteStallNs { get; init; }
+
+    /// <summary>Null if the fault kept to its plan, and in results from before 0.5.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlanDeviation? Deviation { get; init; }
 }
 
 /// <summary>

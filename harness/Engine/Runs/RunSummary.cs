@@ -128,6 +128,7 @@ internal static class RunSummary
                 // A process that survived the fault may have installed its snapshot earlier.
                 BySnapshot = FaultKinds.Find(f.Kind) is { EndsNode: true }
                     && found.CatchUps.GetValueOrDefault(f.Id).BySnapshot,
+                Deviation = FaultEffects.Deviation(found.Faults.FirstOrDefault(record => record.Fault.Id == f.Id)),
             })];
     }
 

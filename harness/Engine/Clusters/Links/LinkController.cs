@@ -54,9 +54,13 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         try
         {
             await SetAsync(fault, new LinkRules(links, effect)).ConfigureAwait(false);
-            return await (fault.Kind == FaultKinds.Reset ? ResetAsync(links, cancel)
-                : effect.Stalls ? CutAsync(links, cancel) : SlowAsync(links, effect, fault.Asked, cancel))
-                .ConfigureAwait(false);
+            if (fault.Kind == FaultKinds.Reset)
+            {
+                return await ResetAsync(links, cancel).ConfigureAwait(false);
+            }
+
+            var evidence = effect.Stalls ? CutAsync(links, fault, cancel) : SlowAsync(links, effect, fault, cancel);
+            return await evidence.ConfigureAwait(false);
         }
         catch
         {
@@ -83,7 +87,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
                 var silent = links.Directions.Where(pairs => now.Sum(pairs).Bytes == before.Sum(pairs).Bytes)
                     .SelectMany(pairs => pairs).ToList();
-                var isOneWay = took > Timeout && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
+                var isOneWay = took > Quiet && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
                 return silent.Count == 0 || isOneWay
                     ? new LinksMended(links.Without(silent), took, waited, delays) : null;
             },
@@ -101,11 +105,14 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// Waits for a stretch in which nothing passed while every direction held something back; at the timeout
     /// one direction is enough, the others may have had no traffic.
     /// </summary>
-    private Task<FaultEvidence> CutAsync(LinkSet links, CancellationToken cancel)
+    private Task<FaultEvidence> CutAsync(LinkSet links, PlannedFault fault, CancellationToken cancel)
     {
-        var (last, quietFrom) = (new PairCounters(-1, 0, 0), TimeSpan.Zero);
+        var timeout = fault.EvidenceTimeout(Timeout, minimum: Poll);
+        var enoughQuiet = timeout < 2 * Quiet ? timeout / 2 : Quiet;
+        var last = new PairCounters(-1, 0, 0);
+        var quietFrom = TimeSpan.Zero;
         return UntilAsync(
-            Timeout,
+            timeout,
             async (took, isLate) =>
             {
                 // What was read before the rule came may still be on its way out: silence is counted from the
@@ -113,7 +120,8 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
                 quietFrom = now.Sum(links.All).Bytes == last.Bytes ? quietFrom : took;
                 last = now.Sum(links.All);
-                return took - quietFrom >= Quiet && links.Show(pairs => now.Sum(pairs).Held > 0, isLate)
+                var isQuiet = took - quietFrom >= enoughQuiet || (isLate && timeout < Quiet);
+                return isQuiet && links.Show(pairs => now.Sum(pairs).Held > 0, isLate)
                     ? new LinksCut(links.Name, took - quietFrom, now.Sum(links.Towards), now.Sum(links.From)) : null;
             },
             within => last.Held > 0 ? $"bytes still passed on the links of {links.Name} {within} after they were cut"
@@ -125,21 +133,25 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// Waits until bytes took as long as was asked for, and had to wait for each other where they are limited.
     /// </summary>
     private async Task<FaultEvidence> SlowAsync(
-        LinkSet links, LinkEffect effect, string asked, CancellationToken cancel)
+        LinkSet links, LinkEffect effect, PlannedFault fault, CancellationToken cancel)
     {
+        var asked = fault.Asked;
+        var delay = TimeSpan.FromMilliseconds(effect.DelayMillis + effect.JitterMillis);
+
         // Both readings of the counters lie within this time, so slow answers cannot inflate a rate.
         var counted = Stopwatch.StartNew();
         var before = await AskAsync("counters", cancel).ConfigureAwait(false);
         return await UntilAsync(
-            Timeout + TimeSpan.FromMilliseconds(effect.DelayMillis + effect.JitterMillis),
+            fault.EvidenceTimeout(Timeout + delay, minimum: (delay * 1.25) + Poll),
             async (took, isLate) =>
             {
                 var slow = await AskAsync("delays", cancel).ConfigureAwait(false);
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
                 var isLimited = effect.BytesPerSecond > 0 || effect.Egress > 0;
+                var hasWaited = took >= Quiet || isLate;
                 var hasSeenEnough = isLimited
-                    ? slow.Delays(links.All).Queued > 0 && took >= Quiet
-                    : links.Show(pairs => slow.Delays(pairs).AreEnough, isOneEnough: false) || took >= Quiet;
+                    ? slow.Delays(links.All).Queued > 0 && hasWaited
+                    : links.Show(pairs => slow.Delays(pairs).AreEnough, isOneEnough: false) || hasWaited;
                 if (!hasSeenEnough || !links.Show(pairs => IsSlow(slow.Delays(pairs)), isLate))
                 {
                     return null;

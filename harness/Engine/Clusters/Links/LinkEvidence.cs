@@ -58,6 +58,9 @@ internal sealed record LinksReset(string Name, long Count) : LinkEvidence
 internal sealed record LinksMended(LinkSet Links, TimeSpan Took, PairCounters? Waited, PairDelays? Delays)
     : LinkEvidence
 {
+    // A reset has no rule to lift, and lasts until new connections carry bytes.
+    public override TimeSpan Lag => Waited is null && Delays is null ? TimeSpan.Zero : Took;
+
     public override string? Refutation => Delays is { AreEnough: true } slow && slow.Late > slow.Pieces / 2
         ? Invariant($"the link proxy did not keep the delay: {100 * slow.Late / slow.Pieces} % of its transfers took ")
             + "over 1.5 times as long; ask for a longer delay, or lower the load on this machine"

@@ -45,6 +45,7 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
     private async Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var netem = NetemOf(fault);
+        var timeout = fault.EvidenceTimeout(WaitTimeout);
         try
         {
             await Queue.BeginAsync(node, netem, cancel).ConfigureAwait(false);
@@ -56,10 +57,10 @@ internal sealed class PacketFaults(Func<IPacketQueue?> queue)
                     return new PacketsHit(counts, netem, IsOver: false);
                 }
 
-                if (Stopwatch.GetElapsedTime(begun) > WaitTimeout)
+                if (Stopwatch.GetElapsedTime(begun) > timeout)
                 {
                     throw new NodeControlException(string.Create(CultureInfo.InvariantCulture,
-                        $"netem {netem} had nothing to do within {WaitTimeout.TotalSeconds} s: {counts}"));
+                        $"netem {netem} had nothing to do within {timeout.TotalSeconds} s: {counts}"));
                 }
 
                 await Task.Delay(Poll, cancel).ConfigureAwait(false);

@@ -19,21 +19,23 @@ internal sealed class Starving(Cluster cluster)
     private readonly ConcurrentDictionary<int, (ManualResetEventSlim End, Task<string> Over)> _starved = new();
 
     public FaultProvider Provider => new(
-        FaultKinds.Starve, (fault, node, cancel) => BeginAsync(node, fault[FaultKinds.ShareLeft], cancel),
-        (_, node, _) => EndAsync(node));
+        FaultKinds.Starve, BeginAsync, (_, node, _) => EndAsync(node));
 
-    private async Task<FaultEvidence> BeginAsync(int node, double share, CancellationToken cancel)
+    private async Task<FaultEvidence> BeginAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         if (cluster[node] is not { State: NodeState.Up, Running: NodeProcess process })
         {
             throw new NodeControlException($"{cluster[node].Name} is not running");
         }
 
+        var share = fault[FaultKinds.ShareLeft];
+        var turn = TimeSpan.FromMilliseconds(TurnMillis);
+        var sampledTurns = (int)(fault.EvidenceTimeout(Enough * turn, minimum: turn) / turn);
         var end = new ManualResetEventSlim(initialState: false, spinCount: 0);
         var seen = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         _starved[node] = (end, Task.Factory.StartNew(
-            () => TakeTurns(process, share, end, seen), CancellationToken.None, TaskCreationOptions.LongRunning,
-            TaskScheduler.Default));
+            () => TakeTurns(process, share, sampledTurns, end, seen), CancellationToken.None,
+            TaskCreationOptions.LongRunning, TaskScheduler.Default));
         if (await seen.Task.WaitAsync(cancel).ConfigureAwait(false) is { } ran)
         {
             return ran + FormattableString.Invariant($" (asked for: {100 * share:0.#} %)");
@@ -56,7 +58,8 @@ internal sealed class Starving(Cluster cluster)
 
     /// <summary>Until it is to end or the process does. The first turns are seen as null if it never stood.</summary>
     private static string TakeTurns(
-        NodeProcess process, double share, ManualResetEventSlim end, TaskCompletionSource<string?> seen)
+        NodeProcess process, double share, int sampledTurns, ManualResetEventSlim end,
+        TaskCompletionSource<string?> seen)
     {
         var (ran, stood, hasStood) = (0.0, 0.0, false);
         for (var turn = 1; !end.IsSet && process.TrySend(UnixSignal.Stop); turn++)
@@ -67,7 +70,7 @@ internal sealed class Starving(Cluster cluster)
             // Where the system does not tell the state, it is believed.
             hasStood |= process.States is var states && (states.Length == 0 || states.Contains('T'));
             ran += process.TrySend(UnixSignal.Continue) ? Pass(share * TurnMillis) : 0;
-            _ = turn == Enough && seen.TrySetResult(hasStood ? Ran() : null);
+            _ = turn == sampledTurns && seen.TrySetResult(hasStood ? Ran() : null);
         }
 
         _ = seen.TrySetResult(hasStood ? Ran() : null);

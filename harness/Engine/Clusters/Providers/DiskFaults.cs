@@ -73,12 +73,15 @@ internal sealed class DiskFaults(Cluster cluster)
         var (watch, delay, rate) = (WatchOf(node), TimeOf(fault[FaultKinds.SyncDelay]), fault[FaultKinds.SyncRate]);
         var before = watch.Counts;
         watch.Rule = new SyncRule(delay, Gap: rate > 0 ? TimeSpan.FromSeconds(1 / rate) : default);
-        await FirstAsync(node, "slow", () => watch.Counts.Delayed > before.Delayed, SyncTimeout + delay, cancel)
+        var elapsed = Stopwatch.StartNew();
+        var timeout = fault.EvidenceTimeout(SyncTimeout + delay, minimum: 2 * delay);
+        await FirstAsync(node, "slow", () => watch.Counts.Delayed > before.Delayed, timeout, cancel)
             .ConfigureAwait(false);
 
         // Only from the first one on: a sync that was under way would count as a slow one.
         var (first, begun) = (watch.Counts, Stopwatch.GetTimestamp());
-        _ = await WithinAsync(Reaction + delay, () => watch.Counts.Since(first).Delayed >= Measured, cancel)
+        var sampling = fault.EvidenceTimeout(elapsed.Elapsed + Reaction + delay) - elapsed.Elapsed;
+        _ = await WithinAsync(sampling, () => watch.Counts.Since(first).Delayed >= Measured, cancel)
             .ConfigureAwait(false);
         var since = watch.Counts.Since(first);
         return new SyncsSlowed(
@@ -124,10 +127,13 @@ internal sealed class DiskFaults(Cluster cluster)
         var watch = WatchOf(node.Index);
         var before = watch.Counts;
         (node.ExitExpected, watch.Rule) = (true, new SyncRule(Failing: (long)fault[FaultKinds.FailingSyncs]));
-        await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, SyncTimeout, cancel)
+        var elapsed = Stopwatch.StartNew();
+        var timeout = fault.EvidenceTimeout(SyncTimeout);
+        await FirstAsync(node.Index, "failing", () => watch.Counts.Failed > before.Failed, timeout, cancel)
             .ConfigureAwait(false);
         var mustEnd = cluster.Options.System.HasInProcessFaults;
-        var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : Reaction, () => node.LastExit is not null, cancel)
+        var reaction = fault.EvidenceTimeout(elapsed.Elapsed + Reaction) - elapsed.Elapsed;
+        var hasEnded = await WithinAsync(mustEnd ? SyncTimeout : reaction, () => node.LastExit is not null, cancel)
             .ConfigureAwait(false);
         if (hasEnded && mustEnd && node.LastExit?.Code != NodeEnd.DiskFailed)
         {
@@ -152,7 +158,7 @@ internal sealed class DiskFaults(Cluster cluster)
         (watch.Rule, cluster[node].ExitExpected) = (default, false);
         var unseen = watch.Life.Bypass ?? (watch.Life.MayWriteThrough ? "O_SYNC" : null);
         throw new NodeControlException(FormattableString.Invariant(
-            $"n{node} synced too little within {timeout.TotalSeconds:F0} s to notice that its disk was {what}")
+            $"n{node} synced too little within {timeout.TotalSeconds:0.##} s to notice that its disk was {what}")
             + (unseen is null ? "" : $"; its writes by {unseen} are out of reach"));
     }
 

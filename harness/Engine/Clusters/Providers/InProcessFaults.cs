@@ -43,17 +43,19 @@ internal sealed class InProcessFaults(Cluster cluster)
         var held = (await admin.InjectAsync(new FaultCommand { SyncTime = delay, SyncsPerSecond = rate }, cancel)
             .ConfigureAwait(false)).HeldSyncs;
         var limit = s_timeout + (delay * (Writes + 2));
+        var sampling = fault.EvidenceTimeout(limit);
         LogWrites? first = null;
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < limit;)
         {
             await Task.Delay(s_poll, cancel).ConfigureAwait(false);
             var now = await admin.WritesAsync(cancel).ConfigureAwait(false);
+            var needed = Stopwatch.GetElapsedTime(begun) < sampling ? Writes : 1;
             if (first is null)
             {
                 var state = await admin.InjectAsync(new FaultCommand(), cancel).ConfigureAwait(false);
                 first = state.HeldSyncs > held ? now : null;
             }
-            else if (now is not null && now.Count >= first.Count + Writes)
+            else if (now is not null && now.Count >= first.Count + needed)
             {
                 return Text($"a write takes {now.Since(first).MeanMillis:F1} ms, {now.PerSecond(first):F0} a second")
                     + (before is { Count: > 0 } ? Text($"; before: {before.MeanMillis:F1} ms") : "")
@@ -149,7 +151,7 @@ internal sealed class InProcessFaults(Cluster cluster)
         // The longer it is watched, the less it counts that readings are inexact on a busy machine.
         for (var begun = Stopwatch.GetTimestamp(); !found.DriftsAsAsked && Stopwatch.GetElapsedTime(begun) < s_timeout;)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), cancel).ConfigureAwait(false);
+            await Task.Delay(fault.EvidenceTimeout(TimeSpan.FromSeconds(1), s_poll), cancel).ConfigureAwait(false);
             var later = await admin.ClockAsync(cancel).ConfigureAwait(false);
             found = found with { PercentFaster = later.PercentFaster(wrong) };
         }

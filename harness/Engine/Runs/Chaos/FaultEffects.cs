@@ -42,6 +42,22 @@ internal static class FaultEffects
         }
     }
 
+    /// <summary>Compares a fault of the measured time with its plan. Returns null if the plan was kept.</summary>
+    public static PlanDeviation? Deviation(FaultRecord? record)
+    {
+        // The store determines how soon it runs out of memory or disk space.
+        if (record is not { AppliedNanos: { } applied, Fault: { Phase: FaultPhase.Measured, Kind.RunsOut: false } })
+        {
+            return null;
+        }
+
+        // It also determines how long it takes to shut down or to perform an action.
+        var kind = record.Fault.Kind;
+        var isSlowStop = kind == FaultKinds.Stop && record.ObservedNanos >= record.HealRequestedNanos;
+        var plannedUntil = kind.EndsAtOnce || kind.IsAction || isSlowStop ? null : record.PlannedHealNanos;
+        return PlanDeviation.Find(record.RequestedNanos, plannedUntil, applied, record.HealRequestedNanos);
+    }
+
     public static string WhyNoEffect(FaultRecord record) =>
         record.Evidence.Length > 0 ? record.Evidence : "the run ended before the fault was due";
 
