@@ -235,9 +235,9 @@ public sealed class DockerRunTests
         "replace" => ("its data removed", "serving after"),
         "pause" => ("paused (freezer)", "running"),
         "oom" => ("killed for memory (OOM)", "memory limit restored, serving after"),
-        "throttle" => ("limited to 0.02 CPUs, held back after", "limit lifted; held back in"),
+        "throttle" => ("limited to 0.02 CPUs, throttled after", "limit lifted; throttled in"),
         "disk-full" => (
-            "no space left on device", "volume freed; the node had ended with exit code 74, serving after"),
+            "no space left on device", "volume freed; the node had stopped with exit code 74, serving after"),
         "slow-link" => ("asked for: delay 30ms", "they had taken"),
         "lossy-link" => ("were lost", "netem removed"),
         _ => ("held back", "bytes flow"),

@@ -54,7 +54,7 @@ public sealed class ExternalStoreTests
             "--fault", "disk-full:n0@1s for 2s", "--no-report", "--results", results.Root);
 
         Assert.True(exitCode == 0, output + error);
-        Assert.Contains("had ended with exit code 1", File.ReadAllText(results.Run.FaultsPath), StringComparison.Ordinal);
+        Assert.Contains("had stopped with exit code 1", File.ReadAllText(results.Run.FaultsPath), StringComparison.Ordinal);
     }
 
     private static async Task<Summary> RunAsync(

@@ -77,7 +77,7 @@ public sealed class RemoteEngineTests
     /// <summary>Engine and harness ask for each other's certificate; an answer proves both.</summary>
     [Theory]
     [InlineData("localhost", "the Docker engine 17.05.0 is too old")]
-    [InlineData("127.0.0.1", "is not for that name")]
+    [InlineData("127.0.0.1", "does not match that host name")]
     public async Task TLS_is_spoken_as_the_docker_command_does(string host, string line)
     {
         using var directory = new ResultsDirectory();

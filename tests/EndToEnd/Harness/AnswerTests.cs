@@ -16,7 +16,7 @@ public sealed class AnswerTests
             "--limit", "write.p50 < 5s in upgrade", "--results", results.Root);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
-        Assert.Contains("3 of 3 nodes went to another build one by one", output, StringComparison.Ordinal);
+        Assert.Contains("3 of 3 nodes were upgraded one by one", output, StringComparison.Ordinal);
         var run = results.Run;
         var summary = run.ReadSummary()!;
         Assert.Equal((VerdictKind.Valid, 0), (summary.Verdict, summary.Check.LostWrites));

@@ -36,7 +36,7 @@ public sealed class EventFaultTests
         var again = await HarnessProcess.RunAsync("rerun", Path.Combine(results.Root, "latest"), "--results", results.Root);
 
         Assert.True(exitCode == 0, output);
-        Assert.Contains("n0 was asked for snapshot", output, StringComparison.Ordinal);
+        Assert.Contains("snapshot was requested on n0", output, StringComparison.Ordinal);
         Assert.True(again.ExitCode == 0, again.Out + again.Error);
         Assert.Contains("when n0 logged", again.Error, StringComparison.Ordinal);
     }

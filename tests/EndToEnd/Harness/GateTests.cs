@@ -31,7 +31,7 @@ public sealed class GateTests
         var (exitCode, output, error) = await GateAsync(results, [.. Short, "--budget", "1s"]);
 
         Assert.True(exitCode == 3, $"exit {exitCode}\n{output}\n{error}");
-        Assert.StartsWith("UNDECIDED: the time was over after 1 pair of runs", output, StringComparison.Ordinal);
+        Assert.StartsWith("UNDECIDED: time ran out after 1 pair of runs", output, StringComparison.Ordinal);
         var result = Result(results);
         Assert.Equal(("undecided", 1, 0), (
             (string)result["verdict"]!, (int)result["pairs"]!, result["counters"]!.AsArray().Count(
@@ -50,7 +50,7 @@ public sealed class GateTests
 
         Assert.SkipWhen(error.Contains("git does not trust", StringComparison.Ordinal), error);
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
-        Assert.StartsWith("no regression: nothing that nodes are built from has changed", output,
+        Assert.StartsWith("no regression: the nodes' source files are unchanged", output,
             StringComparison.Ordinal);
         Assert.Equal(("passed", 0), ((string)Result(results)["verdict"]!, (int)Result(results)["pairs"]!));
     }

@@ -17,7 +17,7 @@ public sealed class LossTests
             await DoAsync(
                 state, 0, "cluster", "up", "--strategy", "ecc", "--code", "3,2", "--durability", "memory");
             await DoAsync(state, 0, "set", "greeting", "hello");
-            Assert.Contains("the cluster does not say that it is LOST",
+            Assert.Contains("the cluster is not LOST",
                 await DoAsync(state, 4, "cluster", "reset", "--yes"),
                 StringComparison.Ordinal);
             await DoAsync(state, 0, "node", "kill", "0");
@@ -29,11 +29,11 @@ public sealed class LossTests
 
             await SaysAsync(state, "LOST");
             Assert.Contains(
-                "LOST: more nodes than are tolerated are empty", await DoAsync(state, 1, "get", "greeting"),
+                "LOST: more nodes are empty than the cluster tolerates", await DoAsync(state, 1, "get", "greeting"),
                 StringComparison.Ordinal);
             Assert.Contains("--yes", await DoAsync(state, 64, "cluster", "reset"), StringComparison.Ordinal);
             Assert.Contains(
-                "3 nodes gave up what they held", await DoAsync(state, 0, "cluster", "reset", "--yes"),
+                "3 nodes discarded their data", await DoAsync(state, 0, "cluster", "reset", "--yes"),
                 StringComparison.Ordinal);
             await DoAsync(state, 1, "get", "greeting");
             await DoAsync(state, 0, "set", "greeting", "again");

@@ -58,8 +58,8 @@ public sealed class OperatorTests : IAsyncDisposable
         await DoAsync(0, "node", "kill", "0");
         var refused = await DoAsync(4, "cluster", "replace", "1");
         Assert.Equal(
-            "n1 is not replaced, that would leave too few: 1 other node has caught up, 2 are needed (n0 is down); "
-            + "bring others back first (harness node start), or add --force if it is meant", refused.Trim());
+            "n1 was not replaced, because that would leave too few nodes: 1 other node has caught up, 2 are needed (n0 is down); "
+            + "bring others back first (harness node start), or add --force to do it anyway", refused.Trim());
         if (level == "memory")
         {
             await DoAsync(4, "node", "kill", "1");
@@ -91,15 +91,15 @@ public sealed class OperatorTests : IAsyncDisposable
         }
 
         Assert.Contains(
-            "to go on with the data", await DoAsync(0, "cluster", "status"), StringComparison.Ordinal);
+            "to resume with the data", await DoAsync(0, "cluster", "status"), StringComparison.Ordinal);
         var other = strategy == "raft" ? "ecc" : "raft";
         Assert.StartsWith(
             $"--strategy {other} contradicts {strategy}",
             await DoAsync(64, "cluster", "up", "--strategy", other),
             StringComparison.Ordinal);
         var resumed = await DoAsync(0, "cluster", "up", "--data", mine + "/");
-        Assert.Contains("goes on with its data", resumed, StringComparison.Ordinal);
-        Assert.DoesNotContain("to go on with them", resumed, StringComparison.Ordinal);
+        Assert.Contains("resumed with its data", resumed, StringComparison.Ordinal);
+        Assert.DoesNotContain("to resume that cluster", resumed, StringComparison.Ordinal);
         Assert.Equal(before.Cluster, ClusterState.Load(_state)!.Cluster);
         await HoldsAllAsync();
 
@@ -157,7 +157,7 @@ public sealed class OperatorTests : IAsyncDisposable
             node => HarnessProcess.RunAsync("node", "start", node, "--state", _state)));
         Assert.Equal([0, 0, 4], starts.Select(start => start.ExitCode).Order());
 
-        Assert.StartsWith("3 of 3 nodes ended", await DoAsync(0, "cluster", "down"), StringComparison.Ordinal);
+        Assert.StartsWith("3 of 3 nodes stopped", await DoAsync(0, "cluster", "down"), StringComparison.Ordinal);
         Assert.Empty(_directory.Orphans());
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory.Root));
     }

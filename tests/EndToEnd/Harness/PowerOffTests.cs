@@ -22,7 +22,7 @@ public sealed class PowerOffTests
         Assert.Equal(verdict == VerdictKind.Invalid, summary.LostWrites > 0);
         Assert.Equal(syncsPerWrite, summary.Syncs!.PerWrite!.Value, tolerance: 0.3);
         Assert.Equal(syncsPerWrite > 0, summary.Syncs.LatencyP50Us > 0);
-        Assert.Equal(syncsPerWrite == 0, harness.Out.Contains("does not keep level fsync", StringComparison.Ordinal));
+        Assert.Equal(syncsPerWrite == 0, harness.Out.Contains("does not honor level fsync", StringComparison.Ordinal));
         Assert.Equal(syncsPerWrite == 0, summary.Notes.Any(note => note.Contains("(log: ", StringComparison.Ordinal)));
         Assert.Empty(results.Orphans());
     }

@@ -146,7 +146,7 @@ public sealed class RunTests
             ["run", "--strategy", "ecc", "--results", results.Root], ("TESTBED_SIMD", "abacus"));
 
         Assert.Equal(64, await harness.WaitAsync());
-        Assert.StartsWith("TESTBED_SIMD: no kernel 'abacus' here: this CPU has ", harness.Error,
+        Assert.StartsWith("TESTBED_SIMD: kernel 'abacus' is not available; this CPU supports ", harness.Error,
             StringComparison.Ordinal);
         Assert.Empty(RunDirectory.List(results.Root));
     }

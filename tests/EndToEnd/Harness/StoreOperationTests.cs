@@ -83,7 +83,7 @@ public sealed class StoreOperationTests : IAsyncDisposable
         Assert.Matches(@"member \d+ added", await DoAsync("cluster", "add"));
         await DoAsync("node", "kill", "2");
         Assert.Equal("hello\n", await DoAsync("get", "greeting", "--timeout", "20s"));
-        Assert.StartsWith("2 of 3 nodes ended", await DoAsync("cluster", "down"), StringComparison.Ordinal);
+        Assert.StartsWith("2 of 3 nodes stopped", await DoAsync("cluster", "down"), StringComparison.Ordinal);
         Assert.Empty(_directory.Orphans());
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory.Root));
     }
@@ -104,7 +104,7 @@ public sealed class StoreOperationTests : IAsyncDisposable
         var daemon = ClusterState.Load(State)!.PidOf(0);
         Assert.NotEmpty(_directory.Orphans());
 
-        Assert.StartsWith("1 of 1 nodes ended", await DoAsync("cluster", "down"), StringComparison.Ordinal);
+        Assert.StartsWith("1 of 1 nodes stopped", await DoAsync("cluster", "down"), StringComparison.Ordinal);
         Assert.Null(ProcessIdentity.StartToken(daemon));
         Assert.Empty(_directory.Orphans());
         Assert.Equal([In("mine.json")], Directory.EnumerateFileSystemEntries(_directory.Root));

@@ -42,7 +42,7 @@ public sealed class SurroundingsTests : IDisposable
         var (exitCode, _, error) = await HarnessProcess.RunAsync([.. Run, "--system", "postgres", "--cluster", "docker"]);
 
         Assert.Equal(64, exitCode);
-        Assert.Contains("only clients on loopback", error, StringComparison.Ordinal);
+        Assert.Contains("only loopback clients", error, StringComparison.Ordinal);
     }
 
     /// <summary>Older versions refuse nobody their status, so the probe asks for a page that none has.</summary>

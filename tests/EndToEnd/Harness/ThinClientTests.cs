@@ -49,10 +49,10 @@ public sealed class ThinClientTests : IDisposable
         var leader = answers.FindIndex(a => a.ExitCode == 0);
         Assert.Equal((0, "hello\n", ""), answers[leader]);
         answers.RemoveAt(leader);
-        var named = $"this node does not lead; n{leader} does, at {cluster[leader].Address}";
+        var named = $"this node is not the leader; the leader is n{leader} at {cluster[leader].Address}";
         Assert.Equal(Enumerable.Repeat((1, "", $"failed: the get had no effect ({named})\n"), 2), answers);
         Assert.Equal(
-            (1, "", "not set: the key is there already\n"),
+            (1, "", "not set: the key already exists\n"),
             await DoAsync(cluster[leader].Address, "set", "greeting", "ciao", "--if-absent"));
         Assert.Equal(
             (0, "ok\n", ""), await DoAsync(cluster[leader].Address, "cas", "greeting", "hello", "ciao"));
@@ -74,7 +74,7 @@ public sealed class ThinClientTests : IDisposable
             await DoAsync($"{cluster[0].Address},{cluster[1].Address}", "get", "greeting"));
         Assert.Equal(
             (64, "",
-                $"--nodes: {cluster[1].Address} is n1, not n0; name all nodes in order, removed ones too\n"),
+                $"--nodes: {cluster[1].Address} is n1, not n0; list all nodes in order, including removed ones\n"),
             await DoAsync(
                 $"{cluster[1].Address},{cluster[2].Address},{cluster[0].Address}", "get", "greeting"));
         var nobody = string.Join(',', StartedNode.FreeAddresses(2));

@@ -109,7 +109,7 @@ public sealed class KubernetesRunTests
             [.. Common, "--harness-image", "Nothing:1", "--results", results.Root], Kubeconfig);
 
         Assert.Equal(4, exitCode);
-        Assert.Contains("the image Nothing:1 cannot be had", output, StringComparison.Ordinal);
+        Assert.Contains("the image Nothing:1 cannot be pulled", output, StringComparison.Ordinal);
         Assert.Empty(await KubeCluster.LeftOfAsync(results.Run.RunId));
     }
 

@@ -38,7 +38,7 @@ public sealed class HandshakeTests : IDisposable
         using var channel = GrpcChannel.ForAddress($"http://{nodes[0]}");
         Assert.Equal(ReleasedNode, await OpenAsync(channel, ReleasedClient, null));
         Assert.Equal(ReleasedNode, await OpenAsync(channel, ReleasedClient, "blåbær"));
-        Assert.Equal("this is a node of cluster 'blåbær', the caller belongs to 'green'",
+        Assert.Equal("this node belongs to cluster 'blåbær', but the caller belongs to 'green'",
             await OpenAsync(channel, ReleasedClient, "green"));
         Assert.Equal("wire version 5 spoken to a node of version 6",
             await OpenAsync(channel, "0D00000003050100010000040072616674", null));

@@ -78,14 +78,14 @@ public sealed class NodeTests : IDisposable
             default);
         (byte[] First, byte[] Second, StatusCode Code, string Detail)[] cases =
         [
-            ([7, 7], [], StatusCode.InvalidArgument, "frame ends inside a length"),
+            ([7, 7], [], StatusCode.InvalidArgument, "frame ends inside a length prefix"),
             ([1, 0, 0, 0, 99], [], StatusCode.InvalidArgument, "the first frame is not a handshake"),
             ((hello with { Strategy = "ecc", DataElements = 1 }).ToFrame(), [], StatusCode.FailedPrecondition,
                 "this cluster is raft with 1 nodes, the caller expects ecc (1,1)"),
             (hello.ToFrame(), [9, 0, 0, 0, 1], StatusCode.InvalidArgument, "frame ends inside a message"),
             (hello.ToFrame(), [2, 0, 0, 0, 1, 1], StatusCode.InvalidArgument, "malformed message"),
             (hello.ToFrame(), new byte[Limits.FrameBytes + 100], StatusCode.ResourceExhausted,
-                "the request is too large: a value has at most 16777216 bytes"),
+                "the request is too large: a value may be at most 16777216 bytes"),
         ];
         foreach (var (first, second, code, detail) in cases)
         {

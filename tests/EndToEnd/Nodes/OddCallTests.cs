@@ -39,7 +39,7 @@ public sealed class OddCallTests : IDisposable
         await ExpectAsync(channel, "other.Store", "Get", [], StatusCode.Unimplemented,
             "this node has no method /other.Store/Get");
         await ExpectAsync(channel, "testbed.v1.KvStore", "Put", new byte[17 << 20],
-            StatusCode.ResourceExhausted, "the request is too large: a value has at most 16777216 bytes");
+            StatusCode.ResourceExhausted, "the request is too large: a value may be at most 16777216 bytes");
         Assert.Equal(0, await node.TerminateAsync());
         Assert.DoesNotContain("Exception", node.Log, StringComparison.Ordinal);
         Assert.DoesNotContain(" fail: ", node.Log, StringComparison.Ordinal);

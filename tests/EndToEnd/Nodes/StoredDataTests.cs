@@ -69,10 +69,10 @@ public sealed class StoredDataTests : IDisposable
     }
 
     [Theory]
-    [InlineData("ecc", "raft", "is not Raft's")]
-    [InlineData("raft", "ecc", "is not ECC's")]
+    [InlineData("ecc", "raft", "is not a Raft record")]
+    [InlineData("raft", "ecc", "is not an ECC record")]
     [InlineData("raft", "raft", "its cluster was not founded by 4 nodes")]
-    [InlineData("ecc", "ecc", "it is not that of a cluster of 4 nodes")]
+    [InlineData("ecc", "ecc", "it was not written by a cluster of 4 nodes")]
     public async Task A_released_directory_is_not_taken_by_a_node_that_its_log_contradicts(
         string stored, string strategy, string reason)
     {
@@ -95,8 +95,8 @@ public sealed class StoredDataTests : IDisposable
         Assert.Equal(74, await node.ExitAsync());
         Assert.Equal(
             $"testbed-node: data directory {_directory.Of(0)}: log file 0000000001.wal has format 2, this program "
-            + "reads format 3; nothing was changed: start the version of testbed-node that wrote it, or name "
-            + "another --data", Line(node));
+            + "reads format 3; nothing was changed: start the version of testbed-node that wrote it, or use "
+            + "another --data directory", Line(node));
         Assert.Equal(before, Content(0));
     }
 

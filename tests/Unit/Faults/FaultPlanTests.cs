@@ -200,7 +200,7 @@ public sealed class FaultPlanTests
         { new FaultRequest { ResumeAtNanos = 1 }, "--resume-at needs --pause N" },
         {
             new FaultRequest { Kill = 1, NoRestart = true, RestartAtNanos = 20 * Second },
-            "--restart-at and --no-restart exclude each other"
+            "--restart-at and --no-restart cannot be used together"
         },
         {
             new FaultRequest { Kill = 1, KillRole = "leader" },
@@ -212,7 +212,7 @@ public sealed class FaultPlanTests
         },
         {
             new FaultRequest { Faults = ["kill:1@1s for 5s", "pause:1@3s for 1s"] },
-            "--fault \"pause:1@3s for 1s\": n1 is already under --fault \"kill:1@1s for 5s\" at that time"
+            "--fault \"pause:1@3s for 1s\": n1 is already affected by --fault \"kill:1@1s for 5s\" at that time"
         },
     };
 

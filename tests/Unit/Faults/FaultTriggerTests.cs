@@ -27,15 +27,15 @@ public sealed class FaultTriggerTests
     }
 
     [Theory]
-    [InlineData("kill:same@1s", "same is the node of an event")]
-    [InlineData("kill:any@1s on", "on needs an event")]
+    [InlineData("kill:same@1s", "the target 'same' needs an event")]
+    [InlineData("kill:any@1s on", "'on' needs an event")]
     [InlineData("kill:any@1s on election", "'election' is not an event")]
-    [InlineData("kill:any@1s on log", "log needs more")]
+    [InlineData("kill:any@1s on log", "log needs an argument")]
     [InlineData("kill:any@1s on sync /etc/passwd", "within the node's data directory")]
-    [InlineData("kill:any@1s nth 2", "nth belongs behind on EVENT")]
+    [InlineData("kill:any@1s nth 2", "'nth' must follow 'on EVENT'")]
     [InlineData("kill:any@1s on sync wal nth 0", "'0' is not a number from 1")]
-    [InlineData("kill:any@1s on end-of kil", "'kil' is no kind of fault")]
-    [InlineData("kill:leader|others@1s", "kill is for one node")]
+    [InlineData("kill:any@1s on end-of kil", "'kil' is not a fault kind")]
+    [InlineData("kill:leader|others@1s", "kill targets a single node")]
     public void A_mistake_in_an_event_is_refused_with_its_cause(string text, string cause) =>
         Assert.Contains(
             cause, Assert.Throws<FaultPlanException>(() => Compile(text)).Message, StringComparison.Ordinal);

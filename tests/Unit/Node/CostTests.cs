@@ -60,7 +60,7 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void Other_options_beside_it_are_refused() => Assert.Equal("--costs stands alone, without --id",
+    public void Other_options_beside_it_are_refused() => Assert.Equal("--costs cannot be combined with --id",
         Assert.Throws<NodeOptionsException>(
             () => CostReport.Write(["--costs", "--id", "0"], Stream.Null)).Message);
 

@@ -27,7 +27,7 @@ public sealed class FormatReportTests
     }
 
     [Fact]
-    public void Other_options_beside_it_are_refused() => Assert.Equal("--formats stands alone",
+    public void Other_options_beside_it_are_refused() => Assert.Equal("--formats cannot be combined with other arguments",
         Assert.Throws<NodeOptionsException>(
             () => FormatReport.Write([FormatReport.Option, "--id"], Stream.Null)).Message);
 }

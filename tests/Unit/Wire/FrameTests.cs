@@ -64,9 +64,9 @@ public sealed class FrameTests
     [Fact]
     public void Each_malformation_is_named()
     {
-        Assert.Equal("frame without messages", FrameReader.Refusal([]));
+        Assert.Equal("empty frame", FrameReader.Refusal([]));
         Wording.Hold(FrameReader.Refusal([1, 0, 0]));
-        Assert.Equal("message without bytes", FrameReader.Refusal([0, 0, 0, 0]));
+        Assert.Equal("empty message", FrameReader.Refusal([0, 0, 0, 0]));
         Wording.Hold(FrameReader.Refusal([2, 0, 0, 0, 7]));
         Wording.Hold(FrameReader.Refusal([0xFF, 0xFF, 0xFF, 0xFF]));
         Wording.Hold(FrameReader.Refusal(new byte[Limits.FrameBytes + 1]));

@@ -33,7 +33,7 @@ public sealed class DryRunTests
 
     [Theory]
     [InlineData("--rate 300 --generators 3", "300 operations/s, poisson, from 3 generators; 64 clients;")]
-    [InlineData("--rate max --generators 1", "as fast as the clients can, from 1 generator; 64 clients;")]
+    [InlineData("--rate max --generators 1", "as fast as possible, from 1 generator; 64 clients;")]
     public async Task A_dry_run_says_from_how_many_generators_the_load_comes(string words, string load)
     {
         using var cli = new CliRun { NodeProgram = Environment.ProcessPath };
@@ -90,7 +90,7 @@ public sealed class DryRunTests
             "compare", "--strategies", "raft,ecc", "--repeat", "3", "--duration", "10s", "--dry-run"));
         Assert.Contains("cluster   raft (5 nodes)", cli.Out, StringComparison.Ordinal);
         Assert.Contains("cluster   ecc (5,3)", cli.Out, StringComparison.Ordinal);
-        Assert.Contains("runs      6, in turns", cli.Out, StringComparison.Ordinal);
+        Assert.Contains("runs      6, alternating", cli.Out, StringComparison.Ordinal);
         Assert.Equal(0, await cli.Run("compare", "--systems", "raft,ecc,raft", "--repeat", "3", "--dry-run"));
         Wording.HoldLine(cli.Out, "runs      9");
         Assert.Equal(64, await cli.Run("compare", "a", "b", "--dry-run"));

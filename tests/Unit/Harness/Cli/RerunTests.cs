@@ -146,7 +146,7 @@ public sealed class RerunTests
             WorkloadChoice.Resolve(first, cli.DirectoryPath).Spec, first.CompilePlan().ToJson());
         var run = Write(cli, [], _ => manifest with { Argv = ["words are not read"] });
         await File.WriteAllTextAsync(run.In("system.json"), first.System.SourceText, Cancel);
-        Assert.DoesNotContain(await AsItWasAsync(), note => note.StartsWith("not as", StringComparison.Ordinal));
+        Assert.DoesNotContain(await AsItWasAsync(), note => note.StartsWith("differences from", StringComparison.Ordinal));
 
         await File.WriteAllTextAsync(store, """{"like": "etcd", "title": "After"}""", Cancel);
         await File.WriteAllTextAsync(limits, "read.p99 < 1us", Cancel);

@@ -168,7 +168,7 @@ public sealed class RunOptionTests
     {
         { "--strategy paxos", "--strategy: 'paxos' is not " + AnySystem },
         { "--system rafft", "--system: 'rafft' is not " + AnySystem + "; did you mean raft?" },
-        { "--system etcd --durability memory", "--durability memory: etcd knows fsync and os" },
+        { "--system etcd --durability memory", "--durability memory: etcd supports only fsync and os" },
         { "--system etcd --reads lease", "--reads is for raft; etcd has no such option" },
         {
             "--system etcd --fault remove:n1@5s",
@@ -180,7 +180,7 @@ public sealed class RunOptionTests
         { "--code 3,5", "--code: '3,5' is not n,k with 1 <= k <= n <= 32, such as 5,3" },
         { "--nodes 5 --code 7,4", "--nodes 5 and --code 7,4 contradict each other" },
         { "--strategy raft --code 5,3",
-            "--code is for --strategy ecc; raft keeps a full copy on each of --nodes" },
+            "--code is for --strategy ecc; raft keeps a full copy on every node" },
         { "--durability disk", "--durability: 'disk' is not memory, os or fsync" },
         { "--rate fast",
             "--rate: 'fast' is not a number of operations per second from 0.1 to 10000000, or max" },
@@ -202,20 +202,20 @@ public sealed class RunOptionTests
             "--rebuild-rate is for --strategy ecc; raft sends snapshots" },
         {
             "--cluster attach --nodes a:1,a:2 --rebuild-rate 1MiB",
-            "--rebuild-rate is for nodes to be started; leave it out with --cluster attach"
+            "--rebuild-rate is for nodes that the run starts; leave it out with --cluster attach"
         },
         { "--seed -1", "--seed: '-1' is not a whole number from 0 to 2^64-1" },
         { "--kill -1", "--kill: '-1' is not a whole number from 0 to 32" },
         { "--kill 6", "--kill 6: the cluster has only 5 nodes" },
         {
             "--kill 3",
-            "--kill 3: 3 of 5 nodes would be away at once, but ecc (5,3) works with at most 2 away; "
-            + "--allow-outage runs it all the same"
+            "--kill 3: 3 of 5 nodes would be down at once, but ecc (5,3) tolerates at most 2; "
+            + "use --allow-outage to run it anyway"
         },
         {
             "--strategy raft --kill 3",
-            "--kill 3: 3 of 5 nodes would be away at once, but raft (5 nodes) works with "
-            + "at most 2 away; --allow-outage runs it all the same"
+            "--kill 3: 3 of 5 nodes would be down at once, but raft (5 nodes) tolerates "
+            + "at most 2; use --allow-outage to run it anyway"
         },
         { "--kill-role boss", "--kill-role: 'boss' is not any, leader or follower" },
         { "--kill-at 5s", "--kill-at needs --kill N" },
@@ -233,7 +233,7 @@ public sealed class RunOptionTests
         { "--test-lying-node 9", "--test-lying-node: '9' is not a node number or all" },
         {
             "--nodes 127.0.0.1:1,127.0.0.1:2",
-            "--nodes takes addresses only with --cluster attach; without, it takes the number of nodes to start"
+            "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start"
         },
         { "--cluster attach",
             "--cluster attach needs the addresses of all nodes: --nodes host:port,host:port,..." },
@@ -253,11 +253,11 @@ public sealed class RunOptionTests
         },
         {
             "--cluster attach --nodes a:1 --base-port 9000",
-            "--base-port is for nodes to be started; leave it out with --cluster attach"
+            "--base-port is for nodes that the run starts; leave it out with --cluster attach"
         },
         {
             "--cluster attach --nodes a:1 --node-cpus 1",
-            "--node-cpus is about containers; add --cluster docker"
+            "--node-cpus applies only to containers; add --cluster docker"
         },
         { "--cluster attach --nodes a:1 --code 5,3", "--nodes 1 and --code 5,3 contradict each other" },
         { "--strategy raft --width fixed",
@@ -265,8 +265,8 @@ public sealed class RunOptionTests
         { "--width fix", "--width: 'fix' is not adaptive or fixed; did you mean fixed?" },
         {
             "--width fixed --kill 1",
-            "--kill 1: 1 of 5 nodes would be away at once, but ecc (5,3) of fixed width works with at most 0 away; "
-            + "--allow-outage runs it all the same"
+            "--kill 1: 1 of 5 nodes would be down at once, but ecc (5,3) of fixed width tolerates at most 0; "
+            + "use --allow-outage to run it anyway"
         },
         { "--kil 2", "harness run has no option --kil; did you mean --kill?" },
         { "--wrkload=b", "harness run has no option --wrkload; did you mean --workload?" },

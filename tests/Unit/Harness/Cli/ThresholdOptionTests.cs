@@ -34,7 +34,7 @@ public sealed class ThresholdOptionTests
             "--limit \"stored_per_byte < 2\": stored_per_byte cannot be measured: etcd does not report the bytes "
                 + "that it stores and sends" },
         { ["--json", "--markdown"],
-            "--json and --markdown exclude each other: there is one standard output" },
+            "--json and --markdown cannot be combined: both write to standard output" },
     };
 
     [Theory]

@@ -93,7 +93,7 @@ public sealed class CpuTests
     }
 
     [Theory]
-    [InlineData(0.5, "the nodes took 0.4 of 0.5 CPUs")]
+    [InlineData(0.5, "the nodes used 0.4 of 0.5 CPUs")]
     [InlineData(2, "a CPU quota throttled the run")]
     public void Late_load_under_a_quota_is_explained_by_the_quota(double quota, string why)
     {
@@ -160,7 +160,7 @@ public sealed class CpuTests
 
         var warning = usage.Warning(options, lagMillis * 1_000_000L);
 
-        Assert.Equal(certainty, warning?.Split(", ")[2].Split(" the limit")[0]);
+        Assert.Equal(certainty, warning?.Split(", ")[2].Split(" the bottleneck")[0]);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class VerdictTests : IDisposable
     [Theory]
     [InlineData(50, 990, null)]
     [InlineData(51, 990, "the generator fell behind: schedule lag p99 51.0 ms, allowed 50 ms; lower --rate")]
-    [InlineData(50, 989, "ECC did not keep up: so many operations waited for an answer that only 98.9 % of those "
+    [InlineData(50, 989, "ECC did not keep up: so many operations were waiting for a response that only 98.9 % of those "
         + "offered were sent; lower --rate")]
     public void A_run_whose_load_did_not_come_as_offered_is_void(int lagMillis, int attempted, string? why)
     {

@@ -102,7 +102,7 @@ public sealed class RunSeriesTests : IDisposable
         string[] lines =
         [
             "0:00 of 0:25  a run: VALID",
-            "0:10 of 0:25  a run: VOID: LoadLate; once more",
+            "0:10 of 0:25  a run: VOID: LoadLate; retrying",
             "0:20 of 0:25  a run: VOID: LoadLate",
         ];
         Assert.Equal(lines, _runs.Progress);

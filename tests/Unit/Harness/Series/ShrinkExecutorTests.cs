@@ -26,7 +26,7 @@ public sealed class ShrinkExecutorTests : IDisposable
         Assert.Equal(ExitCodes.Ok, await ShrinkAsync(run => HasPause(run) ? [CauseKind.CorruptRead] : [other]));
 
         Assert.Contains("seen with 1 of 2 faults, in 3 of 3 runs\n  pause", _runs.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("fewer may do", _runs.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("may not be minimal", _runs.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(_runs.Made, run => run.FailFast);
         var kept = Assert.Single(RunDirectory.List(Shrunk));
         Assert.Equal(kept.RunId, RunDirectory.Open(Path.Combine(Shrunk, RunDirectory.LatestName)).RunId);
@@ -45,7 +45,7 @@ public sealed class ShrinkExecutorTests : IDisposable
     {
         await ShrinkAsync(run => HasPause(run) ? [CauseKind.CorruptRead] : [CauseKind.LoadLate]);
 
-        Assert.Contains("fewer may do", _runs.Output, StringComparison.Ordinal);
+        Assert.Contains("may not be minimal", _runs.Output, StringComparison.Ordinal);
     }
 
     [Fact]

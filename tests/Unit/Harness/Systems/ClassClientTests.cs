@@ -80,7 +80,7 @@ public sealed class ClassClientTests
     {
         var spec = new RunSpec { Store = StoreSpec.FromClient("mine", () => new WholeStore()), Faults = [fault] };
         var refusal = await Assert.ThrowsAsync<UsageException>(() => Runner.RunAsync(spec, cancel: Cancel));
-        Assert.Contains("no nodes for faults", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("no nodes to inject faults into", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

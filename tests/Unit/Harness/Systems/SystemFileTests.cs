@@ -43,7 +43,7 @@ public sealed class SystemFileTests
     [Theory]
     [InlineData("""{"settings": {"size": {"arguments": ["--size"], "values": ["1"]}}}""", "needs arguments with {value}")]
     [InlineData("""{"settings": {"size": {"arguments": ["{value}", "{port}"], "values": ["1"]}}}""", "no other placeholder")]
-    [InlineData("""{"settings": {"Size": {"arguments": ["{value}"], "values": ["1"]}}}""", "small letters")]
+    [InlineData("""{"settings": {"Size": {"arguments": ["{value}"], "values": ["1"]}}}""", "lowercase letters")]
     [InlineData("""{"actions": {"kill": {"http": "/die"}}}""", "is the name of a fault")]
     [InlineData("""{"actions": {"compact": {"matches": "ok"}}}""", "needs a request")]
     [InlineData("""{"actions": {"compact": {"http": "/{value}"}}}""", "unknown placeholder {value}")]

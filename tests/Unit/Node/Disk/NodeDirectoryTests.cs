@@ -95,7 +95,7 @@ public sealed class NodeDirectoryTests : IDisposable
     [InlineData("{\"schema\": \"testbed.node/1\", \"node\": 0, \"strategy\": \"raft\", \"founders\": 3, "
         + "\"data_elements\": 0, \"durability\": \"os\", \"formats\": null}", "holds a damaged node.json")]
     [InlineData("{\"schema\": \"testbed.node/2\", \"nodes\": []}",
-        "holds a node.json of the form 'testbed.node/2', this program reads 'testbed.node/1'")]
+        "holds a node.json with schema 'testbed.node/2', but this program reads 'testbed.node/1'")]
     public void Who_cannot_read_whose_it_is_says_so_and_leaves_it(string text, string line)
     {
         Directory.CreateDirectory(_directory);

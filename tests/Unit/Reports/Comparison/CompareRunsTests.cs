@@ -39,7 +39,7 @@ public sealed class CompareRunsTests : IDisposable
         ComparisonResult result = Write([a], [b], s => s with { ExitCode = 1, VerdictReason = "too slow" });
         Assert.Equal([1, 1], result.Runs.Select(r => r.ExitCode));
         Wording.HoldLine(result.Text, "LIMIT MISSED");
-        Wording.HoldLine(result.Text, "not good");
+        Wording.HoldLine(result.Text, "problems");
         string page = File.ReadAllText(Path.Combine(_temporary.In("compared"), "index.html"));
         Assert.Contains("<div class=\"verdict open\"><b>NOT ALL RUNS ARE GOOD</b>", page,
             StringComparison.Ordinal);

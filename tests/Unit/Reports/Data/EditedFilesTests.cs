@@ -63,7 +63,7 @@ public sealed class EditedFilesTests : IDisposable
 
     [Theory]
     [InlineData("\"run_id\"", "\"id\"", "line ", "lacks run_id")]
-    [InlineData("\"complete\": true", "\"complete\": 7", "complete is not the kind of value that belongs there")]
+    [InlineData("\"complete\": true", "\"complete\": 7", "complete has a value of the wrong type")]
     [InlineData("\"complete\": true,", "\"complete\": true", "line 5: ")]
     [InlineData("\"notes\": [", "\"notes\": [null,", "notes[0] is null")]
     public void What_is_wrong_is_said_in_one_line_with_the_file(string old, string changed, params string[] said)

@@ -67,7 +67,7 @@ public sealed class GateReportTests : IDisposable
         string text = GateReport.Write(gate, _temporary.In("gate"), 100);
 
         Wording.HoldLine(text, "no regression");
-        Assert.Contains("runs: 12 in turns", text, StringComparison.Ordinal);
+        Assert.Contains("runs: 12 interleaved", text, StringComparison.Ordinal);
         Assert.True(File.Exists(_temporary.In("gate/index.html")));
         Assert.Equal(6, JsonNode.Parse(Read("gate/gate.json"))!["figures"]!.AsArray().Count);
         Assert.InRange(Read("gate/gate.md").Length, 500, 65_535);
@@ -81,7 +81,7 @@ public sealed class GateReportTests : IDisposable
         Assert.False(Assert.Single(gate.Series.Limits).IsMissed);
         gate.Series.Add([Save(1, true), Save(1, true)], [Save(1, false), Save(1, false)]);
 
-        const string missed = "read.p99 < 20ms, kept by 1 of 4 runs of the candidate";
+        const string missed = "read.p99 < 20ms, met by 1 of 4 runs of the candidate";
         Assert.Equal("LIMIT MISSED: " + missed, GateDocument.Sentence(gate));
         JUnitCase[] cases = [.. GateDocument.Cases(gate).Where(c => c.Suite == "limits")];
         Assert.Equal(("read.p99 < 20ms", missed), (Assert.Single(cases).Name, cases[0].Failure));

@@ -175,7 +175,7 @@ public sealed class PageTests : IDisposable
     {
         RunData fast = WithKernel("ecc", "gfni512");
         RunData slow = WithKernel("ecc", "portable");
-        const string caution = "the kernel of the code differs: gfni512 / portable";
+        const string caution = "the codec kernel differs: gfni512 / portable";
 
         Assert.Contains(caution, PlainWriter.Write(ComparisonDocument.Of(Model([fast], [slow]))),
         StringComparison.Ordinal);

@@ -38,8 +38,8 @@ public sealed class SweepTests : IDisposable
     public void What_the_design_lets_expect_without_metrics_is_said_where_strategies_are_compared()
     {
         string[] notes = [.. SweepText.Notes(Model(Side("raft"), Side("ecc")))];
-        Wording.Hold(notes.Where(note => note.Contains("of latency", StringComparison.Ordinal)));
-        Assert.DoesNotContain(notes, n => n.StartsWith("expected of faults", StringComparison.Ordinal));
+        Wording.Hold(notes.Where(note => note.Contains("expected latency", StringComparison.Ordinal)));
+        Assert.DoesNotContain(notes, n => n.StartsWith("expected under faults", StringComparison.Ordinal));
         Assert.DoesNotContain(SweepText.Notes(Model(Side("ecc"), Side("ecc"))), n =>
             n.StartsWith("expected", StringComparison.Ordinal));
 

@@ -56,28 +56,28 @@ public sealed class HistoryFormTests
             "EDN", "; from a test\n("
             + Edn.Replace("{", "#jepsen.history.Op{:index 1\n ", StringComparison.Ordinal) + ")"
         },
-        { "a log of Jepsen", Log },
-        { "a log of Jepsen", "# cat history.txt\n" + Log },
-        { "a log of Jepsen", "[me@here]$ cat history.txt\n" + Log.ReplaceLineEndings(" \n\t") },
-        { "a log of Jepsen", Log.Replace(":timed-out", "[1 2]  :timeout", StringComparison.Ordinal) },
-        { "a log of Jepsen", Log.Replace(":timed-out", "[1 2] indeterminate: \"a } b", StringComparison.Ordinal) },
-        { "a log of Jepsen", Log.Replace("partition\tnil", "partition Cut off {n1", StringComparison.Ordinal) },
-        { "a log of Jepsen", Log.Replace("\t", "   ", StringComparison.Ordinal) },
-        { "a log of Jepsen", Log.ReplaceLineEndings("\r\n") },
-        { "a log of Jepsen", Log.ReplaceLineEndings("\r") },
+        { "a Jepsen log", Log },
+        { "a Jepsen log", "# cat history.txt\n" + Log },
+        { "a Jepsen log", "[me@here]$ cat history.txt\n" + Log.ReplaceLineEndings(" \n\t") },
+        { "a Jepsen log", Log.Replace(":timed-out", "[1 2]  :timeout", StringComparison.Ordinal) },
+        { "a Jepsen log", Log.Replace(":timed-out", "[1 2] indeterminate: \"a } b", StringComparison.Ordinal) },
+        { "a Jepsen log", Log.Replace("partition\tnil", "partition Cut off {n1", StringComparison.Ordinal) },
+        { "a Jepsen log", Log.Replace("\t", "   ", StringComparison.Ordinal) },
+        { "a Jepsen log", Log.ReplaceLineEndings("\r\n") },
+        { "a Jepsen log", Log.ReplaceLineEndings("\r") },
         {
-            "a log of Jepsen", "INFO  jepsen.core - Running test\n"
+            "a Jepsen log", "INFO  jepsen.core - Running test\n"
             + string.Concat(Log.Split('\n')[..^1].Select(line => $"INFO  jepsen.util - {line}\n"))
         },
         {
-            "a log of Jepsen", string.Concat(Log.Split('\n')[..^1].Select(
+            "a Jepsen log", string.Concat(Log.Split('\n')[..^1].Select(
                 line => $"2024-05-01 10:00:00,123{{GMT}}\tINFO\t[jepsen worker 0] jepsen.util: {line}\n"))
         },
         {
-            "a log of Jepsen", string.Concat(Log.Split('\n')[..^1].Select(
+            "a Jepsen log", string.Concat(Log.Split('\n')[..^1].Select(
                 line => $"2026-05-01 10:00:00,123{{GMT}}\tINFO\t[jepsen worker 0] jepsen.print: {line}\n"))
         },
-        { "a log of Jepsen", Log.Replace(":timed-out", ":timed-out\t:jepsen.util/timeout", StringComparison.Ordinal) },
+        { "a Jepsen log", Log.Replace(":timed-out", ":timed-out\t:jepsen.util/timeout", StringComparison.Ordinal) },
         { "EDN", Edn.Replace(":oh", """#"\d+\u \"}" #'some/var""", StringComparison.Ordinal) },
         { "EDN", Edn.Replace(":f :read", ":via #'some/var, :f :read", StringComparison.Ordinal) },
     };
@@ -160,7 +160,7 @@ public sealed class HistoryFormTests
     [InlineData(new byte[] { 0xfd, 0x37, 0x7a, 0x58, 0x5a, 0 }, "compressed with xz")]
     [InlineData(new byte[] { 0x42, 0x5a, 0x68, 0x39 }, "compressed with bzip2")]
     [InlineData(new byte[] { 0x7b, 0x22, 0xe9, 0x22, 0x3a, 0x31, 0x7d }, "is not UTF-8")]
-    [InlineData(new byte[] { 0x61, 0x2c, 0x62 }, "this is no history")]
+    [InlineData(new byte[] { 0x61, 0x2c, 0x62 }, "this is not a history")]
     public void What_cannot_be_read_is_refused_by_name(byte[] file, string expected) =>
         Assert.Contains(
             expected, Assert.Throws<ResultsException>(() => Read(file)).Message, StringComparison.Ordinal);

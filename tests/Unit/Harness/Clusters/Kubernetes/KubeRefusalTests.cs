@@ -110,7 +110,7 @@ public sealed class KubeRefusalTests
             new AuthenticationException("The remote certificate is invalid: UntrustedRoot"));
         var expired = new KubernetesClientException("Unable to refresh OIDC token. \n invalid_grant: expired");
 
-        Assert.Contains("is it running", Silence(refused), StringComparison.Ordinal);
+        Assert.Contains("check that it is running", Silence(refused), StringComparison.Ordinal);
         Wording.Hold(Silence(new OperationCanceledException()));
         Wording.Hold(Silence(other));
         Wording.Hold(Silence(expired));

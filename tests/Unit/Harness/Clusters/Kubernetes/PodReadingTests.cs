@@ -46,7 +46,7 @@ public sealed class PodReadingTests
 
         Wording.Hold(trouble.Text);
         Assert.Equal(isOfRoom, trouble.IsOfRoom);
-        Assert.Equal(isOfRoom, trouble.Text.Contains("; take fewer or smaller nodes", StringComparison.Ordinal));
+        Assert.Equal(isOfRoom, trouble.Text.Contains("; use fewer or smaller nodes", StringComparison.Ordinal));
     }
 
     [Fact]

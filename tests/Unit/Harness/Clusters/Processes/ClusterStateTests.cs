@@ -114,7 +114,7 @@ public sealed class ClusterStateTests
 
         Assert.Equal(0, await cli.Run("cluster", "down", "--state", "state.json"));
         await node.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.StartsWith("1 of 1 nodes ended", cli.Out, StringComparison.Ordinal);
+        Assert.StartsWith("1 of 1 nodes stopped", cli.Out, StringComparison.Ordinal);
         Assert.False(File.Exists(path));
     }
 
