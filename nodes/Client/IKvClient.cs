@@ -17,6 +17,12 @@ public interface IKvClient : IAsyncDisposable
 
     /// <summary>The client's counters (rounds, retries, hedges, bytes sent), by stable name.</summary>
     IReadOnlyDictionary<string, long> Counters();
+
+    /// <summary>
+    /// Warms up generic code that only a fault would run, without contacting the store. Returns the types that handle
+    /// failures, so that the caller can compile them in advance.
+    /// </summary>
+    IEnumerable<Type> PrepareForFaults() => [GetType()];
 }
 
 public sealed record KvClientOptions

@@ -86,6 +86,12 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
 
     protected override bool HasInput => !_inbox.IsEmpty || !_submitted.IsEmpty || _waiting.Count > 0;
 
+    public IEnumerable<Type> PrepareForFaults()
+    {
+        CodecWarmUp.Run(_options);
+        return [GetType(), _core.GetType(), .. typeof(Outbox).Assembly.GetTypes()];
+    }
+
     public void Submit(KvOperation operation)
     {
         ArgumentNullException.ThrowIfNull(operation);

@@ -98,6 +98,7 @@ internal sealed class GeneratorSession(
             _generator = new LoadGenerator(_client, workload, job.Load, _sink, clock);
             await _client.AwaitPinnedAsync().ConfigureAwait(false);
             await PractiseAsync(_client).ConfigureAwait(false);
+            _client.PrecompileFailurePaths();
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

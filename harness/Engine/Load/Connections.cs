@@ -59,6 +59,10 @@ internal sealed class Connections : IKvClient
     /// <summary>A read that shows whether the store answers.</summary>
     public Task<KvResult> ProbeAsync() => ProbeAsync(this, null);
 
+    /// <summary>Compiles the clients' failure handling, so that the first fault costs the same as the rest.</summary>
+    public void PrecompileFailurePaths() =>
+        Precompiler.Compile(Precompiler.Reachable(_working.SelectMany(client => client.PrepareForFaults())));
+
     public void Submit(KvOperation operation) => ClientOf(operation).Submit(operation);
 
     public IReadOnlyDictionary<string, long> Counters() => Sum(_working.SelectMany(one => one.Counters()));

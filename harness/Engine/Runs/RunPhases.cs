@@ -207,6 +207,11 @@ internal sealed class RunPhases(
     /// </summary>
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
+        if (watch.Faults.AreIn(FaultPhase.Measured))
+        {
+            FaultWarmUp.Run(load);
+        }
+
         recording.Recorder.WriteEndedWindows();
         if (options.Context.OwnsProcess)
         {

@@ -1,0 +1,68 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
+namespace Testbed.Harness;
+
+/// <summary>
+/// Compiles code before its first use. Error handling first runs at a fault, so without this the JIT compiler's time
+/// would be measured as part of the store's stall.
+/// </summary>
+internal static class Precompiler
+{
+    private const BindingFlags Declared = BindingFlags.DeclaredOnly | BindingFlags.Public | BindingFlags.NonPublic
+        | BindingFlags.Instance | BindingFlags.Static;
+
+    private static readonly string[] RecordMethods =
+        ["ToString", "PrintMembers", "GetHashCode", "Equals", "Deconstruct"];
+
+    /// <summary>Compiles the methods of these types, including their lambdas and async state machines.</summary>
+    public static void Compile(IEnumerable<Type> types) =>
+        Parallel.ForEach(types.SelectMany(WithNested).Distinct().ToList(), CompileMethods);
+
+    /// <summary>Returns our own types that are reachable through the fields of these types.</summary>
+    public static IEnumerable<Type> Reachable(IEnumerable<Type> roots)
+    {
+        HashSet<Type> seen = [];
+        var pending = new Stack<Type?>(roots);
+        while (pending.TryPop(out var type))
+        {
+            if (type is null || !seen.Add(type))
+            {
+                continue;
+            }
+
+            pending.Push(type.GetElementType());
+            Array.ForEach(type.GenericTypeArguments, pending.Push);
+            if (type.Namespace?.StartsWith(nameof(Testbed), StringComparison.Ordinal) == true && !type.HasElementType)
+            {
+                pending.Push(type.BaseType);
+                Array.ForEach(type.GetNestedTypes(Declared), pending.Push);
+                Array.ForEach(type.GetFields(Declared), field => pending.Push(field.FieldType));
+                yield return type;
+            }
+        }
+    }
+
+    private static IEnumerable<Type> WithNested(Type type) =>
+        type.GetNestedTypes(Declared).SelectMany(WithNested).Prepend(type);
+
+    private static void CompileMethods(Type type)
+    {
+        var typeArguments = Array.ConvertAll(type.GenericTypeArguments, argument => argument.TypeHandle);
+        foreach (var method in type.GetMethods(Declared).Concat<MethodBase>(type.GetConstructors(Declared)))
+        {
+            if (!method.ContainsGenericParameters && IsWorthCompiling(method))
+            {
+                RuntimeHelpers.PrepareMethod(method.MethodHandle, typeArguments);
+            }
+        }
+    }
+
+    /// <summary>Skips generated accessors, which are inlined, and the generated methods of records.</summary>
+    private static bool IsWorthCompiling(MethodBase method)
+    {
+        var isBoilerplate = method.IsDefined(typeof(CompilerGeneratedAttribute))
+            && (method.IsSpecialName || RecordMethods.Contains(method.Name));
+        return !isBoilerplate && method.GetMethodBody() is not null;
+    }
+}

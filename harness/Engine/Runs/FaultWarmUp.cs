@@ -1,0 +1,24 @@
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Injectors;
+
+namespace Testbed.Harness.Runs;
+
+/// <summary>
+/// Compiles the code that runs at a kill before the measured time begins. Compiling the clients' code would block their
+/// operations, and compiling the harness's code would take CPUs from the nodes just when they fail over.
+/// </summary>
+internal static class FaultWarmUp
+{
+    private static readonly Type[] KillPath =
+    [
+        typeof(FaultExecutor), typeof(PhaseTracker), typeof(ClusterNode), typeof(NodeProcess), typeof(ProcessTree),
+        typeof(NodeEnd),
+    ];
+
+    public static void Run(LoadSource load)
+    {
+        load.Client.PrecompileFailurePaths();
+        Precompiler.Compile(KillPath);
+    }
+}
