@@ -3,6 +3,7 @@ using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Jobs;
 using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
+using Testbed.Benchmarks.Calibration;
 using Testbed.Benchmarks.Commands;
 using Testbed.Benchmarks.Isal;
 using Testbed.Benchmarks.Micro;
@@ -70,7 +71,7 @@ internal static class Program
         if (command is not ("store" or "codec" or "load" or "checker" or "stream" or "links" or "cluster"
             or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak" or "study"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine"
-            or "coverage")
+            or "coverage" or "calibration")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
             || (command == "promises" && !TryNumber(args, 1, MaxStoreKeys, out _))
@@ -94,7 +95,7 @@ internal static class Program
         }
 
         Console.Out.WriteLine();
-        var limit = command == "soak" ? Timeout.InfiniteTimeSpan : CommandTimeout;
+        var limit = command is "soak" or "calibration" ? Timeout.InfiniteTimeSpan : CommandTimeout;
         cancel.CancelAfter(limit);
         try
         {
@@ -119,7 +120,7 @@ internal static class Program
         command switch
         {
             "soak" => 4,
-            "store" or "isal" => 3,
+            "store" or "isal" or "calibration" => 3,
             "containers" or "recovery" or "unary" or "stream" or "promises" or "study" or "coverage" => 2,
             _ => 1,
         };
@@ -213,6 +214,10 @@ internal static class Program
             case "syncs":
                 await SyncsCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
+            case "calibration":
+                await CalibrationCommand.RunAsync(
+                    Console.Out, args.ElementAtOrDefault(1), args.ElementAtOrDefault(2), cancel).ConfigureAwait(false);
+                break;
             case "links":
                 await LinksCommand.RunAsync(Console.Out, cancel).ConfigureAwait(false);
                 break;
@@ -265,6 +270,8 @@ internal static class Program
                               time and memory of harness check on N operations of a workload, beside another HARNESS
               idle            CPU time of nodes that nobody asks
               stream [BYTES]  gets/s between one client and one node process, of values of 1,024 bytes or so many
+              calibration [faults|failover|first-kill] [NAMES]
+                              the reported cost of faults against known answers; NAMES selects clusters or stores
               links           what the link proxy costs a get: the same node with and without it
               syncs           what it costs etcd that its writes and syncs are watched for a power-off
               gateway         unary calls to a node that carries operations out against the client's own streams

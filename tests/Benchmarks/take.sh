@@ -142,6 +142,9 @@ take clients benchmark clients
 take containers benchmark containers
 take links benchmark links
 take syncs benchmark syncs
+take faults benchmark calibration faults
+take failover benchmark calibration failover
+take first-kill benchmark calibration first-kill
 take tls harness compare --systems ecc --side 'ecc tls=true' --workload a --budget 2m
 take unary benchmark unary
 take leader harness compare --systems raft,etcd --nodes 3 --durability fsync --workload a --rate 400 \

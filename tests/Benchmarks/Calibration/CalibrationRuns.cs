@@ -1,0 +1,43 @@
+using Testbed.Harness;
+using Testbed.Harness.Clusters.Processes;
+using Testbed.Results;
+
+namespace Testbed.Benchmarks.Calibration;
+
+/// <summary>Runs the harness as a user would, in a new process each time, from the root of the repository.</summary>
+internal static class CalibrationRuns
+{
+    public const string Output = "artifacts/calibration";
+
+    private const string Common = $"run --workload a --records 100 --max-lag 5s --no-report --quiet --results {Output}";
+
+    public static async Task<RunDirectory> RunAsync(string options, string[] faults, CancellationToken cancel)
+    {
+        string[] command =
+        [
+            .. NodeProgram.In(AppContext.BaseDirectory, "harness"), .. $"{Common} {options}".Split(' '),
+            .. faults.SelectMany(fault => new[] { "--fault", fault }),
+        ];
+        await ExecuteAsync(command, cancel);
+        return RunDirectory.Latest(Output)!;
+    }
+
+    public static async Task ExecuteAsync(string[] command, CancellationToken cancel)
+    {
+        var result = await ProgramRun.RunAsync(command, ".", null, cancel);
+        if (result.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"{string.Join(' ', command)} failed: {result.Output}{result.Errors}");
+        }
+    }
+
+    /// <summary>Returns the write stall of each injected fault, in milliseconds.</summary>
+    public static double[] Stalls(RunDirectory run) =>
+        [.. run.ReadSummary()!.Faults.Select(fault => fault.WriteStallNs / 1e6).OfType<double>()];
+
+    public static double Median(IEnumerable<double> values)
+    {
+        double[] sorted = [.. values.Order()];
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+}
