@@ -21,6 +21,7 @@ public sealed class OwnAddressTests
         Assert.True(run.ExitCode == 0, run.Out + run.Error);
         var summary = results.Run.ReadSummary()!;
         Assert.Empty(summary.Causes);
+        Assert.Contains(summary.Notes, note => note.Contains("connect fail with EINTR", StringComparison.Ordinal));
         Assert.Equal(0, summary.Check.IndefiniteWrites);
         Assert.Contains("held back", results.Run.ReadFaults()[0].Evidence, StringComparison.Ordinal);
     }

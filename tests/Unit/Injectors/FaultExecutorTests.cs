@@ -35,6 +35,19 @@ public sealed class FaultExecutorTests
     }
 
     [Fact]
+    public async Task A_fault_that_has_to_wait_keeps_its_length()
+    {
+        var executor = Executor(new FakeNodes(3, _time), 0, Fault(1, FaultKinds.Kill, FaultTarget.Node(0), 1, 5),
+            Fault(2, FaultKinds.Pause, FaultTarget.Node(0), 2, 6));
+        await RunAsync(executor);
+
+        var pause = executor.Records[1];
+        Assert.True(pause.AppliedNanos >= 5 * Second);
+        Assert.Equal(4 * Second, pause.HealRequestedNanos - pause.AppliedNanos);
+        Assert.Equal(6 * Second, pause.PlannedHealNanos);
+    }
+
+    [Fact]
     public async Task A_role_is_looked_up_when_its_time_comes()
     {
         var nodes = new FakeNodes(5, _time) { HasLeader = true };

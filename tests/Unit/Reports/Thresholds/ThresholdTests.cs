@@ -181,6 +181,27 @@ public sealed class ThresholdTests
             SummaryForms.Cases(run).Select(c => (c.Suite, c.Name, c.Failure, c.Skipped)));
     }
 
+    [Theory]
+    [InlineData(9, "update.p99 < 1ms", null, 4)]
+    [InlineData(9, "update.p99 < 1ms in steady", false, 1)]
+    [InlineData(9, "update.p99 < 1s", true, 0)]
+    [InlineData(1, "update.p99 < 1s", null, 4)]
+    [InlineData(1, "update.p99 < 1ms", false, 1)]
+    [InlineData(4, "update.p99 < 1s", true, 0)]
+    public void A_threshold_is_not_judged_if_a_fault_of_the_wrong_length_may_have_decided_it(
+        int seconds, string limit, bool? isMet, int exitCode)
+    {
+        var fault = new FaultMetrics(1, "pause", "n1", Second, null, null, null, null, null, null, null, 0)
+        {
+            Deviation = PlanDeviation.Find(0, 4 * Second, Second, (1 + seconds) * Second),
+        };
+
+        var judged = ThresholdCheck.Judge((Run with { Faults = [fault], Causes = [] }).WithCauses(), [Parse(limit)]);
+
+        Assert.Equal(isMet, Assert.Single(judged.Limits).IsMet);
+        Assert.Equal(exitCode, judged.ExitCode);
+    }
+
     private static Threshold Parse(string text)
     {
         Assert.True(ThresholdText.TryParse(text, (_, _) => "", out var threshold, out var why), why);

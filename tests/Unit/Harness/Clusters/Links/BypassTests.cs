@@ -29,6 +29,21 @@ public sealed class BypassTests
     [InlineData(0, "10.0.0.2:40000")] // The other end of a connection that was accepted.
     public void Other_connections_are_no_bypass(int from, string dialled) => Assert.Empty(InContainers(from, dialled));
 
+    [Theory]
+    [InlineData("isolate", "10.0.0.2:7000", true)]
+    [InlineData("reset", "10.0.0.2:7000", true)]
+    [InlineData("isolate", "10.0.0.9:7000", false)] // The proxy.
+    [InlineData("partition", "10.0.0.2:7000", false)] // A partition does not affect clients.
+    public void A_client_that_connects_directly_bypasses_faults_that_affect_clients(string kind, string dialled, bool isBypass)
+    {
+        var links = LinkSet.Of(Partition with { Kind = FaultKinds.Find(kind)! }, 1, 3);
+        var server = Open(SocketRole.Listening, "0.0.0.0:7000");
+        var client = Open(SocketRole.Connected, "10.0.0.254:50000", dialled);
+
+        Bypass[] expected = isBypass ? [new Bypass(Bypass.Client, 1, 7000, "client")] : [];
+        Assert.Equal(expected, BypassWatch.Find(Places, [[], [server], [], [client]], links));
+    }
+
     [Fact]
     public void A_further_port_that_takes_UDP_cannot_be_cut() => Assert.Equal(
         [new Bypass(null, 1, 7001, "election")],

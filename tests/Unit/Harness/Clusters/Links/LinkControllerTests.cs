@@ -80,6 +80,16 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
         Assert.True(IsFree());
     }
 
+    [Theory]
+    [InlineData("partition")]
+    [InlineData("slow-link")]
+    public async Task The_wait_for_evidence_ends_when_the_fault_is_due_to_be_healed(string kind)
+    {
+        var fault = Fault(1, FaultKinds.Find(kind)!, 1) with { Amounts = [1e6], RemainingNanos = 100_000_000 };
+        var e = await Assert.ThrowsAsync<NodeControlException>(() => _controller.InjectAsync(fault, 1, Cancel));
+        Assert.Contains(" 0.09 s", e.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Faults_overlap_and_go_one_by_one()
     {

@@ -1,0 +1,27 @@
+using System.Runtime;
+using System.Runtime.CompilerServices;
+using Testbed.Harness;
+
+namespace Testbed.Tests.Unit;
+
+public sealed class PrecompilerTests
+{
+    [Fact]
+    public void Code_that_is_reachable_through_a_field_is_not_compiled_at_its_first_call()
+    {
+        Precompiler.Compile(Precompiler.Reachable([typeof(Owner)]));
+
+        var before = JitInfo.GetCompiledMethodCount(currentThread: true);
+        new Handler().HandleFailure();
+
+        Assert.Equal(before, JitInfo.GetCompiledMethodCount(currentThread: true));
+    }
+
+    private sealed record Owner(List<Handler[]> Handlers);
+
+    private sealed class Handler
+    {
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public void HandleFailure() => GC.KeepAlive(this);
+    }
+}
