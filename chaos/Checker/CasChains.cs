@@ -51,7 +51,7 @@ internal sealed class CasChains(ValueClusters clusters)
     /// Links clusters into chains, contracts the chains and reports violations. Returns the number of writes with an
     /// unknown outcome that must have taken effect.
     /// </summary>
-    public long Contract(ReadOnlySpan<HistoryOperation> operations, Culprits culprits)
+    public long Contract(ReadOnlySpan<HistoryOperation> operations, CounterexampleBuilder culprits)
     {
         var count = clusters.AddedCount;
         if (_parent.Length < count)
@@ -209,7 +209,7 @@ internal sealed class CasChains(ValueClusters clusters)
         }
     }
 
-    private void Link(ReadOnlySpan<HistoryOperation> operations, Culprits culprits, int count)
+    private void Link(ReadOnlySpan<HistoryOperation> operations, CounterexampleBuilder culprits, int count)
     {
         _pending.Clear();
         for (var i = 0; i < count; i++)
@@ -255,7 +255,7 @@ internal sealed class CasChains(ValueClusters clusters)
         }
     }
 
-    private void Walk(ReadOnlySpan<HistoryOperation> operations, Culprits culprits, int root)
+    private void Walk(ReadOnlySpan<HistoryOperation> operations, CounterexampleBuilder culprits, int root)
     {
         _walked[root] = true;
         var latest = clusters.Added(root).LastStart;

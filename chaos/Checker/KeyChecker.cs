@@ -19,7 +19,7 @@ public sealed class KeyChecker
     private readonly ValueClusters _clusters = new();
     private readonly AbsencePlacement _absence = new();
     private readonly CasChains _chains;
-    private readonly Culprits _culprits;
+    private readonly CounterexampleBuilder _culprits;
     private readonly Explain _explain;
     private readonly WeakerChecker _weaker;
     private readonly List<HistoryOperation> _withoutAbsence = [];
@@ -36,7 +36,7 @@ public sealed class KeyChecker
         _explain = new Explain(_options.Texts);
         _chains = new CasChains(_clusters);
         _weaker = new WeakerChecker(_explain) { FindsLosses = !_options.AllowsMisses };
-        _culprits = new Culprits(_clusters, _absence, _chains, _weaker.Lost, _explain);
+        _culprits = new CounterexampleBuilder(_clusters, _absence, _chains, _weaker.Lost, _explain);
     }
 
     /// <summary>The violations of weaker guarantees in all keys checked so far.</summary>

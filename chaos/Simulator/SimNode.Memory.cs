@@ -43,7 +43,7 @@ internal sealed partial class SimNode
     {
         get
         {
-            var sink = new StandingSink();
+            var sink = new CaughtUpSink();
             (IsPaused ? null : _core)?.Report(sink);
             return sink.IsCaughtUp;
         }

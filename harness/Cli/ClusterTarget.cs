@@ -1,7 +1,7 @@
 using Testbed.Client;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
-using Testbed.Harness.Kept;
+using Testbed.Harness.Persistent;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems;
@@ -15,7 +15,7 @@ namespace Testbed.Harness.Cli;
 /// </summary>
 internal static class ClusterTarget
 {
-    public static readonly Flag<string?> State = new("--state", Forms.WholePath("FILE")!, "State file of the cluster.")
+    public static readonly Flag<string?> State = new("--state", Forms.AbsolutePath("FILE")!, "State file of the cluster.")
     { DefaultText = "in the user's state directory" };
 
     public static readonly Flag<string[]?> Nodes = new(
@@ -59,9 +59,10 @@ internal static class ClusterTarget
 
         UsageException.ThrowIf(spec.Has(Strategy) || spec.Has(Elements),
             "--strategy and --data-elements need --nodes; otherwise they are read from the state file");
-        var (path, state) = (StatePath(spec), KeptHost.Read(StatePath(spec)));
+        var (path, state) = (StatePath(spec), PersistentHost.Read(StatePath(spec)));
         await using var cluster = !state.IsUp ? throw new AttachException(NoNodeRuns(state))
-            : await Cluster.OpenAsync(state.ForCluster(), new KeptHost(path, state), cancel).ConfigureAwait(false);
+            : await Cluster.OpenAsync(state.ForCluster(), new PersistentHost(path, state), cancel)
+                .ConfigureAwait(false);
         return await ConnectAsync(cluster.Options.System, new KvClientOptions
         {
             Founders = state.Founders,

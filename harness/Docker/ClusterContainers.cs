@@ -29,7 +29,7 @@ internal sealed class ClusterContainers(Engine engine, ClusterOptions options)
 
     /// <summary>True if the harness connects to containers through published ports.</summary>
     public bool Publishes =>
-        options.NodeAccess == "published" || (options.NodeAccess == "auto" && !engine.IsThisMachines);
+        options.NodeAccess == "published" || (options.NodeAccess == "auto" && !engine.IsOnThisMachine);
 
     /// <summary>Returns the base parameters for a container without a network. The caller adds to them.</summary>
     public CreateContainerParameters Plan(string part, string image, IEnumerable<string> arguments) => new()

@@ -80,7 +80,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
     /// Creates a CPU meter. The engine forwards the nodes' traffic and restarts them, so its processes and their
     /// descendants are charged to the store.
     /// </summary>
-    public Func<CpuReading> MeterCpu() => new CpuMeter(stat => !Engine.IsThisMachines ? null
+    public Func<CpuReading> MeterCpu() => new CpuMeter(stat => !Engine.IsOnThisMachine ? null
         : _proxy?.Tree?.Known.Any(known => known.Pid == stat.Pid) == true ? ProcessRole.LinkProxy
         : stat.Name is "dockerd" or "containerd" or "containerd-shim" ? ProcessRole.Store : null).Read;
 
@@ -151,7 +151,7 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
                 Places = !containers.Publishes ? inside : [.. inside.Select((place, node) => place with
                 {
                     Address = ways[node], Ports = new Dictionary<string, int>(),
-                    Doors = place.Doors.UnionBy(place.Listeners, port => port.Key).ToDictionary(),
+                    Proxies = place.Proxies.UnionBy(place.Listeners, port => port.Key).ToDictionary(),
                 })],
                 Links = _links,
                 Packets = !launch.PacketQueue ? null : await ContainerQueue.CreateAsync(

@@ -34,7 +34,7 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     /// True if the engine runs directly on this machine, so that container addresses are reachable. False for Docker
     /// Desktop, which runs in a VM, and for a rootless engine, which has its own network namespace.
     /// </summary>
-    public bool IsThisMachines => OperatingSystem.IsLinux() && client.Options.Endpoint.Scheme == "unix"
+    public bool IsOnThisMachine => OperatingSystem.IsLinux() && client.Options.Endpoint.Scheme == "unix"
         && !Info.OperatingSystem.Contains("Docker Desktop", StringComparison.Ordinal)
         && !(Info.SecurityOptions ?? []).Any(o => o.Contains("rootless", StringComparison.Ordinal));
 

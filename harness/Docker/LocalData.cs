@@ -43,7 +43,7 @@ internal sealed class LocalData : IDisposable
     public static void Require(Engine engine, ClusterOptions options, Launch launch)
     {
         var why = !launch.DataHere ? null
-            : !engine.IsThisMachines || (engine.Info.SecurityOptions ?? []).Contains("name=userns")
+            : !engine.IsOnThisMachine || (engine.Info.SecurityOptions ?? []).Contains("name=userns")
                 ? "an engine that shares this machine's kernel, files and users; leave --cluster out"
             : options.NodeDiskBytes is not null ? "the data on this machine's disk; leave --node-disk and disk-full out"
             : null;

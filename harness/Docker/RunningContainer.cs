@@ -31,9 +31,9 @@ internal sealed class RunningContainer : IRunningNode
     {
         (_api, _exec, _id) = (engine.Client.Containers, engine.Client.Exec, started.ID);
         _stopSignal = started.Config?.StopSignal is { Length: > 0 } own ? own : "SIGTERM";
-        _resources = (engine.IsThisMachines && started.State?.Pid is > 0 and var pid
+        _resources = (engine.IsOnThisMachine && started.State?.Pid is > 0 and var pid
             ? ControlGroup.TryOpen((int)pid, _id) : null) ?? (INodeResources)new EngineStats(engine, _id, _ended.Token);
-        Tree = engine.IsThisMachines && started.State?.Pid is > 0 and var root
+        Tree = engine.IsOnThisMachine && started.State?.Pid is > 0 and var root
             ? new ProcessTree((int)root, null) : null;
         Exit = WatchAsync();
     }

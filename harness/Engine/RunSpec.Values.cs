@@ -72,13 +72,13 @@ public sealed partial record RunSpec
     internal bool Has(Flag flag) => ValueOf(flag) is not null;
 
     /// <summary>True for a value that is neither a command's default nor derived.</summary>
-    internal bool IsSaid(Flag flag) => Said.OriginOf(flag) is { Kind: not OriginKind.Default };
+    internal bool IsExplicit(Flag flag) => Said.OriginOf(flag) is { Kind: not OriginKind.Default };
 
     /// <summary>
     /// Returns true if the option was set explicitly, other than by an environment variable. Variables apply to many
     /// commands and may not be intended for this one.
     /// </summary>
-    internal bool IsMeant(Flag flag) => IsSaid(flag) && Said.OriginOf(flag)!.Kind != OriginKind.Variable;
+    internal bool IsMeant(Flag flag) => IsExplicit(flag) && Said.OriginOf(flag)!.Kind != OriginKind.Variable;
 
     /// <summary>
     /// Returns false if this spec overrides the option. A lower-priority value is then not even parsed, since it may
@@ -109,7 +109,7 @@ public sealed partial record RunSpec
     {
         Values =
         [
-            .. (IsSaid(flag) ? this : Without(flag)).Values,
+            .. (IsExplicit(flag) ? this : Without(flag)).Values,
             new FlagValue(flag, value!, new Origin(OriginKind.Derived)),
         ],
     };

@@ -73,7 +73,7 @@ internal sealed class KubeApi(IKubernetes client, string space, string version) 
             catch (Exception e) when (IsRefusal(e))
             {
                 var refused = KubeRefusal.Of(e);
-                if (!refused.WasOvertaken || limit.IsCancellationRequested)
+                if (!refused.IsConflictOrThrottled || limit.IsCancellationRequested)
                 {
                     throw refused;
                 }

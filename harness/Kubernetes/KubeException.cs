@@ -18,5 +18,5 @@ public sealed class KubeException(string message, HttpStatusCode? status = null)
     /// True if the request had no effect because of a conflict or throttling. In a namespace with a quota, concurrent
     /// requests conflict on the quota update, and the server gives up after a few retries.
     /// </summary>
-    internal bool WasOvertaken { get; init; }
+    internal bool IsConflictOrThrottled { get; init; }
 }

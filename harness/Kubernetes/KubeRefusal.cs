@@ -43,7 +43,7 @@ internal static class KubeRefusal
             status)
         {
             // Check the reason, because AlreadyExists has the same HTTP status as Conflict.
-            WasOvertaken = status == HttpStatusCode.TooManyRequests || reason == "Conflict",
+            IsConflictOrThrottled = status == HttpStatusCode.TooManyRequests || reason == "Conflict",
         };
     }
 

@@ -15,7 +15,7 @@ namespace Testbed.Ecc;
 /// <remarks>At durability levels os and fsync, a restarted node replays its log, keeps its incarnation and is READY
 /// immediately. It catches up through anti-entropy. At level memory, it registers a new incarnation and then rebuilds
 /// its data from its peers. This class wires the components together through their constructors and routes each input
-/// to them. By folder: Replica stores the keys, Standing tracks whether the node may acknowledge and vote, Rebuild
+/// to them. By folder: Replica stores the keys, Incarnations tracks whether the node may acknowledge and vote, Rebuild
 /// recovers lost data, Repair runs anti-entropy and cleanup, Operations lets the node act as a client, and Service
 /// handles requests.</remarks>
 public sealed class EccNodeCore : INodeCore
@@ -40,10 +40,10 @@ public sealed class EccNodeCore : INodeCore
     private readonly OperationEngine _engine;
     private readonly CrashVector _known;
     private readonly Readiness _readiness;
-    private readonly StandingLog _log;
+    private readonly IncarnationLog _log;
     private readonly Renewal _renewal;
     private readonly Registration _registration;
-    private readonly NodeStanding _standing;
+    private readonly NodeStartup _standing;
     private readonly Rebuild _rebuild;
     private readonly DigestExchange _digests;
     private readonly RepairQueue _repairs;
@@ -71,22 +71,22 @@ public sealed class EccNodeCore : INodeCore
         _known = new CrashVector(options.Nodes, options.Mutants);
         _readiness = new Readiness(_known, options.Self.Index, options.Mutants);
         var fences = new FenceTable(log);
-        _log = new StandingLog(code, log, _known, _readiness);
+        _log = new IncarnationLog(code, log, _known, _readiness);
         _renewal = new Renewal(code, options.Self.Index, _readiness, _known);
-        var hearsay = new Hearsay(options.Self.Index, _known, _log, _renewal);
-        _engine = new OperationEngine(code, options.Engine, _port, hearsay.HearOfSelf);
+        var tracker = new IncarnationTracker(options.Self.Index, _known, _log, _renewal);
+        _engine = new OperationEngine(code, options.Engine, _port, tracker.HearOfSelf);
         var health = _engine.Health;
         _registration = new Registration(
             code, options, _port, _known, _readiness, fences, _log, _renewal, health);
-        _standing = new NodeStanding(options, _log, _readiness, _registration, _renewal);
+        _standing = new NodeStartup(options, _log, _readiness, _registration, _renewal);
 
-        _rebuild = new Rebuild(code, options, _replica, _port, _known, _readiness, hearsay, _log, health);
+        _rebuild = new Rebuild(code, options, _replica, _port, _known, _readiness, tracker, _log, health);
         _digests = new DigestExchange(
             code, options, _replica, _port, _known, _readiness,
             new SplitMix64(options.Seed ^ ((ulong)options.Self.Index << 32)));
         _repairs = new RepairQueue(code, options, _replica, _engine, options.GatewaySlots);
         _orphans = new OrphanSweep(
-            code, options, _replica, _port, _known, _readiness, hearsay, fences, health);
+            code, options, _replica, _port, _known, _readiness, tracker, fences, health);
         _life = new NodeLife(
             options.Self.Index, _replica, fences, _log, _readiness, _standing, _engine, _rebuild, _orphans,
             _repairs, _digests);
@@ -96,7 +96,7 @@ public sealed class EccNodeCore : INodeCore
             _replica, code, options, _port, _readiness, _known, fences, _registration, _rebuild);
         _peers = new PeerService(
             options.Self.Index, _readiness, _engine, _digests, _orphans, _registration, _rebuild,
-            new RebuildSource(_replica, options, _port, _known, _readiness, hearsay), _life);
+            new RebuildSource(_replica, options, _port, _known, _readiness, tracker), _life);
         _gateway = new Gateway(_engine, _port, options, _registration);
     }
 

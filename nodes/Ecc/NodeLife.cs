@@ -6,7 +6,7 @@ namespace Testbed.Ecc;
 /// Coordinates the node's components during state changes: startup, completed registration and an operator's reset.
 /// </summary>
 internal sealed class NodeLife(
-    int self, Replica replica, FenceTable fences, StandingLog log, Readiness readiness, NodeStanding standing,
+    int self, Replica replica, FenceTable fences, IncarnationLog log, Readiness readiness, NodeStartup standing,
     OperationEngine engine, Rebuild rebuild, OrphanSweep orphans, RepairQueue repairs, DigestExchange digests)
 {
     internal void Recover(byte recordType, ReadOnlyMemory<byte> payload)

@@ -88,7 +88,7 @@ internal sealed class LogRecovery(
 
             LastSegment = numbers[i];
             Position = ReadGroups(reader, SegmentFormat.HeaderBytes);
-            SearchBehind(reader, Position, headerHolds: true);
+            SearchTail(reader, Position, headerHolds: true);
             if (i < numbers.Count - 1 && !options.WriteIsDurable)
             {
                 // If the log was written at level "os", this segment may exist only in the page cache. The last segment
@@ -229,7 +229,7 @@ internal sealed class LogRecovery(
         Span<byte> header = stackalloc byte[SegmentFormat.HeaderBytes];
         var salt = _salt;
         _salt = SegmentFormat.Write(header, numbers[place], NextSequence, Chain);
-        SearchBehind(reader, 0, headerHolds: false);
+        SearchTail(reader, 0, headerHolds: false);
         _salt = salt;
     }
 
@@ -284,7 +284,7 @@ internal sealed class LogRecovery(
     // Searches the bytes after the last valid group for a later group that was written when NextSequence was
     // already durable: it proves that durable bytes were lost. Where the segment's header is damaged, any
     // later group proves that. Stale groups have lower sequences.
-    private void SearchBehind(SegmentReader reader, long position, bool headerHolds)
+    private void SearchTail(SegmentReader reader, long position, bool headerHolds)
     {
         const int windowBytes = 64 * 1024;
         Span<byte> magic = stackalloc byte[sizeof(uint)];

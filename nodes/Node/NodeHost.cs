@@ -123,7 +123,7 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         using var dir = _options.DataDirectory.Length > 0 ? NodeDirectory.Open(_options) : null;
         NodeLoop? loop = null;
-        var sign = new PartSign(
+        var sign = new MembershipMarker(
             _options.DataDirectory, _options.IsSynced ? dir!.Files.Sync : null);
         var former = _options with { FormerNote = sign.Note };
         var (core, log, recovered) = _options.IsVolatile

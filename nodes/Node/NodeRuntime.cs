@@ -34,13 +34,13 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
     public SocketMemory Sockets { get; } = new();
 
     /// <summary>The memory budget for responses that clients have not read yet.</summary>
-    public AnswerRoom Answers { get; } = new(time);
+    public ResponseBudget Answers { get; } = new(time);
 
     /// <summary>The memory budget for partially received client frames and calls.</summary>
-    public FrameRoom ClientFrames { get; } = new(time);
+    public FrameMemoryBudget ClientFrames { get; } = new(time);
 
     /// <summary>A separate budget for partially received peer frames, so that clients cannot starve peers.</summary>
-    public FrameRoom PeerFrames { get; } = new(time);
+    public FrameMemoryBudget PeerFrames { get; } = new(time);
 
     public ByteCounters Network { get; } = new();
 

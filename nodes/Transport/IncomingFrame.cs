@@ -3,7 +3,7 @@ using Testbed.Wire;
 namespace Testbed.Transport;
 
 /// <summary>
-/// A stream's or call's reservation in a <see cref="FrameRoom"/> for the frame being received. Used only by that
+/// A stream's or call's reservation in a <see cref="FrameMemoryBudget"/> for the frame being received. Used only by that
 /// stream's reader.
 /// </summary>
 /// <param name="abort">Aborts the connection or call. May be called from any thread and must not block.</param>
@@ -20,7 +20,7 @@ internal sealed class IncomingFrame(Action abort) : IDisposable
     /// The memory budget. Null until the handshake identifies the sender; until then, frames are limited to the size of
     /// a handshake.
     /// </summary>
-    public FrameRoom? Room { get; set; }
+    public FrameMemoryBudget? Room { get; set; }
 
     /// <summary>The time at which the frame was admitted or last grew by 64 KiB. May be read from any thread.</summary>
     public long LastProgress

@@ -16,7 +16,7 @@ internal interface IFrameSink
 }
 
 /// <summary>A memory budget shared by several outboxes for their queued messages.</summary>
-internal interface IOutboxRoom
+internal interface IOutboxBudget
 {
     ByteGate Waiting { get; }
 
@@ -32,7 +32,7 @@ internal interface IOutboxRoom
 /// <remarks>Only the loop's owner accesses the first group of fields. The second group is guarded by the lock on
 /// <c>_ready</c>. An outbox belongs to one stream and is discarded with it.</remarks>
 internal sealed class Outbox(
-    FrameBuffers pool, IFrameSink sink, long limitBytes, ByteCounters traffic, IOutboxRoom? room = null)
+    FrameBuffers pool, IFrameSink sink, long limitBytes, ByteCounters traffic, IOutboxBudget? room = null)
 {
     // Messages up to this size are always accepted, so that a short error can replace a reply that does not fit.
     private const int SmallBytes = 1024;

@@ -182,7 +182,8 @@ internal sealed class ComparisonModel
         return new PairedMetric(metric.Key, metric.Label, metric.Direction, baseline, candidate, noise)
         {
             IsCounted = metric.IsCounted, HasOutliers = metric.HasOutliers, IsPrimary = metric.IsPrimary,
-            IsSliced = isSliced, IsSteady = metric.Precision == Reports.Metrics.SteadyPrecision, Stake = metric.Stake,
+            IsSliced = isSliced, IsSteady = metric.Precision == Reports.Metrics.SteadyPrecision,
+            AlphaWeight = metric.AlphaWeight,
             Seeds = [.. own.Select(pair => pair.Baseline.Run.Manifest.Seed)],
             Pooled = Rules.IsJudgedOnce ? Pool(metric, own) : null,
             IsJudgedOnce = Rules.IsJudgedOnce && (metric.IsTail || metric.Round == RoundKind.Kill),

@@ -16,8 +16,8 @@ internal sealed record Metric(
 
     public string Name { get; init; } = FailRule.NameOf(Key);
 
-    /// <summary>The metric's weight when alpha is divided. See <see cref="PairedMetric.Stake"/>.</summary>
-    public double Stake { get; init; } = 1;
+    /// <summary>The metric's weight when alpha is divided. See <see cref="PairedMetric.AlphaWeight"/>.</summary>
+    public double AlphaWeight { get; init; } = 1;
 
     /// <summary>True for a primary metric. See <see cref="PairedMetric.IsPrimary"/>.</summary>
     public bool IsPrimary { get; init; }
@@ -85,7 +85,7 @@ internal static class Metrics
     public const string GeneratorCpu = "generator_cpu_us_per_op";
 
     /// <summary>Node CPU is the least noisy metric, so this weight gives it about half of alpha.</summary>
-    private const double StakeOfCpu = 5;
+    private const double NodeCpuAlphaWeight = 5;
 
     public static IReadOnlyList<string> Deciding { get; } =
         ["cpu", "node-cpu", "goodput", "read-p50", "read-p99", "write-p50", "write-p99", "hit-ratio"];
@@ -154,7 +154,7 @@ internal static class Metrics
         {
             IsPrimary = true,
             Name = Deciding[PlaceOf(metric)],
-            Stake = metric.Key == NodeCpu ? StakeOfCpu : 1,
+            AlphaWeight = metric.Key == NodeCpu ? NodeCpuAlphaWeight : 1,
             Precision = metric.Latency?.Point == LatencyPoint.P99 ? TailPrecision : SteadyPrecision,
         };
     }

@@ -61,7 +61,7 @@ internal static class RoundMetrics
         let brief = metric.Key == Metrics.NodeCpu ? metric with { Label = "node CPU" } : metric
         select Variant(brief, "saturated", "saturated") with
         {
-            Round = RoundKind.Saturation, Stake = metric.Stake / 2,
+            Round = RoundKind.Saturation, AlphaWeight = metric.AlphaWeight / 2,
         };
 
     private static IEnumerable<Metric> WithKills(IEnumerable<RunPair> pairs)
@@ -80,7 +80,7 @@ internal static class RoundMetrics
         ];
 
         // Kill rounds are few, so their metrics have no target precision.
-        return metrics.Select(metric => metric with { Round = RoundKind.Kill, Precision = null, Stake = 0.5 });
+        return metrics.Select(metric => metric with { Round = RoundKind.Kill, Precision = null, AlphaWeight = 0.5 });
     }
 
     private static Metric Degraded(Metric metric)

@@ -16,7 +16,7 @@ public static class Evidence
     /// The prior variance of the effect size, in units of single-run noise. Relevant changes are several times the
     /// noise. A poor choice needs more runs but does not affect validity.
     /// </summary>
-    private const double Spread = 30;
+    private const double PriorVariance = 30;
 
     /// <summary>Computes the e-value of a t statistic.</summary>
     /// <param name="t">The estimated change divided by its standard error.</param>
@@ -30,7 +30,7 @@ public static class Evidence
             return 1;
         }
 
-        double room = 1 + (Spread * weight);
+        double room = 1 + (PriorVariance * weight);
         double square = t * t / freedom;
         double perValue = double.IsInfinity(square) ? Math.Log(room)
             : Math.Log(1 + square) - Math.Log(1 + (square / room));
@@ -47,7 +47,7 @@ public static class Evidence
             return double.PositiveInfinity;
         }
 
-        double room = 1 + (Spread * weight);
+        double room = 1 + (PriorVariance * weight);
         double each = Math.Pow(evidence * Math.Sqrt(room), 2.0 / (freedom + 1));
         return each >= room ? double.PositiveInfinity
             : Math.Sqrt(freedom * Math.Max(0, each - 1) / (1 - (each / room)));

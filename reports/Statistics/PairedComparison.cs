@@ -84,7 +84,7 @@ public sealed record PairedMetric(
     /// <summary>
     /// The metric's weight when alpha is divided among metrics. Primary and secondary metrics form separate families.
     /// </summary>
-    public double Stake { get; init; } = 1;
+    public double AlphaWeight { get; init; } = 1;
 
     /// <summary>
     /// The pooled percentile to use instead of per-run percentiles, or null to use the per-run values.
@@ -213,13 +213,13 @@ public static class PairedComparison
         IReadOnlyList<PairedMetric> metrics, ComparisonRules rules)
     {
         MetricOutcome[] raw = [.. metrics.Select(metric => Measure(metric, winsorises: false)).OfType<MetricOutcome>()];
-        ILookup<bool, double> stakes = raw.Where(o => !o.Metric.IsCounted)
-            .ToLookup(o => o.Metric.IsPrimary, o => o.Metric.Stake);
+        ILookup<bool, double> weights = raw.Where(o => !o.Metric.IsCounted)
+            .ToLookup(o => o.Metric.IsPrimary, o => o.Metric.AlphaWeight);
         return
         [
             .. raw.Select(o => o.Metric.IsCounted ? o with { Verdict = JudgeCounted(o, rules) }
                 : o.HasNoAnswer ? o with { Verdict = JudgeUnanswered(o) }
-                : JudgeTimed(o, o.Metric.Stake / stakes[o.Metric.IsPrimary].Sum(), rules)),
+                : JudgeTimed(o, o.Metric.AlphaWeight / weights[o.Metric.IsPrimary].Sum(), rules)),
         ];
     }
 

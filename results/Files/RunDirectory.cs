@@ -147,7 +147,7 @@ public sealed class RunDirectory
         try
         {
             Directory.Delete(full, recursive: true);
-            MendLatest(root);
+            RepairLatest(root);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -161,7 +161,7 @@ public sealed class RunDirectory
         var target = Path.Combine(newRoot, Path.GetFileName(path));
         Directory.CreateDirectory(newRoot);
         Directory.Move(path, target);
-        MendLatest(Path.GetDirectoryName(path)!);
+        RepairLatest(Path.GetDirectoryName(path)!);
         return target;
     });
 
@@ -239,7 +239,7 @@ public sealed class RunDirectory
             : path;
 
     /// <summary>If <c>latest</c> names a run that is gone, points it at the newest one that is left.</summary>
-    private static void MendLatest(string root)
+    private static void RepairLatest(string root)
     {
         if (Directory.Exists(Named(Path.Combine(root, LatestName))))
         {

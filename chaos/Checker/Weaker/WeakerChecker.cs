@@ -113,7 +113,8 @@ internal sealed class WeakerChecker
             witness.Add(operations[index]);
         }
 
-        var (written, proof) = (Culprits.At(operations, origin), Culprits.At(operations, evidence));
+        var written = CounterexampleBuilder.At(operations, origin);
+        var proof = CounterexampleBuilder.At(operations, evidence);
         var rank = promise == Promise.NoLostWrites ? witness.Count : breach.Rank;
         Breaches.Add(promise, breach.Count, (rank, read.InvokeNanos, read.Key), Describe);
         return Describe;

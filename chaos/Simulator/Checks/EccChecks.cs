@@ -25,7 +25,7 @@ internal sealed class EccChecks : IClusterChecks
 
     /// <summary>For each disk, the sequence number of the last record reported since its node last started.</summary>
     private readonly int[] _shown;
-    private readonly DiskStanding[] _standings;
+    private readonly DurableReadiness[] _standings;
     private readonly Replica?[] _voting;
     private readonly int[] _readySlots;
     private readonly (long Life, uint Incarnation)[] _registered;
@@ -41,7 +41,7 @@ internal sealed class EccChecks : IClusterChecks
         _disks = [.. Enumerable.Range(0, shape.Nodes).Select(NewReplica)];
         _records = [.. Enumerable.Range(0, shape.Nodes).Select(_ => new List<ulong>())];
         _shown = new int[shape.Nodes];
-        _standings = [.. Enumerable.Range(0, shape.Nodes).Select(_ => new DiskStanding())];
+        _standings = [.. Enumerable.Range(0, shape.Nodes).Select(_ => new DurableReadiness())];
         _voting = new Replica?[shape.Nodes];
         _readySlots = new int[shape.Nodes];
         _registered = new (long, uint)[shape.Nodes];

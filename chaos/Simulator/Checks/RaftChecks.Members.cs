@@ -66,7 +66,7 @@ internal sealed partial class RaftChecks
         }
 
         if (!Remain(_truth.Members, node, all)
-            || (change is { } asked && !Remain(RaftTruth.After(_truth.Members, asked), node, all)))
+            || (change is { } asked && !Remain(RaftReferenceModel.After(_truth.Members, asked), node, all)))
         {
             return false;
         }
@@ -86,9 +86,9 @@ internal sealed partial class RaftChecks
         {
             foreach (var open in changes)
             {
-                var next = RaftTruth.After(_truth.Members, open);
+                var next = RaftReferenceModel.After(_truth.Members, open);
                 if (index > _truth.Count && (!Remain(next, node, all)
-                    || (change is { } more && !Remain(RaftTruth.After(next, more), node, all))))
+                    || (change is { } more && !Remain(RaftReferenceModel.After(next, more), node, all))))
                 {
                     return false;
                 }

@@ -20,7 +20,7 @@ internal sealed partial class RaftChecks : IClusterChecks
     private const int CompareEvery = 64;
 
     private readonly SimCluster _cluster;
-    private readonly RaftTruth _truth;
+    private readonly RaftReferenceModel _truth;
 
     /// <summary>The current log and votes on each node's disk or in its process.</summary>
     private readonly LogView[] _views;
@@ -35,7 +35,7 @@ internal sealed partial class RaftChecks : IClusterChecks
     public RaftChecks(SimCluster cluster, RaftOptions options)
     {
         _cluster = cluster;
-        _truth = new RaftTruth(cluster, options);
+        _truth = new RaftReferenceModel(cluster, options);
         var nodes = cluster.Shape.Nodes;
         _views = [.. Enumerable.Range(0, nodes).Select(_ => new LogView())];
         (_seen, _leaderTerm, _batches) = (new ulong[nodes], new ulong[nodes], new int[nodes]);

@@ -98,7 +98,7 @@ internal sealed class RollingRestart(SimCluster cluster, SimFault fault, SimRand
 }
 
 /// <summary>Extracts the <c>caught_up</c> gauge from a node's status.</summary>
-internal sealed class StandingSink : IStatusSink
+internal sealed class CaughtUpSink : IStatusSink
 {
     /// <summary>True if the node reports that it has caught up.</summary>
     public bool IsCaughtUp { get; private set; }

@@ -1,6 +1,6 @@
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Kept;
+using Testbed.Harness.Persistent;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Injectors;
 using Testbed.Reports;
@@ -50,7 +50,7 @@ internal static class ClusterCommands
                 all = await cluster.AllCaughtUpAsync(cancel).ConfigureAwait(false);
             }
 
-            context.Out.WriteLine(cluster.Host.Start == KeptStart.New
+            context.Out.WriteLine(cluster.Host.Start == StartMode.New
                 ? $"{state.Shape} is up, durability {state.Durability}"
                 : $"{state.Shape} from {state.StartedUtc} resumed with its data, durability {state.Durability}, in "
                     + state.DirectoryPath);
@@ -72,8 +72,8 @@ internal static class ClusterCommands
         .With([ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
         {
             var path = ClusterTarget.StatePath(spec);
-            var state = KeptHost.Read(path);
-            await using var cluster = await KeptCluster.OpenAsync(new KeptHost(path, state), cancel)
+            var state = PersistentHost.Read(path);
+            await using var cluster = await PersistentCluster.OpenAsync(new PersistentHost(path, state), cancel)
                 .ConfigureAwait(false);
             context.Out.WriteLine(
                 $"{state.Strategy}, durability {state.Durability}, started {state.StartedUtc}, logs in {state.LogDirectory}");
@@ -89,7 +89,7 @@ internal static class ClusterCommands
             "down", "Stops the cluster and removes its data.", "harness cluster down", "harness cluster down --keep")
             .With([keep, ClusterTarget.State]).Does(context, async (spec, _, cancel) =>
             {
-                await using var host = await KeptHost.LockAsync(ClusterTarget.StatePath(spec), cancel)
+                await using var host = await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), cancel)
                     .ConfigureAwait(false);
                 var state = host.State;
                 if (!state.IsUp)
@@ -131,7 +131,7 @@ internal static class ClusterCommands
                 var (addresses, certificates) = (spec.Get(nodes), spec.Get(Flags.Certificates));
                 if (addresses is null)
                 {
-                    var state = KeptHost.Read(ClusterTarget.StatePath(spec));
+                    var state = PersistentHost.Read(ClusterTarget.StatePath(spec));
                     ClusterReset.Require(state.System);
                     (addresses, certificates) = ([.. state.Members.Select(m => m.Address)], state.Certificates);
                 }
@@ -142,7 +142,7 @@ internal static class ClusterCommands
             });
     }
 
-    private static async Task WriteTableAsync(CliContext context, KeptCluster cluster, CancellationToken cancel)
+    private static async Task WriteTableAsync(CliContext context, PersistentCluster cluster, CancellationToken cancel)
     {
         var (state, (_, statuses)) = (cluster.State, await cluster.LookAsync(cancel).ConfigureAwait(false));
         var table = new ScreenTable(

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
-using Testbed.Harness.Kept;
+using Testbed.Harness.Persistent;
 using Testbed.Harness.Runs.Specs;
 
 namespace Testbed.Harness.Cli.Commands;
@@ -36,7 +36,7 @@ internal static class NodeCommands
     /// </summary>
     public static CliCommand Make(
         CliContext context, string parent, string name, string description,
-        Func<KeptCluster, int, CancellationToken, Task<string>> act, bool canForce = true)
+        Func<PersistentCluster, int, CancellationToken, Task<string>> act, bool canForce = true)
     {
         var node = new Argument<string>("node") { HelpName = "NODE", Description = "The node's number, such as 2." };
         return new CliCommand(name, description, $"harness {parent} {name} 2").With(node)
@@ -54,10 +54,11 @@ internal static class NodeCommands
 
     /// <summary>Locks the running cluster against other commands, applies a change and prints the result.</summary>
     public static async Task<int> ChangeAsync(
-        CliContext context, RunSpec spec, Func<KeptCluster, Task<string>> act, CancellationToken cancel)
+        CliContext context, RunSpec spec, Func<PersistentCluster, Task<string>> act, CancellationToken cancel)
     {
-        await using var host = await KeptHost.LockAsync(ClusterTarget.StatePath(spec), cancel).ConfigureAwait(false);
-        await using var cluster = await KeptCluster.OpenAsync(host, cancel).ConfigureAwait(false);
+        await using var host = await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), cancel)
+            .ConfigureAwait(false);
+        await using var cluster = await PersistentCluster.OpenAsync(host, cancel).ConfigureAwait(false);
         using var line = new ProgressLine(context);
         (cluster.Force, cluster.Progress) = (spec.Get(Force), line.Show);
         var done = await act(cluster).ConfigureAwait(false);

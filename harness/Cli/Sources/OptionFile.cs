@@ -18,7 +18,7 @@ internal static partial class OptionFile
     /// <param name="directory">The base directory for relative paths.</param>
     public static IReadOnlyList<OptionLine> Read(string path, string directory)
     {
-        var text = TypedFile.Read(OptionSources.File, path, directory);
+        var text = UserTextFile.Read(OptionSources.File, path, directory);
         var lines = (JsonStart().IsMatch(text) ? Members(path, text) : Lines(path, text)).ToList();
         return lines.Count > 0 ? lines
             : throw new UsageException($"--options: {path} has no options; write one per line, such as rate=500");
@@ -26,7 +26,7 @@ internal static partial class OptionFile
 
     internal static IEnumerable<OptionLine> Lines(string file, string text)
     {
-        foreach (var (place, line) in TypedFile.Lines(file, text))
+        foreach (var (place, line) in UserTextFile.Lines(file, text))
         {
             if (line[0] is '{' or '[' or '<')
             {

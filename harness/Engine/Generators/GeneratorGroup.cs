@@ -34,7 +34,8 @@ internal sealed class GeneratorGroup(
 
     private readonly GeneratorLink?[] _links = new GeneratorLink?[count];
     private readonly GeneratorPlace?[] _at = new GeneratorPlace?[count];
-    private readonly OtherClock[] _clocks = [.. Enumerable.Range(0, count).Select(_ => new OtherClock())];
+    private readonly ClockOffsetEstimator[] _clocks =
+        [.. Enumerable.Range(0, count).Select(_ => new ClockOffsetEstimator())];
     private readonly CancellationTokenSource _broken = new();
     private readonly List<string> _problems = [];
     private readonly List<KeyValuePair<string, long>> _counters = [];

@@ -72,7 +72,7 @@ internal static class RunExecutor
         try
         {
             summary = await session.RunAsync(cancel).ConfigureAwait(false);
-            warnings.AddRange(RoomWatch.WarningsOfLogs(directory.In("logs"), options.RoomOf(directory.FullPath)));
+            warnings.AddRange(CapacityWatch.WarningsOfLogs(directory.In("logs"), options.RoomOf(directory.FullPath)));
         }
         finally
         {

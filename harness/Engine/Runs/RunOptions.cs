@@ -202,7 +202,7 @@ internal sealed class RunOptions(RunSpec spec, RunContext context)
 
     public bool CleansUp => Spec.Get(Flags.CleanUp);
 
-    public Func<string, MachineRoom> RoomOf => Context.RoomOf;
+    public Func<string, MachineCapacity> RoomOf => Context.RoomOf;
 
     public Promises Promises => Spec.Get(Flags.Promises) ?? System.Facts.Promises;
 

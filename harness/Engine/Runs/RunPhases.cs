@@ -240,7 +240,7 @@ internal sealed class RunPhases(
             watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
             BeginMeasuringAsync(executor, faultsEnd.Token));
         var running = load.RunAsync(warmupFrom, MeasuredUntil - warmupFrom, _measuredFrom, end.Token);
-        var room = new RoomWatch(options, load.Own, recording).WatchAsync(running, end);
+        var room = new CapacityWatch(options, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(options, cluster, load, watch.Tracker, recording).WatchAsync(running, end);
         await Task.WhenAll(EndMeasuringAsync(running), _footprint.WatchDataAsync(running)).ConfigureAwait(false);
 

@@ -84,7 +84,7 @@ internal sealed class RunSession(
         {
             history = history.InRun(workload.Spec.CreateKeyFormat(), found.Metrics!.Phases, found.FaultRows ?? []);
             history = history with { AllowsMisses = options.Promises.AllowsMisses };
-            check = _disk.Try(() => ClockDoubt.Settle(
+            check = _disk.Try(() => ClockUncertainty.Settle(
                 workload.Check(history) with { CorruptReads = corruptReads }, found.ClockErrorNanos,
                 options.Generators, history, workload)) ?? check;
             wrongBeforeLoss = check.Verdict == VerdictKind.Invalid

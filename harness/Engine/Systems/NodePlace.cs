@@ -66,7 +66,7 @@ internal sealed record NodePlace
     /// <summary>
     /// The addresses that peers use instead of <c>Listeners</c>, by port name. See also <see cref="Reach"/>.
     /// </summary>
-    public IReadOnlyDictionary<string, string> Doors { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> Proxies { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
     /// Returns the client addresses as the nodes know them, as entries for a cluster's additional addresses.
@@ -74,7 +74,7 @@ internal sealed record NodePlace
     public static Dictionary<string, IReadOnlyList<string>> ClientAliases(IReadOnlyList<NodePlace> places) => new()
     {
         ["{host}:{port}"] = [.. places.Select(place => place.Address)],
-        ["{reach_client}"] = [.. places.Select(place => place.Doors.GetValueOrDefault(ClientPort, place.Address))],
+        ["{reach_client}"] = [.. places.Select(place => place.Proxies.GetValueOrDefault(ClientPort, place.Address))],
     };
 
     public static string HostOf(string address) => address[..address.LastIndexOf(':')];

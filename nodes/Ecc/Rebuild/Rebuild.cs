@@ -19,8 +19,8 @@ internal sealed class Rebuild
     private readonly EccCode _code;
     private readonly EccOptions _options;
     private readonly Readiness _readiness;
-    private readonly Hearsay _hearsay;
-    private readonly StandingLog _log;
+    private readonly IncarnationTracker _tracker;
+    private readonly IncarnationLog _log;
     private readonly RebuildLane[] _lanes;
     private ulong _exchange;
     private long _now;
@@ -32,10 +32,10 @@ internal sealed class Rebuild
     private long _progressAt;
 
     internal Rebuild(EccCode code, EccOptions options, Replica replica, NodePort port, CrashVector known,
-        Readiness readiness, Hearsay hearsay, StandingLog log, PeerHealth health)
+        Readiness readiness, IncarnationTracker tracker, IncarnationLog log, PeerHealth health)
     {
         (_code, _options, _readiness) = (code, options, readiness);
-        (_hearsay, _log) = (hearsay, log);
+        (_tracker, _log) = (tracker, log);
 
         // Start exchange IDs at the nonce, so that they do not match late replies meant for an earlier process.
         _exchange = options.Nonce;
@@ -181,7 +181,7 @@ internal sealed class Rebuild
         ReadBytes += messageBytes;
         _mayGoOnAt = Math.Max(_mayGoOnAt, _now)
             + (long)((double)messageBytes * 1_000_000 / _options.RebuildBytesPerSecond);
-        _hearsay.HearAll(head, _code.Nodes);
+        _tracker.HearAll(head, _code.Nodes);
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed class RebuildSource
     private readonly NodePort _port;
     private readonly CrashVector _known;
     private readonly Readiness _readiness;
-    private readonly Hearsay _hearsay;
+    private readonly IncarnationTracker _tracker;
     private readonly ScanVisitor _visitor;
     private byte[] _entries = new byte[16 * 1024];
     private int _entryBytes;
@@ -25,9 +25,9 @@ internal sealed class RebuildSource
 
     internal RebuildSource(
         Replica replica, EccOptions options, NodePort port, CrashVector known, Readiness readiness,
-        Hearsay hearsay)
+        IncarnationTracker tracker)
     {
-        _hearsay = hearsay;
+        _tracker = tracker;
         (_replica, _options, _port, _known, _readiness) = (replica, options, port, known, readiness);
         _visitor = Visit;
     }
@@ -74,7 +74,7 @@ internal sealed class RebuildSource
             return false;
         }
 
-        _hearsay.Hear(from.Id, incarnation);
+        _tracker.Hear(from.Id, incarnation);
         return true;
     }
 

@@ -12,7 +12,7 @@ namespace Testbed.Ecc;
 /// </summary>
 internal sealed class OrphanSweep(
     EccCode code, EccOptions options, Replica replica, NodePort port, CrashVector known, Readiness readiness,
-    Hearsay hearsay, FenceTable fences, PeerHealth health)
+    IncarnationTracker tracker, FenceTable fences, PeerHealth health)
 {
     private const int MaxOrphans = 256;
     private const long AnswerTimeoutMicros = 1_000_000;
@@ -127,7 +127,7 @@ internal sealed class OrphanSweep(
             return;
         }
 
-        hearsay.Hear(Self, fence.KnownOf(Self));
+        tracker.Hear(Self, fence.KnownOf(Self));
         if (fence.KnownOf(Self) > readiness.Incarnation)
         {
             return;
@@ -135,10 +135,10 @@ internal sealed class OrphanSweep(
 
         for (var node = 0; node < code.Nodes; node++)
         {
-            hearsay.Hear(node, fence.KnownOf(node));
+            tracker.Hear(node, fence.KnownOf(node));
         }
 
-        hearsay.Hear(from.Id, fence.Incarnation);
+        tracker.Hear(from.Id, fence.Incarnation);
         fences.Raise(fence.Client, fence.Hlc);
         var reached = new List<byte>();
         var rest = fence.Orphans;
@@ -163,8 +163,8 @@ internal sealed class OrphanSweep(
             return;
         }
 
-        hearsay.HearAll(reply.Head, code.Nodes);
-        hearsay.Hear(node, reply.Head.Incarnation);
+        tracker.HearAll(reply.Head, code.Nodes);
+        tracker.Hear(node, reply.Head.Incarnation);
         if (!reply.Head.Ready || (_isSecondRound && _incarnations[node] != reply.Head.Incarnation))
         {
             Abandon();

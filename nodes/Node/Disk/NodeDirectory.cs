@@ -97,7 +97,7 @@ internal sealed class NodeDirectory : IDisposable
                 + DirectoryIdentity.HidesLog);
         }
 
-        if (!asked.IsVolatile && !hasLog && new PartSign(directory).IsThere)
+        if (!asked.IsVolatile && !hasLog && new MembershipMarker(directory).IsThere)
         {
             throw new DirectoryRefusedException(
                 $"belonged to a node at level memory, but the options specify {asked}: {DirectoryIdentity.IsOver}");

@@ -65,7 +65,7 @@ internal sealed class FaultyDisk(ILogDirectory disk, bool isSynced, SplitMix64 r
     /// Starts a power failure by blocking all syncs, so any write that the node still acknowledges will be lost. At a
     /// level that never syncs, earlier writes are assumed to have been flushed by the OS.
     /// </summary>
-    public void BeginToDie()
+    public void BeginPowerFailure()
     {
         lock (_gate)
         {

@@ -58,7 +58,7 @@ internal sealed class NodeFaults(bool isSynced, ulong seed)
             reply.HeldSyncs = disk.HeldSyncs;
             if (request.HasPowerOffMillis)
             {
-                disk.BeginToDie();
+                disk.BeginPowerFailure();
                 await Task.Delay(TimeSpan.FromMilliseconds(request.PowerOffMillis)).ConfigureAwait(false);
                 (reply.LostBytes, reply.TornBytes) = disk.LosePower();
             }

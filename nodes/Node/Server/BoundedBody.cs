@@ -7,7 +7,7 @@ using Testbed.Transport;
 namespace Testbed.Node.Server;
 
 /// <summary>
-/// Wraps a gRPC request body and charges its partially received message to a <see cref="FrameRoom"/>. The server
+/// Wraps a gRPC request body and charges its partially received message to a <see cref="FrameMemoryBudget"/>. The server
 /// buffers each message until it is complete, and would otherwise do so for unlimited calls.
 /// </summary>
 internal sealed class BoundedBody(HttpContext context, PipeReader body, IncomingFrame incoming, bool isStream)
@@ -22,7 +22,7 @@ internal sealed class BoundedBody(HttpContext context, PipeReader body, Incoming
 
     PipeReader IRequestBodyPipeFeature.Reader => this;
 
-    public static async Task AroundAsync(HttpContext context, RequestDelegate next, FrameRoom clients)
+    public static async Task AroundAsync(HttpContext context, RequestDelegate next, FrameMemoryBudget clients)
     {
         var isStream = context.Request.Path == StreamPath;
         using var incoming = new IncomingFrame(context.Abort) { Room = isStream ? null : clients };

@@ -22,7 +22,7 @@ internal static class GrpcServer
     private const int StreamWindowBytes = 1024 * 1024;
 
     // Large enough that waiting calls cannot exhaust the window and block other calls on the same connection.
-    private const int ConnectionWindowBytes = (FrameRoom.MaxWaiting + 16) * StreamWindowBytes;
+    private const int ConnectionWindowBytes = (FrameMemoryBudget.MaxWaiting + 16) * StreamWindowBytes;
 
     /// <summary>Builds the servers; they listen once the application is started.</summary>
     public static WebApplication Build(NodeRuntime node, NodeHealth health, IReadOnlyList<Epoll> epolls)

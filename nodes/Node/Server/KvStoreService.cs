@@ -176,7 +176,7 @@ internal sealed class KvStoreService(NodeRuntime node) : KvStore.KvStoreBase
         var closing = outbox.CloseAsync();
         try
         {
-            await closing.WaitAsync(AnswerRoom.StallTimeout, node.Time).ConfigureAwait(false);
+            await closing.WaitAsync(ResponseBudget.StallTimeout, node.Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -25,7 +25,7 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
 
     private readonly NodeLoop _loop;
     private readonly TimeProvider _time;
-    private readonly AnswerRoom _room;
+    private readonly ResponseBudget _room;
     private readonly CancellationToken _stopping;
     private readonly ITimer _look;
     private readonly ConcurrentDictionary<ulong, Call> _calls = new();
@@ -51,7 +51,7 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
 
     /// <summary>
     /// Submits a frame to the core and returns a task for the reply. The task fails with <see cref="TimeoutException"/>
-    /// on timeout, and is cancelled if the node stops. Large replies are charged to the node's <see cref="AnswerRoom"/>
+    /// on timeout, and is cancelled if the node stops. Large replies are charged to the node's <see cref="ResponseBudget"/>
     /// (see <see cref="CountedBytes"/>). Returns null without submitting if too many calls or bytes are pending.
     /// </summary>
     public Task<KvReply>? TryAsk(ulong id, TimeSpan timeout, ReadOnlyMemory<byte> frame)
@@ -73,7 +73,7 @@ internal sealed class OutstandingCalls : IFrameSink, IDisposable
     }
 
     /// <summary>
-    /// Returns the number of bytes that the reply's receiver must release from the node's <see cref="AnswerRoom"/>.
+    /// Returns the number of bytes that the reply's receiver must release from the node's <see cref="ResponseBudget"/>.
     /// Small replies are not charged, because the transport accepts them immediately.
     /// </summary>
     public static int CountedBytes(in KvReply reply)

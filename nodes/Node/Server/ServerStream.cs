@@ -24,7 +24,7 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
         if (endpoint.Kind == EndpointKind.Client)
         {
             Outbox = new Outbox(
-                node.Pool, this, AnswerRoom.LimitBytes, node.ClientTraffic, node.Answers);
+                node.Pool, this, ResponseBudget.LimitBytes, node.ClientTraffic, node.Answers);
             node.Answers.Enter(this);
         }
     }
@@ -75,7 +75,7 @@ internal sealed class ServerStream : IFrameSink, IAnswerReader, IDisposable
     }
 
     public void Abort() =>
-        Fail($"too many unread responses (node limit: {AnswerRoom.LimitBytes >> 20} MiB)");
+        Fail($"too many unread responses (node limit: {ResponseBudget.LimitBytes >> 20} MiB)");
 
     void IAnswerReader.CutOff()
     {

@@ -10,7 +10,7 @@ internal sealed class UnaryAnswer : IAnswerReader
     private HttpContext? _call;
     private volatile bool _isCutOff;
 
-    private UnaryAnswer(AnswerRoom room, HttpContext call, int bytes, long now)
+    private UnaryAnswer(ResponseBudget room, HttpContext call, int bytes, long now)
     {
         (_call, WaitingBytes, WaitsSince) = (call, bytes, now);
         room.Enter(this);
@@ -35,7 +35,7 @@ internal sealed class UnaryAnswer : IAnswerReader
     public bool IsCutOff => _isCutOff;
 
     /// <summary>Releases the response's bytes from the memory budget when the call completes.</summary>
-    public static void Watch(AnswerRoom room, ServerCallContext call, int bytes, TimeProvider time)
+    public static void Watch(ResponseBudget room, ServerCallContext call, int bytes, TimeProvider time)
     {
         if (bytes > 0)
         {

@@ -74,7 +74,7 @@ internal sealed class ClientReads(
     }
 
     /// <summary>Rejects all waiting reads with NotLeader after this node loses leadership.</summary>
-    public void EndReign(ICoreOutput output)
+    public void EndLeadership(ICoreOutput output)
     {
         while (_waiting.TryTakeAny(out var read))
         {

@@ -110,7 +110,7 @@ internal sealed class ClientWrites(
     /// stepped down still get their reply when applied. Later entries may have been overwritten in the same step, so
     /// the current commit index says nothing about them.
     /// </summary>
-    public void EndReign(ICoreOutput output)
+    public void EndLeadership(ICoreOutput output)
     {
         while (_waiting.Count > 0 && _waiting[_waiting.Count - 1].Index > raft.Election.CommitAtStepDown)
         {

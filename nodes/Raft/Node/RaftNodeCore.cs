@@ -32,7 +32,7 @@ public sealed class RaftNodeCore : INodeCore
     private readonly Checkpoints _checkpoints;
     private readonly SnapshotSender _sender;
     private readonly SnapshotReceiver _receiver;
-    private readonly AddressNews _addresses;
+    private readonly AddressPublisher _addresses;
     private readonly NodeOutput _output;
     private readonly NodeReport _report;
     private readonly Traffic _traffic = new();
@@ -77,7 +77,7 @@ public sealed class RaftNodeCore : INodeCore
         _sender = new SnapshotSender(options, _raft, maker, _traffic);
         _receiver = new SnapshotReceiver(
             options, _raft, _machine, _checkpoints, _sender, _writes, _backlog, _traffic);
-        _addresses = new AddressNews(options, _raft);
+        _addresses = new AddressPublisher(options, _raft);
         _output = new NodeOutput(options, _raft, _checkpoints, _traffic);
         _report = new NodeReport(
             options, _raft, _machine, replies, _writes, _reads, _sender, _receiver, _checkpoints, _traffic);
@@ -258,8 +258,8 @@ public sealed class RaftNodeCore : INodeCore
         var leads = _raft.Role == RaftRole.Leader;
         if (_leading && !leads)
         {
-            _writes.EndReign(output);
-            _reads.EndReign(output);
+            _writes.EndLeadership(output);
+            _reads.EndLeadership(output);
         }
 
         _leading = leads;

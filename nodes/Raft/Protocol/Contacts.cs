@@ -43,7 +43,7 @@ internal sealed class Contacts(RaftOptions options, ProtocolTime time, MemberTra
     /// <summary>
     /// Shifts all contact times forward, so that a pause of this process does not count as silence of its peers.
     /// </summary>
-    public void Forgive(long micros)
+    public void DiscountStall(long micros)
     {
         foreach (ref var heard in _heardMicros.AsSpan())
         {

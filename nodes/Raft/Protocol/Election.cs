@@ -160,7 +160,7 @@ internal sealed class Election
     /// counts as leader silence. Without a leader more of it counts; otherwise one failed election could take many
     /// seconds.
     /// </summary>
-    public void Forgive(long gapMicros)
+    public void DiscountStall(long gapMicros)
     {
         var isWhole = Leader == RaftProtocol.None && (_hurry == 0 || _helps);
         var counted = isWhole ? _options.ElectionTimeoutMicros / ElectionSteps : 0;
@@ -169,7 +169,7 @@ internal sealed class Election
         {
             _deadline += forgiven;
             _leaderContact += forgiven;
-            _voteWrite.Forgive(forgiven);
+            _voteWrite.DiscountStall(forgiven);
         }
     }
 

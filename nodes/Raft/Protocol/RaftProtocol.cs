@@ -279,7 +279,7 @@ internal sealed class RaftProtocol
         Changes.StorageDone(upTo);
         if (Election.StorageDone(upTo))
         {
-            BeginReign();
+            BeginLeadership();
         }
 
         if (Election.Leads)
@@ -362,7 +362,7 @@ internal sealed class RaftProtocol
                 && (!message.IsGranted || message.Term == Term + 1):
                 if (Election.TakeVote(SlotOf(from, message), message.IsGranted))
                 {
-                    BeginReign();
+                    BeginLeadership();
                 }
 
                 break;
@@ -395,10 +395,10 @@ internal sealed class RaftProtocol
         }
     }
 
-    private void BeginReign()
+    private void BeginLeadership()
     {
-        Changes.BeginReign();
-        Replication.BeginReign();
+        Changes.BeginLeadership();
+        Replication.BeginLeadership();
     }
 
     /// <summary>
@@ -412,10 +412,10 @@ internal sealed class RaftProtocol
         {
             // One heartbeat of every gap counts: otherwise a process that only runs in short slices would
             // never start an election.
-            Election.Forgive(gapMicros);
+            Election.DiscountStall(gapMicros);
             gapMicros -= _options.HeartbeatMicros;
-            _log.Forgive(gapMicros);
-            _contacts.Forgive(gapMicros);
+            _log.DiscountStall(gapMicros);
+            _contacts.DiscountStall(gapMicros);
         }
     }
 

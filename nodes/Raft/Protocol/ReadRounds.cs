@@ -33,7 +33,7 @@ internal sealed class ReadRounds(
         Latest > Confirmed ? _progressMicros + options.ReadTimeoutMicros : long.MaxValue;
 
     /// <summary>Starts a new term as leader. Rounds from earlier terms must not confirm reads in this term.</summary>
-    public void BeginReign()
+    public void BeginLeadership()
     {
         Latest++;
         Confirmed = Latest;

@@ -56,7 +56,7 @@ internal sealed class Reconfiguration(
     /// Blocks membership changes on a new leader until its existing log is applied, since that log may contain an
     /// earlier leader's change.
     /// </summary>
-    public void BeginReign() => (_pending, _leaveRound) = (log.Entries.LastIndex, 0);
+    public void BeginLeadership() => (_pending, _leaveRound) = (log.Entries.LastIndex, 0);
 
     /// <summary>
     /// Proposes a membership change. Returns false if another change is in progress or this one is not possible now.

@@ -141,7 +141,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
                     continue;
                 }
 
-                Overrule(last);
+                TruncateConflict(last);
             }
 
             Entries.AddCopy(entry.Term, bytes);
@@ -251,7 +251,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
         (time.Now, long.Max(options.ElectionTimeoutMicros, voteMicros));
 
     /// <summary>Excludes a stall of this process from the stuck-disk timer.</summary>
-    public void Forgive(long micros) => _diskProgressMicros += micros;
+    public void DiscountStall(long micros) => _diskProgressMicros += micros;
 
     private void NoteConfiguration(in RaftEntryView entry)
     {
@@ -262,7 +262,7 @@ internal sealed class ReplicaLog(RaftOptions options, ProtocolTime time)
     }
 
     /// <summary>Truncates the log from the first entry that conflicts with the leader's log (section 5.3).</summary>
-    private void Overrule(ulong index)
+    private void TruncateConflict(ulong index)
     {
         Invariant.Holds(index > Commit, "R4 leader completeness");
         Entries.TruncateFrom(index);

@@ -39,7 +39,7 @@ internal sealed class Replication(
     /// <summary>
     /// Initializes a new leader: resets every member's progress and appends a no-op entry in the new term.
     /// </summary>
-    public void BeginReign()
+    public void BeginLeadership()
     {
         transfer.GiveUp();
         foreach (var slot in members.Roster.Configuration.Members)
@@ -47,7 +47,7 @@ internal sealed class Replication(
             BeginMember(slot);
         }
 
-        rounds.BeginReign();
+        rounds.BeginLeadership();
         log.WatchDisk(election.DiskMicros);
         TermStart = log.Add(election.Term, new RaftCommand { Kind = RaftEntryKind.Nothing });
         members[members.Self].Acknowledge(OwnMatch);

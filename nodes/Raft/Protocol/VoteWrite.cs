@@ -42,7 +42,7 @@ internal struct VoteWrite(long maxMicros)
     }
 
     /// <summary>Excludes a stall of this process from the measured write time.</summary>
-    public void Forgive(long micros) => _sinceMicros += micros;
+    public void DiscountStall(long micros) => _sinceMicros += micros;
 
     /// <summary>Stops waiting for the write.</summary>
     public void Forget() => _stage = Stage.No;

@@ -50,7 +50,7 @@ public sealed class LinkPaceTests : IAsyncDisposable
         }
 
         var delays = new ProxyCounters(Commands.Answer(_proxy, "delays", _ => { }).Split('\n')[..^2]).Delays(links.All);
-        Assert.Equal(isRefuted, new LinksMended(links, TimeSpan.Zero, null, delays).Refutation is not null);
+        Assert.Equal(isRefuted, new LinksHealed(links, TimeSpan.Zero, null, delays).Refutation is not null);
     }
 
     [Fact]

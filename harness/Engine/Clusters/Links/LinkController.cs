@@ -18,7 +18,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
     /// <summary>Silence that counts as a cut.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(300);
 
-    private static readonly TimeSpan MendTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<int, LinkRules> _inForce = [];
     private readonly SemaphoreSlim _turn = new(1);
@@ -81,7 +81,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
         await LiftAsync(fault).ConfigureAwait(false);
         links = links.Without([.. _inForce.Values.Where(rules => rules.Effect.Stalls).SelectMany(r => r.Links.All)]);
         return await UntilAsync(
-            MendTimeout,
+            HealTimeout,
             async (took, _) =>
             {
                 var now = await AskAsync("counters", cancel).ConfigureAwait(false);
@@ -89,7 +89,7 @@ internal sealed class LinkController(ILinkControl control, int nodes) : IDisposa
                     .SelectMany(pairs => pairs).ToList();
                 var isOneWay = took > Quiet && silent.Count < links.All.Count && now.Sum(silent).Held == 0;
                 return silent.Count == 0 || isOneWay
-                    ? new LinksMended(links.Without(silent), took, waited, delays) : null;
+                    ? new LinksHealed(links.Without(silent), took, waited, delays) : null;
             },
             within => $"no bytes flowed over the links of {links.Name} for {within} after they were mended",
             cancel).ConfigureAwait(false);

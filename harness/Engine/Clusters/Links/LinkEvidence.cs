@@ -55,7 +55,7 @@ internal sealed record LinksReset(string Name, long Count) : LinkEvidence
 /// <param name="Links">Those that no other fault cuts.</param>
 /// <param name="Waited">At the end of a cut; null after other faults.</param>
 /// <param name="Delays">While the links were slow; null after other faults.</param>
-internal sealed record LinksMended(LinkSet Links, TimeSpan Took, PairCounters? Waited, PairDelays? Delays)
+internal sealed record LinksHealed(LinkSet Links, TimeSpan Took, PairCounters? Waited, PairDelays? Delays)
     : LinkEvidence
 {
     // A reset has no rule to lift, and lasts until new connections carry bytes.

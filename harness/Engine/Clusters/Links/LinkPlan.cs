@@ -86,14 +86,14 @@ internal sealed class LinkPlan
             .. nodes.Select((place, to) => place with
             {
                 Reach = listenAt(nodes.Count + to),
-                Doors = ports.Index().ToDictionary(
+                Proxies = ports.Index().ToDictionary(
                     port => port.Item, port => listenAt(((port.Index + 1) * nodes.Count) + to)),
             }),
         ];
         var links = places.SelectMany((place, to) => (
             from port in ports
             from party in names.Where(name => name != names[to]).Append(Others).Append(Client)
-            select new PlannedLink(party, names[to], place.Doors[port], place.Listeners[port]))
+            select new PlannedLink(party, names[to], place.Proxies[port], place.Listeners[port]))
             .Prepend(new PlannedLink(Client, names[to], listenAt(to), place.Address)));
         links = redirects ? links.Concat(RedirectedLinks.Between(nodes)) : links;
         return new LinkPlan([.. links], [.. names.Select((_, to) => listenAt(to))], [.. nodes.Select(n => n.Address)])

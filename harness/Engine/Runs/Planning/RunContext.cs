@@ -47,7 +47,7 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     public long QuietNanos { get; init; } = 1_000_000_000;
 
     /// <summary>Returns the available memory and the free disk space for a directory.</summary>
-    public Func<string, MachineRoom> RoomOf { get; init; } = MachineRoom.Now;
+    public Func<string, MachineCapacity> RoomOf { get; init; } = MachineCapacity.Now;
 
     /// <summary>Additional node arguments, for tests only.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];

@@ -23,7 +23,7 @@ internal static class RunLength
     /// </summary>
     public static RunOptions Resolve(RunOptions options, WorkloadSpec workload)
     {
-        var isDurationTyped = options.Spec.IsSaid(Flags.Duration);
+        var isDurationTyped = options.Spec.IsExplicit(Flags.Duration);
         var notes = new List<string>(options.Notes);
         var nanos = options.DurationNanos;
         if (workload.MaxExecutionSeconds > 0)

@@ -28,7 +28,7 @@ internal static class RunNeeds
         }
     }
 
-    private static string? WhyNot(RunSize size, MachineRoom room)
+    private static string? WhyNot(RunSize size, MachineCapacity room)
     {
         var options = size.Options;
         var stored = StoredBytes(size);

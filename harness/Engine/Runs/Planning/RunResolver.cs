@@ -32,7 +32,7 @@ internal static class RunResolver
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
         RunRules.CheckPlant(run);
-        if (!spec.IsSaid(Flags.Records) && WorkloadFile.Shipped(run.Workload) is null)
+        if (!spec.IsExplicit(Flags.Records) && WorkloadFile.Shipped(run.Workload) is null)
         {
             // The workload file's record count overrides a command's default.
             run = run.With(run.Spec.Without(Flags.Records));
@@ -105,7 +105,7 @@ internal static class RunResolver
         return spec;
 
         void Default<T>(Flag<T> flag, T value, bool applies) =>
-            spec = applies && !spec.IsSaid(flag) ? spec.Derive(flag, value) : spec;
+            spec = applies && !spec.IsExplicit(flag) ? spec.Derive(flag, value) : spec;
     }
 
     /// <summary>

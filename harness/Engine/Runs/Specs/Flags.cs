@@ -66,7 +66,7 @@ internal static class Flags
     public static readonly Flag<int> BasePort = Add(OfCluster, "--base-port", Forms.Number(1024, 65_000),
         "First of the consecutive ports for node processes.", text: "free ports");
 
-    public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.WholePath("PATH"),
+    public static readonly Flag<string?> NodeProgram = Maybe(OfCluster, "--node-program", Forms.AbsolutePath("PATH"),
         "Program that the nodes run, such as another build.",
         text: "from the store's description; for the built-in stores TESTBED_NODE_PROGRAM, or the one "
             + "next to the harness");
@@ -101,7 +101,7 @@ internal static class Flags
         "Container image for the nodes.", text: "built from the node program");
 
     public static readonly Flag<string?> Certificates = Maybe(OfContainers, "--certificates",
-        Forms.WholePath("DIR"),
+        Forms.AbsolutePath("DIR"),
         "Built-in stores: directory with the certificate of the cluster at --nodes, if it uses TLS; "
         + "'cluster up --tls' prints it.");
 
@@ -230,9 +230,9 @@ internal static class Flags
         + "then defaults to 60s.");
 
     public static readonly Flag<string?> UpgradeFrom = Maybe(OfUpgrade, "--upgrade-from",
-        Forms.WholePath("PROGRAM"), "The build to upgrade from; same as --node-program.");
+        Forms.AbsolutePath("PROGRAM"), "The build to upgrade from; same as --node-program.");
 
-    public static readonly Flag<string?> Results = Maybe(OfResults, "--results", Forms.WholePath("DIR"),
+    public static readonly Flag<string?> Results = Maybe(OfResults, "--results", Forms.AbsolutePath("DIR"),
         "Directory that holds the runs.", text: "results/runs in the repository or current directory");
 
     public static readonly Flag<IReadOnlyList<string>> Label = Add(OfResults, "--label",
@@ -256,7 +256,7 @@ internal static class Flags
 
     public static readonly Flag<IReadOnlyList<string>> ThresholdFiles = Add(
         OfThresholds, new Flag<IReadOnlyList<string>>(
-            "--limits", Forms.WholePath("FILE").Many(),
+            "--limits", Forms.AbsolutePath("FILE").Many(),
             "File of thresholds, one per line; # begins a comment.")
         { AddsUp = true, Default = [] });
 
@@ -284,7 +284,7 @@ internal static class Flags
     public static readonly Flag<bool> Markdown = Add(OfOutput, "--markdown", Forms.Switch,
         "Prints the summary as Markdown, for a pull request.");
 
-    public static readonly Flag<string?> JUnit = Maybe(OfOutput, "--junit", Forms.WholePath("FILE"),
+    public static readonly Flag<string?> JUnit = Maybe(OfOutput, "--junit", Forms.AbsolutePath("FILE"),
         "Writes a JUnit XML report with the verdict and each threshold.");
 
     public static readonly Flag<string?> LyingNode = Add(

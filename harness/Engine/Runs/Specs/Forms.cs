@@ -96,7 +96,7 @@ internal static class Forms
     public static ValueForm<string> Text(string placeholder) => Of(placeholder, text => text);
 
     /// <summary>A path, made absolute when parsed so that the run can be repeated from any directory.</summary>
-    public static ValueForm<string> WholePath(string placeholder) => new(placeholder, Whole, path => [path]);
+    public static ValueForm<string> AbsolutePath(string placeholder) => new(placeholder, Whole, path => [path]);
 
     /// <summary>The path of a file that must exist, made absolute when parsed.</summary>
     public static ValueForm<string> ExistingFile(string placeholder) => new(

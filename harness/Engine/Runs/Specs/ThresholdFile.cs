@@ -17,8 +17,8 @@ internal static class ThresholdFile
     {
         var name = Path.GetDirectoryName(path) == directory ? Path.GetFileName(path) : path;
         var (thresholds, errors) = (new List<Threshold>(), new List<string>());
-        foreach (var (place, line) in TypedFile.Lines(
-            name, TypedFile.Read(Flags.ThresholdFiles, name, directory)))
+        foreach (var (place, line) in UserTextFile.Lines(
+            name, UserTextFile.Read(Flags.ThresholdFiles, name, directory)))
         {
             var text = line.Split('#')[0].Trim(Wrapping);
             if (ThresholdText.TryParse(text, Suggestions.Hint, out var threshold, out var why))

@@ -65,7 +65,8 @@ internal sealed record CompareOptions
         get
         {
             var usual = FailOn.Count > 0 ? SoakPlan.DefaultNanos : RoundPlan.WholeNanos;
-            return Run.Spec.Find(CompareFlags.Soak) ?? (Run.Spec.IsSaid(Flags.Duration) ? Run.DurationNanos : usual);
+            return Run.Spec.Find(CompareFlags.Soak)
+                ?? (Run.Spec.IsExplicit(Flags.Duration) ? Run.DurationNanos : usual);
         }
     }
 
@@ -117,12 +118,12 @@ internal sealed record CompareOptions
         {
             Variant[] variants = [sides[side], .. cells[cell]];
             var own = variants.Aggregate(spec, (lower, variant) => variant.Over(lower));
-            bool IsSaid(Flag flag) => variants.Any(variant => variant.Spec.Has(flag));
-            ThrowIf(new Flag[] { Flags.Code, Flags.Nodes }.Any(flag => IsSaid(flag) && !own.Has(flag)),
+            bool IsExplicit(Flag flag) => variants.Any(variant => variant.Spec.Has(flag));
+            ThrowIf(new Flag[] { Flags.Code, Flags.Nodes }.Any(flag => IsExplicit(flag) && !own.Has(flag)),
                 $"{plan.NameOf(cell, side)}: the erasure code does not match the number of nodes", CompareFlags.Vary);
             own = variations.Any(each => each.IsOfSizes) ? own.Over(Sweep.DefaultsOf(own.Get(Flags.ValueSize))) : own;
             own = SideOf(own, systems, SystemOf(cells[cell], sides[side]), flag => sides[side].Spec.Has(flag)
-                || (IsSaid(flag) && systems.All(system => Overrides.Lacked(system).Contains(flag))));
+                || (IsExplicit(flag) && systems.All(system => Overrides.Lacked(system).Contains(flag))));
             own = programs.Count > 0 ? own.With(Flags.NodeProgram, programs[side]) : own;
             ThrowIf(own.Get(Flags.Cluster) == ClusterKind.Attach,
                 "compare starts fresh clusters; --cluster attach is for run", Flags.Cluster);
@@ -179,7 +180,8 @@ internal sealed record CompareOptions
             ? "only one --side was given; add another, or --vary"
             : $"--strategies: '{sides[0].Spec.Get(Flags.Strategy).Name}' is not two systems such as raft,ecc; see: "
                 + "harness systems", CompareFlags.Systems, CompareFlags.Sides);
-        var hasFaults = Flags.Schedule.Any(flag => spec.IsSaid(flag) || sides.Exists(side => side.Spec.IsSaid(flag)));
+        var hasFaults = Flags.Schedule.Any(
+            flag => spec.IsExplicit(flag) || sides.Exists(side => side.Spec.IsExplicit(flag)));
         var wouldMissFaults = spec.Get(CompareFlags.FailOn)
             .Any(rule => rule.Metric is SoakChecks.Stall or SoakChecks.Failed);
         ThrowIf(hasFaults && wouldMissFaults,

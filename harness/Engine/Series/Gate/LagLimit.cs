@@ -18,7 +18,7 @@ internal sealed class LagLimit(RunOptions run)
 
     private const int LateAttemptsPerDoubling = 2;
 
-    private readonly bool _isExplicit = run.Spec.IsSaid(Flags.MaxLag);
+    private readonly bool _isExplicit = run.Spec.IsExplicit(Flags.MaxLag);
     private int _lateAttempts;
 
     public long Nanos { get; private set; } = run.MaxLagNanos;

@@ -165,7 +165,7 @@ internal sealed class HuntOptions
         var defaults = Defaults.With(Flags.Rate, rate / (1 << attempt), null)
             .With(Flags.Warmup, attempt * WarmupNanos, null).AsDefaults();
         return RunResolver.Resolve(
-            _spec.Where(value => _spec.IsSaid(value.Flag)).Over(chosen).Over(defaults)
+            _spec.Where(value => _spec.IsExplicit(value.Flag)).Over(chosen).Over(defaults)
                 .With(Flags.Seed, trial.Seed, null),
             _context);
     }
@@ -174,7 +174,7 @@ internal sealed class HuntOptions
     {
         LeaveOutIfLacked(OperationType.CompareAndSet, Run.System.CanCompareAndSet);
         LeaveOutIfLacked(OperationType.Delete, Run.System.CanDelete);
-        if (_limits.WhyOneWriter is { } oneWriter && !_spec.IsSaid(Flags.Clients))
+        if (_limits.WhyOneWriter is { } oneWriter && !_spec.IsExplicit(Flags.Clients))
         {
             NoteRefusal("more than one client", oneWriter);
         }

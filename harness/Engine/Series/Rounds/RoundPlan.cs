@@ -54,7 +54,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
     /// True if a plain <c>--kill N</c> is moved to separate rounds, leaving the main rounds without faults.
     /// </summary>
     public bool HasKillRounds => IsLengthFree && !HasFailRules && Sides.All(side =>
-        side is { Faults.Kill: > 0, AllowOutage: false } && !Flags.Schedule.Except([Flags.Kill]).Any(side.Spec.IsSaid));
+        side is { Faults.Kill: > 0, AllowOutage: false }
+        && !Flags.Schedule.Except([Flags.Kill]).Any(side.Spec.IsExplicit));
 
     public IEnumerable<RoundShare> Shares
     {
@@ -100,7 +101,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
     /// <summary>True if the rounds use the short default warm-up, which can still be extended.</summary>
     public bool CanWarmUpLonger =>
-        HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsSaid(Flags.Warmup);
+        HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsExplicit(Flags.Warmup);
 
     /// <summary>Adapts one side's run to a kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
@@ -114,7 +115,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunOptions> Sides, IReadOnlyList<
 
         var isSliced = WhyWhole is null;
         var healthy = run.Spec.Without([.. Flags.Schedule, .. Flags.In(Flags.OfThresholds)]);
-        if (!run.Spec.IsSaid(Flags.Warmup))
+        if (!run.Spec.IsExplicit(Flags.Warmup))
         {
             // A gate's trial round uses the long warm-up to find out whether the short one is enough.
             var isLong = !isSliced || (IsGate && kind == RoundKind.Trial);

@@ -87,7 +87,7 @@ internal sealed record SoakPlan(long Nanos)
     public RunSpec AddTo(RunSpec healthy, RunOptions run)
     {
         var spec = healthy.With(Flags.Duration, Nanos);
-        if (!run.Spec.IsSaid(Flags.MaxLag))
+        if (!run.Spec.IsExplicit(Flags.MaxLag))
         {
             spec = spec.With(Flags.MaxLag, MaxLagNanos);
         }
@@ -129,13 +129,13 @@ internal sealed record SoakPlan(long Nanos)
         var workload = WorkloadChoice.Resolve(run, Environment.CurrentDirectory).Spec;
         var scale = Math.Min(1, UsualValueBytes / workload.MaxValueBytes);
         var records = Math.Min(Affordable, (long)(scale * MaxRecords));
-        var isOurChoice = !run.Spec.IsSaid(Flags.Records) && workload.InsertCount == run.Spec.Get(Flags.Records);
+        var isOurChoice = !run.Spec.IsExplicit(Flags.Records) && workload.InsertCount == run.Spec.Get(Flags.Records);
         if (isOurChoice && records > workload.InsertCount)
         {
             spec = spec.With(Flags.Records, records);
         }
 
-        if (!run.Spec.IsSaid(Flags.Warmup))
+        if (!run.Spec.IsExplicit(Flags.Warmup))
         {
             spec = spec.With(Flags.Warmup, WarmupNanos);
         }

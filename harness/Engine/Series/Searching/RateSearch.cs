@@ -4,13 +4,13 @@ namespace Testbed.Harness.Series.Searching;
 
 /// <summary>
 /// Finds the highest rate that meets a set of thresholds, by probabilistic bisection. The search doubles the rate until
-/// a threshold is missed. Each further run roughly halves the posterior (<see cref="RateOdds"/>), until a noticeably
+/// a threshold is missed. Each further run roughly halves the posterior (<see cref="RatePosterior"/>), until a noticeably
 /// higher rate is very unlikely to be sustainable. Finally, a second run confirms the result. Does no I/O.
 /// </summary>
 /// <param name="first">The starting rate in operations per second.</param>
 internal sealed class RateSearch(double first)
 {
-    private const int Doubling = RateOdds.StepsPerDoubling;
+    private const int Doubling = RatePosterior.StepsPerDoubling;
     private const double Max = 10_000_000;
 
     /// <summary>
@@ -67,7 +67,7 @@ internal sealed class RateSearch(double first)
             return RateOf(best + Doubling) <= Max ? best + Doubling : null;
         }
 
-        var odds = new RateOdds(_tries, best);
+        var odds = new RatePosterior(_tries, best);
         return odds.Within(1) >= Sure && MissesAt(best + 1) > 0
             ? null : best + Math.Max(1, odds.StepsFor(Aim));
     }

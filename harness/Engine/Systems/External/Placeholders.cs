@@ -130,7 +130,7 @@ internal static partial class Placeholders
 
     /// <summary>Returns a node's values for {reach_NAME} and {reach_NAME_port}.</summary>
     public static IEnumerable<KeyValuePair<string, string>> ReachValues(NodePlace place) =>
-        from port in place.Doors.UnionBy(place.Listeners, port => port.Key)
+        from port in place.Proxies.UnionBy(place.Listeners, port => port.Key)
         from value in new[] { (Ending: "", Text: port.Value), (Ending: PortEnding, Text: NodePlace.PortOf(port.Value)) }
         select KeyValuePair.Create($"{Reach}_{port.Key}{value.Ending}", value.Text);
 

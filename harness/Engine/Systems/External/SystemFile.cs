@@ -118,7 +118,7 @@ internal sealed record SystemFile : JsonSection
     public static SystemFile Load(string path, ClientKind? client = null)
     {
         var (name, whole) = (System.IO.Path.GetFileName(path), System.IO.Path.GetFullPath(path));
-        return Read(name, TypedFile.Read(whole, name, MaxKibibytes), client) with { Path = whole };
+        return Read(name, UserTextFile.Read(whole, name, MaxKibibytes), client) with { Path = whole };
     }
 
     /// <summary>Parses a description from text. <paramref name="file"/> is the name used in error messages.</summary>

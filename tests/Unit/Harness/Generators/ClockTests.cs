@@ -23,7 +23,7 @@ public sealed class ClockTests
             Gen.Select(Gen.Long[0, 90 * Milli], Gen.Long[0, 90 * Milli]).Array[2, 16])
             .Sample((ahead, ppm, ways) =>
             {
-                var clock = new OtherClock();
+                var clock = new ClockOffsetEstimator();
                 for (var i = 0; i < ways.Length; i++)
                 {
                     var (there, back) = ways[i];
@@ -43,7 +43,7 @@ public sealed class ClockTests
     [Fact]
     public void A_slow_answer_takes_nothing_from_what_was_known_and_a_clock_that_was_set_is_found()
     {
-        var clock = new OtherClock();
+        var clock = new ClockOffsetEstimator();
         clock.Learn([new ClockAnswer(0, 100 * Micro, 50 * Micro)]);
         clock.Agree();
         Assert.Equal(50 * Micro, clock.ErrorNanos);
@@ -73,7 +73,7 @@ public sealed class ClockTests
                 now += length;
             }
 
-            var widened = ClockDoubt.Widen(history, errorNanos: 5, Generators);
+            var widened = ClockUncertainty.Widen(history, errorNanos: 5, Generators);
 
             Assert.Equal(VerdictKind.Valid, HistoryCheck.Run(widened).Verdict);
             Assert.All(history.Zip(widened), pair => Assert.Equal(
@@ -94,7 +94,7 @@ public sealed class ClockTests
             new(4, HistoryKind.Read, 7, 2, 900 * Milli, 901 * Milli, Outcome.Ok),
         ];
 
-        var check = ClockDoubt.Settle(
+        var check = ClockUncertainty.Settle(
             HistoryCheck.Run(history), errorMillis * Milli, Generators, new History(history, false, 0),
             KnownWorkloads.Of(WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!));
 

@@ -74,7 +74,7 @@ public sealed class GeneratorGroupTests
         Assert.Equal(offered, report.Offered);
         Assert.Equal(offered, metrics.Offered);
         Assert.Equal(0, final.Unfinished + metrics.Corrupt);
-        var check = ClockDoubt.Settle(
+        var check = ClockUncertainty.Settle(
             HistoryCheck.Run(HistoryReader.Read(directory.HistoryPath), cancel: Cancel), group.ClockErrorNanos,
             Generators, HistoryReader.Read(directory.HistoryPath), new YcsbWorkload(spec));
         Assert.True(

@@ -39,7 +39,7 @@ internal sealed record TestRun
 
     public long QuietNanos { get; init; } = RunContext.None.QuietNanos;
 
-    public Func<string, MachineRoom> RoomOf { get; init; } = MachineRoom.Now;
+    public Func<string, MachineCapacity> RoomOf { get; init; } = MachineCapacity.Now;
 
     public ClusterKind Kind { init => Set(Flags.Cluster, value); }
 

@@ -23,7 +23,7 @@ public sealed partial class WholeRunTests
         var (summary, _) = Run(Options with
         {
             Workload = workload, FailFast = failFast, RatePerSecond = 100_000, DurationNanos = 12 * 3600 * Second,
-            RoomOf = _ => new MachineRoom(16 * Gibibyte, disk * Gibibyte),
+            RoomOf = _ => new MachineCapacity(16 * Gibibyte, disk * Gibibyte),
         });
 
         Assert.Equal((VerdictKind.Void, ExitCodes.Void, false), Ending(summary));
@@ -39,7 +39,7 @@ public sealed partial class WholeRunTests
     {
         var free = Gibibyte;
         After(PhaseNames.WarmUp, 4000, () => free = 1 << 20);
-        var (summary, _) = Run(With(fault) with { RoomOf = _ => new MachineRoom(Gibibyte, free) });
+        var (summary, _) = Run(With(fault) with { RoomOf = _ => new MachineCapacity(Gibibyte, free) });
 
         Assert.Equal((verdict, true), (summary.Verdict, summary.Complete));
         Assert.InRange(summary.MeasuredNs, 3 * Second, 4 * Second);
@@ -86,10 +86,10 @@ public sealed partial class WholeRunTests
         File.WriteAllText(logs.In("n0.log"), "started");
         File.WriteAllBytes(logs.In("n1.log"), new byte[2 << 20]);
 
-        var warning = Assert.Single(RoomWatch.WarningsOfLogs(logs.FullPath, new MachineRoom(Gibibyte, 0)));
+        var warning = Assert.Single(CapacityWatch.WarningsOfLogs(logs.FullPath, new MachineCapacity(Gibibyte, 0)));
 
         Assert.Contains("n1.log", warning, StringComparison.Ordinal);
-        Assert.Empty(RoomWatch.WarningsOfLogs(logs.FullPath, new MachineRoom(Gibibyte, Gibibyte)));
+        Assert.Empty(CapacityWatch.WarningsOfLogs(logs.FullPath, new MachineCapacity(Gibibyte, Gibibyte)));
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class FaultyDiskTests
 
             var before = log.Bytes;
             log.Write(LogTests.Group(3, 900));
-            disk.BeginToDie();
+            disk.BeginPowerFailure();
             var loss = disk.LosePower();
             Assert.Equal(log.Bytes - before, loss.LostBytes + loss.TornBytes);
             Assert.True(loss.LostBytes > 0, $"seed {seed}");
@@ -48,7 +48,7 @@ public sealed class FaultyDiskTests
         var real = new MemoryLogDirectory();
         var disk = Disk(real);
         using var log = WriteAheadLog.Open(disk, s_synced, LogTests.Ignore);
-        disk.BeginToDie();
+        disk.BeginPowerFailure();
         log.Write(LogTests.Group(1, 10));
         var sync = Task.Run(log.Sync, Cancel);
         disk.LosePower();
@@ -66,7 +66,7 @@ public sealed class FaultyDiskTests
         log.Write(LogTests.Group(2, 100));
         log.Mark(sync: false);
         var before = log.Bytes;
-        disk.BeginToDie();
+        disk.BeginPowerFailure();
         log.Write(LogTests.Group(3, 100));
         log.Write(LogTests.Group(4, 100));
         log.Mark(sync: false);

@@ -62,12 +62,12 @@ public sealed class UnfinishedFrameTests
             }
         }
 
-        await UntilAsync(() => room.Bytes == FrameRoom.LimitBytes);
+        await UntilAsync(() => room.Bytes == FrameMemoryBudget.LimitBytes);
         var puts = Task.WhenAll(
             PutAsync(node.Connect(usesGrpc: false, seed: 1)), PutAsync(node.Connect(usesGrpc: true, seed: 2)),
             PutAsync(KvClients.ConnectTo(node.HostAndPort)));
-        await UntilAsync(() => room.Bytes > FrameRoom.LimitBytes || puts.IsCompleted);
-        Assert.InRange(room.Bytes, 0, FrameRoom.LimitBytes);
+        await UntilAsync(() => room.Bytes > FrameMemoryBudget.LimitBytes || puts.IsCompleted);
+        Assert.InRange(room.Bytes, 0, FrameMemoryBudget.LimitBytes);
         Assert.All(await puts, outcome => Assert.Equal(Outcome.Ok, outcome));
 
         await leaving.CancelAsync();

@@ -129,7 +129,7 @@ public class PairedComparisonTests
         Assert.Equal(
             MetricVerdict.Inconclusive, Compare([clear, .. Enumerable.Repeat(flat, 40)])[0].Verdict);
         Assert.Equal(MetricVerdict.Better,
-            Compare([clear with { Stake = 1000 }, .. Enumerable.Repeat(flat, 40)])[0].Verdict);
+            Compare([clear with { AlphaWeight = 1000 }, .. Enumerable.Repeat(flat, 40)])[0].Verdict);
         Assert.Equal(MetricVerdict.Better,
             Compare([clear with { IsPrimary = true }, .. Enumerable.Repeat(flat, 40)])[0].Verdict);
     }

@@ -110,7 +110,7 @@ public sealed class SeriesRuleTests(ITestOutputHelper output)
         $"m{figure}", $"m{figure}", figure == 1 ? Direction.HigherIsBetter : Direction.LowerIsBetter,
         values[0][figure], values[1][figure], NoiseRatio: null)
     {
-        HasOutliers = figure == 0, IsPrimary = true, Stake = figure == 0 ? 5 : 1, IsSliced = true,
+        HasOutliers = figure == 0, IsPrimary = true, AlphaWeight = figure == 0 ? 5 : 1, IsSliced = true,
         IsSteady = figure is not (3 or 5),
     };
 

@@ -45,7 +45,7 @@ public sealed class PodReadingTests
             $$"""{"phase":"Failed","reason":"{{reason}}","message":"{{said}}"}"""))!;
 
         Wording.Hold(trouble.Text);
-        Assert.Equal(isOfRoom, trouble.IsOfRoom);
+        Assert.Equal(isOfRoom, trouble.IsOutOfCapacity);
         Assert.Equal(isOfRoom, trouble.Text.Contains("; use fewer or smaller nodes", StringComparison.Ordinal));
     }
 
@@ -161,7 +161,7 @@ public sealed class PodReadingTests
               "reason":"ContainerCannotRun","message":"cannot join PID of a non running container"}}}]}
             """);
 
-        Assert.True(PodReading.TroubleOf(pod)!.IsOfEngine);
+        Assert.True(PodReading.TroubleOf(pod)!.IsRuntimeFailure);
         Assert.Equal(
             "n1 4711 Running h2 beside=exit:128 (cannot join PID of a non running container)",
             PodReading.Line(pod, isGone: false));

@@ -62,7 +62,7 @@ public sealed partial class LinkControllerTests : IAsyncLifetime
             (kind == FaultKinds.PartitionOut ? 0 : 1, kind == FaultKinds.PartitionIn ? 0 : 1),
             (cut.Towards.Held, cut.From.Held));
 
-        var mended = Assert.IsType<LinksMended>(await _controller.HealAsync(fault, 1, Cancel));
+        var mended = Assert.IsType<LinksHealed>(await _controller.HealAsync(fault, 1, Cancel));
         Assert.Equal(cut.Towards.Held + cut.From.Held, mended.Waited?.Held);
         Assert.Matches(
             @"^bytes flow (to and from|to|from) n1 again \d+ ms after the links were mended; ", $"{mended}");

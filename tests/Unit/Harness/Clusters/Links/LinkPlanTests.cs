@@ -61,7 +61,7 @@ public sealed class LinkPlanTests
             i => $"10.0.0.9:{9000 + i}");
         Assert.Equal(["10.0.0.9:9000", "10.0.0.9:9001", "10.0.0.9:9002"], plan.ClientView);
         Assert.Equal(["10.0.0.9:9003", "10.0.0.9:9004", "10.0.0.9:9005"], plan.Places.Select(place => place.Reach));
-        Assert.Equal([new("peer", "10.0.0.9:9004"), new("election", "10.0.0.9:9007")], plan.Places[1].Doors);
+        Assert.Equal([new("peer", "10.0.0.9:9004"), new("election", "10.0.0.9:9007")], plan.Places[1].Proxies);
         var election = plan.Links.Where(l => l.Listen == "10.0.0.9:9007").ToList();
         Assert.Equal(["n0", "n2", "others", "client"], election.Select(l => l.From));
         Assert.All(election, l => Assert.Equal(("n1", "10.0.0.2:8002"), (l.To, l.Target)));

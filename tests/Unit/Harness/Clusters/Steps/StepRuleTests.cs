@@ -1,6 +1,6 @@
 using CsCheck;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Kept;
+using Testbed.Harness.Persistent;
 using Testbed.Harness.Systems;
 
 namespace Testbed.Tests.Unit.Clusters;
@@ -69,8 +69,8 @@ public sealed class StepRuleTests
         Dictionary<string, string> joining = new() { ["part"] = "joining", ["applied_index"] = "0" };
         Assert.Equal(
             expected,
-            ShareProgress.Mark(0, [new(joining), new(Leader("6"))])
-                != ShareProgress.Mark(0, [new(joining), new(Leader("7"))]));
+            CatchUpProgress.Mark(0, [new(joining), new(Leader("6"))])
+                != CatchUpProgress.Mark(0, [new(joining), new(Leader("7"))]));
     }
 
     /// <summary>

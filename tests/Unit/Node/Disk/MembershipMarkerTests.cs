@@ -4,7 +4,7 @@ using Testbed.Tests.Unit.Results;
 namespace Testbed.Tests.Unit.Node;
 
 /// <summary>What a process leaves in its data directory for the next one.</summary>
-public sealed class PartSignTests : IDisposable
+public sealed class MembershipMarkerTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();
 
@@ -13,12 +13,12 @@ public sealed class PartSignTests : IDisposable
     [Fact]
     public void The_next_process_finds_the_newest_note()
     {
-        var sign = new PartSign(_directory.FullPath);
+        var sign = new MembershipMarker(_directory.FullPath);
         Assert.False(sign.IsThere);
         Assert.True(sign.Note.IsEmpty);
         sign.Leave(new byte[] { 1, 2, 3 });
         sign.Leave(new byte[] { 4, 5 });
-        var next = new PartSign(_directory.FullPath);
+        var next = new MembershipMarker(_directory.FullPath);
         Assert.True(next.IsThere);
         Assert.Equal([4, 5], next.Note.ToArray());
     }
@@ -26,7 +26,7 @@ public sealed class PartSignTests : IDisposable
     [Fact]
     public void A_note_that_cannot_be_written_takes_the_old_one_with_it()
     {
-        var sign = new PartSign(_directory.FullPath);
+        var sign = new MembershipMarker(_directory.FullPath);
         sign.Leave(new byte[] { 1, 2, 3 });
 
         // A directory in the place of the file to be written refuses it as a full disk does.
@@ -39,7 +39,7 @@ public sealed class PartSignTests : IDisposable
     [Fact]
     public void Without_a_directory_there_is_neither_sign_nor_note()
     {
-        var sign = new PartSign("");
+        var sign = new MembershipMarker("");
         sign.Leave(new byte[] { 1 });
         Assert.False(sign.IsThere);
         Assert.True(sign.Note.IsEmpty);

@@ -2,10 +2,10 @@ namespace Testbed.Harness.Runs;
 
 /// <summary>The memory and disk space available on the harness's machine.</summary>
 /// <param name="FreeDiskBytes">The free space on the results disk, or null if unknown.</param>
-internal sealed record MachineRoom(long MemoryBytes, long? FreeDiskBytes)
+internal sealed record MachineCapacity(long MemoryBytes, long? FreeDiskBytes)
 {
     /// <param name="directory">The results directory, which need not exist yet.</param>
-    public static MachineRoom Now(string directory) =>
+    public static MachineCapacity Now(string directory) =>
         new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, FreeBytes(directory));
 
     private static long? FreeBytes(string directory)

@@ -5,7 +5,7 @@ using Testbed.Wire;
 namespace Testbed.Raft;
 
 /// <summary>Passes the addresses of added nodes from the replicated log to the host.</summary>
-internal sealed class AddressNews(RaftOptions options, RaftProtocol raft)
+internal sealed class AddressPublisher(RaftOptions options, RaftProtocol raft)
 {
     /// <summary>The address last reported to the host for each node.</summary>
     private readonly string?[] _told = new string?[Limits.Nodes];

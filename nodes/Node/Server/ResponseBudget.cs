@@ -23,7 +23,7 @@ internal interface IAnswerReader
 /// disconnected, longest stall first. If none is stalled, further large responses are replaced with a limit error.
 /// Peers have separate buffers. All members are thread-safe.
 /// </summary>
-internal sealed class AnswerRoom(TimeProvider time) : IOutboxRoom
+internal sealed class ResponseBudget(TimeProvider time) : IOutboxBudget
 {
     /// <summary>The maximum size of the buffered responses, excluding transport buffers.</summary>
     public const long LimitBytes = 256L * 1024 * 1024;

@@ -6,7 +6,7 @@ namespace Testbed.Simulator;
 /// <summary>
 /// Tracks the hash slots in which a node would vote if it restarted from the durable state on its disk.
 /// </summary>
-internal sealed class DiskStanding
+internal sealed class DurableReadiness
 {
     private const int Words = Readiness.Slots / 64;
     private readonly ulong[] _slots = new ulong[Words];

@@ -2,14 +2,14 @@ using Testbed.Node.Server;
 
 namespace Testbed.Tests.Unit.Node;
 
-public sealed class AnswerRoomTests
+public sealed class ResponseBudgetTests
 {
     private const int Mebibyte = 1024 * 1024;
 
     private readonly Clock _clock = new();
-    private readonly AnswerRoom _room;
+    private readonly ResponseBudget _room;
 
-    public AnswerRoomTests() => _room = new AnswerRoom(_clock);
+    public ResponseBudgetTests() => _room = new ResponseBudget(_clock);
 
     [Fact]
     public void Who_has_not_read_for_longest_makes_room_and_who_reads_stays()

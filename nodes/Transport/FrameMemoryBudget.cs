@@ -6,7 +6,7 @@ namespace Testbed.Transport;
 /// Limits the memory of partially received frames across all streams. A frame reserves its full length up front, so
 /// every admitted frame can complete. When memory is needed, connections with stalled frames are aborted. Thread-safe.
 /// </summary>
-internal sealed class FrameRoom(TimeProvider time)
+internal sealed class FrameMemoryBudget(TimeProvider time)
 {
     public const long LimitBytes = 128L * 1024 * 1024;
 

@@ -6,8 +6,8 @@ namespace Testbed.Ecc;
 /// Determines a node's initial state at startup and after a reset. The node either resumes the state in its log, or
 /// starts empty and must register.
 /// </summary>
-internal sealed class NodeStanding(
-    EccOptions options, StandingLog log, Readiness readiness, Registration registration, Renewal renewal)
+internal sealed class NodeStartup(
+    EccOptions options, IncarnationLog log, Readiness readiness, Registration registration, Renewal renewal)
 {
     /// <summary>The start of 2020 in Unix seconds. Incarnations derived from this epoch last until 2037.</summary>
     private const long Year2020 = 1_577_836_800;

@@ -17,7 +17,7 @@ internal readonly record struct ClockAnswer(long AskedNanos, long AnsweredNanos,
 /// That interval is intersected with the previous bounds, widened by the maximum drift since. A slow sample, as on a
 /// busy machine, therefore does not worsen the estimate.
 /// </summary>
-internal sealed class OtherClock
+internal sealed class ClockOffsetEstimator
 {
     /// <summary>
     /// Operating systems slew a clock by at most 500 ppm, so two clocks can diverge at twice that rate.

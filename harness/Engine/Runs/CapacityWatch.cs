@@ -7,7 +7,7 @@ namespace Testbed.Harness.Runs;
 /// <summary>
 /// Stops the load while enough memory and disk space remain for the final read, the check and the report.
 /// </summary>
-internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecording recording)
+internal sealed class CapacityWatch(RunOptions options, LoadGenerator load, RunRecording recording)
 {
     private const long IntervalNanos = 250_000_000;
 
@@ -29,7 +29,7 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
     private long _lastFilledBytes;
 
     /// <summary>Returns a warning for each log that is larger than the remaining disk space.</summary>
-    public static IEnumerable<string> WarningsOfLogs(string directory, MachineRoom room)
+    public static IEnumerable<string> WarningsOfLogs(string directory, MachineCapacity room)
     {
         if (room.FreeDiskBytes is not { } free || !Directory.Exists(directory))
         {
@@ -96,5 +96,5 @@ internal sealed class RoomWatch(RunOptions options, LoadGenerator load, RunRecor
             ? $"the last {Units.Bytes(free)} on the results disk were needed to finish the run" : null;
     }
 
-    private sealed record Usage(MachineRoom Room, long Operations);
+    private sealed record Usage(MachineCapacity Room, long Operations);
 }

@@ -10,21 +10,21 @@ using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 /// <summary>Starts a cluster that outlives the harness, or resumes one whose processes have all exited.</summary>
 internal static class ClusterUp
 {
     public static readonly Flag<string?> Data = new(
-        "--data", Forms.WholePath("DIR")!,
+        "--data", Forms.AbsolutePath("DIR")!,
         "Directory of the cluster's data and logs; a cluster that is stored there is resumed.")
     { DefaultText = "next to the state file; in /var/tmp if the nodes run as another user" };
 
     /// <summary>
-    /// Starts the cluster and returns once all nodes are serving. Until the caller clears <see cref="KeptHost.Start"/>,
+    /// Starts the cluster and returns once all nodes are serving. Until the caller clears <see cref="PersistentHost.Start"/>,
     /// disposing the result rolls the start back. The caller must hold the <see cref="StateLock"/>.
     /// </summary>
-    public static async Task<KeptCluster> StartAsync(
+    public static async Task<PersistentCluster> StartAsync(
         string path, RunSpec spec, RunContext context, Action<string> say, CancellationToken cancel)
     {
         var known = ClusterState.Load(path);
@@ -64,9 +64,10 @@ internal static class ClusterUp
 
         try
         {
-            return new KeptCluster(await Cluster.StartAsync(
+            return new PersistentCluster(await Cluster.StartAsync(
                 state.ForCluster() with { BasePort = run.BasePort },
-                _ => new KeptHost(path, state) { Start = kept is null ? KeptStart.New : KeptStart.Resume }, cancel)
+                _ => new PersistentHost(path, state) { Start = kept is null ? StartMode.New : StartMode.Resume },
+                cancel)
                 .ConfigureAwait(false));
         }
         catch when (left is not null)

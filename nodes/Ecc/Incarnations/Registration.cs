@@ -26,7 +26,7 @@ internal enum StandingChange
 /// </summary>
 internal sealed class Registration(
     EccCode code, EccOptions options, NodePort port, CrashVector known, Readiness readiness,
-    FenceTable fences, StandingLog log, Renewal renewal, PeerHealth health)
+    FenceTable fences, IncarnationLog log, Renewal renewal, PeerHealth health)
 {
     private const long RetryMicros = 100_000;
     private const long PeriodMicros = 1_000_000;

@@ -2,10 +2,10 @@ using System.Globalization;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
 
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 /// <summary>Describes the catch-up progress of a node in one line.</summary>
-internal static class ShareProgress
+internal static class CatchUpProgress
 {
     /// <summary>
     /// Returns a token that changes whenever the node makes progress. Client writes to other nodes do not affect it.

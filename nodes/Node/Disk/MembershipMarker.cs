@@ -7,7 +7,7 @@ namespace Testbed.Node.Disk;
 /// </summary>
 /// <param name="directory">The data directory, or an empty string if there is none.</param>
 /// <param name="sync">Syncs the directory. Null if the marker does not need to survive a power failure.</param>
-internal sealed class PartSign(string directory, Action? sync = null)
+internal sealed class MembershipMarker(string directory, Action? sync = null)
 {
     private const string Name = "had-a-part";
 

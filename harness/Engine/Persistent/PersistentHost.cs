@@ -1,10 +1,10 @@
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 /// <summary>Whether a start creates a new cluster or resumes one from its data.</summary>
-internal enum KeptStart
+internal enum StartMode
 {
     New,
     Resume,
@@ -14,7 +14,7 @@ internal enum KeptStart
 /// Hosts nodes as processes that outlive the harness, and maintains the state file that later commands use to find
 /// them.
 /// </summary>
-internal sealed class KeptHost(string path, ClusterState state) : INodeHost
+internal sealed class PersistentHost(string path, ClusterState state) : INodeHost
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
@@ -27,7 +27,7 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
     /// <summary>
     /// The start in progress, which disposing rolls back. If null, the nodes keep running after disposal.
     /// </summary>
-    public KeptStart? Start { get; set; }
+    public StartMode? Start { get; set; }
 
     public bool PortWasTaken => _processes is { PortWasTaken: true };
 
@@ -36,12 +36,12 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
         ClusterState.Load(path) ?? throw new UsageException("no cluster is up; start one with: harness cluster up");
 
     /// <summary>Opens the cluster for modification, waiting for any other command that holds the lock.</summary>
-    public static async Task<KeptHost> LockAsync(string path, CancellationToken cancel)
+    public static async Task<PersistentHost> LockAsync(string path, CancellationToken cancel)
     {
         var held = File.Exists(path) ? await StateLock.AcquireAsync(path, cancel).ConfigureAwait(false) : null;
         try
         {
-            return new KeptHost(path, Read(path)) { _lock = held };
+            return new PersistentHost(path, Read(path)) { _lock = held };
         }
         catch
         {
@@ -61,7 +61,7 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
 
         _processes = new ProcessHost(cluster.Options, kept: State);
         var site = await _processes.OpenAsync(cluster, launch, cancel).ConfigureAwait(false);
-        var isFormed = Start != KeptStart.New;
+        var isFormed = Start != StartMode.New;
         return site with
         {
             IsFormed = isFormed,
@@ -154,7 +154,7 @@ internal sealed class KeptHost(string path, ClusterState state) : INodeHost
     {
         if (Start is { } start)
         {
-            _ = await DownAsync(keeps: start == KeptStart.Resume, CancellationToken.None).ConfigureAwait(false);
+            _ = await DownAsync(keeps: start == StartMode.Resume, CancellationToken.None).ConfigureAwait(false);
         }
 
         _lock?.Dispose();

@@ -7,14 +7,14 @@ using Testbed.Harness.Systems.External;
 using Testbed.Injectors;
 using static System.FormattableString;
 
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 /// <summary>
 /// Performs operator actions on a running cluster. <see cref="StepRule"/> rejects an action that would take out too
 /// many nodes, and an action that starts a node waits for it to catch up. Failures throw
 /// <see cref="NodeControlException"/>.
 /// </summary>
-internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
+internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
 {
     // The time allowed for newly started or busy nodes to report that they have caught up.
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
@@ -24,7 +24,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
     private static readonly TimeSpan ReapTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
 
-    public KeptHost Host => (KeptHost)cluster.Host;
+    public PersistentHost Host => (PersistentHost)cluster.Host;
 
     public ClusterState State => Host.State;
 
@@ -36,7 +36,7 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
     /// <summary>Receives progress messages for the user.</summary>
     public Action<string> Progress { get; set; } = _ => { };
 
-    public static async Task<KeptCluster> OpenAsync(KeptHost host, CancellationToken cancel) =>
+    public static async Task<PersistentCluster> OpenAsync(PersistentHost host, CancellationToken cancel) =>
         new(await Cluster.OpenAsync(host.State.ForCluster(), host, cancel).ConfigureAwait(false));
 
     /// <summary>
@@ -258,9 +258,9 @@ internal sealed class KeptCluster(Cluster cluster) : IAsyncDisposable
                 return $"{started}; it cannot catch up now: {StepRule.Missing(picture, node)}";
             }
 
-            var now = ShareProgress.Of(node, statuses);
+            var now = CatchUpProgress.Of(node, statuses);
             Progress(now);
-            if (ShareProgress.Mark(node, statuses) is var mark && mark != before)
+            if (CatchUpProgress.Mark(node, statuses) is var mark && mark != before)
             {
                 (moved, before) = (Stopwatch.GetTimestamp(), mark);
             }

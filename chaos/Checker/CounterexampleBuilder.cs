@@ -6,7 +6,7 @@ namespace Testbed.Checker;
 /// Builds counterexamples and classifies violations once a key is known to be invalid. This slow path only explains the
 /// verdict and never changes it.
 /// </summary>
-internal sealed class Culprits(
+internal sealed class CounterexampleBuilder(
     ValueClusters clusters, AbsencePlacement absence, CasChains chains, LostWrites lost, Explain explain)
 {
     private List<Violation> _violations = [];

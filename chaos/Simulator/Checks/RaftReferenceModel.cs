@@ -17,7 +17,7 @@ internal readonly record struct StateDigest(ulong Records, ulong Sessions, ulong
 /// <summary>
 /// The reference model of a Raft cluster: the committed entries, and the state after applying each of them.
 /// </summary>
-internal sealed class RaftTruth
+internal sealed class RaftReferenceModel
 {
     private const int IdentityAt = 8;
 
@@ -39,7 +39,7 @@ internal sealed class RaftTruth
     private ulong _recordsDigest;
     private ulong _membersDigest;
 
-    public RaftTruth(SimCluster cluster, RaftOptions options)
+    public RaftReferenceModel(SimCluster cluster, RaftOptions options)
     {
         _cluster = cluster;
         var founders = cluster.Shape.Founders;

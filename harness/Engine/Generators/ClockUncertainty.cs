@@ -10,7 +10,7 @@ namespace Testbed.Harness.Generators;
 /// ordered by a single clock. The exceptions are the initial write and the final read, which the harness performs. Only
 /// those operations are widened by the clock error.
 /// </summary>
-internal static class ClockDoubt
+internal static class ClockUncertainty
 {
     /// <summary>Changes an INVALID result to undecided if the clock error could explain the violation.</summary>
     /// <param name="check">The result based on the measured timestamps.</param>

@@ -10,7 +10,7 @@ internal readonly record struct RateTry(int Step, bool IsMet);
 /// steps less likely. The prior halves with each doubling of the rate, and the likelihood is a mixture of a quiet and a
 /// noisy machine.
 /// </summary>
-internal sealed class RateOdds
+internal sealed class RatePosterior
 {
     /// <summary>The number of steps that double the rate. Each step adds 4.4 %.</summary>
     public const int StepsPerDoubling = 16;
@@ -30,7 +30,7 @@ internal sealed class RateOdds
 
     /// <param name="tries">All runs so far, in order.</param>
     /// <param name="best">The highest step at which a run met the thresholds.</param>
-    public RateOdds(IReadOnlyList<RateTry> tries, int best)
+    public RatePosterior(IReadOnlyList<RateTry> tries, int best)
     {
         // Ignore much lower rates: they pass even on a noisy machine, so they say nothing about the noise.
         var kept = tries.Count(run => run.IsMet && run.Step > best - StepsPerDoubling);

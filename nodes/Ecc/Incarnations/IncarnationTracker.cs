@@ -6,7 +6,7 @@ namespace Testbed.Ecc;
 /// Processes the incarnations reported in messages. Incarnations of other nodes are recorded, and logged before
 /// anything depends on them. A newer incarnation of this node means that a peer considers it replaced.
 /// </summary>
-internal sealed class Hearsay(int self, CrashVector known, StandingLog log, Renewal renewal)
+internal sealed class IncarnationTracker(int self, CrashVector known, IncarnationLog log, Renewal renewal)
 {
     /// <summary>Processes a reported incarnation of a node.</summary>
     internal void Hear(int node, uint incarnation)

@@ -1,4 +1,4 @@
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 /// <summary>
 /// Serializes the commands that modify a long-lived cluster. Concurrent updates to the state file could lose track of a

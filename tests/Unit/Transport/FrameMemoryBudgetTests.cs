@@ -4,15 +4,15 @@ using Testbed.Wire;
 
 namespace Testbed.Tests.Unit.Transport;
 
-public sealed class FrameRoomTests
+public sealed class FrameMemoryBudgetTests
 {
-    private const int Half = (int)(FrameRoom.LimitBytes / 2);
+    private const int Half = (int)(FrameMemoryBudget.LimitBytes / 2);
 
     private readonly FakeTimeProvider _time = new();
-    private readonly FrameRoom _room;
+    private readonly FrameMemoryBudget _room;
     private readonly List<string> _aborted = [];
 
-    public FrameRoomTests() => _room = new FrameRoom(_time);
+    public FrameMemoryBudgetTests() => _room = new FrameMemoryBudget(_time);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -24,9 +24,9 @@ public sealed class FrameRoomTests
         var third = BegunAsync("third", Half);
         Assert.False(third.IsCompleted);
         first.Finish();
-        _time.Advance(FrameRoom.StallTimeout / 2);
+        _time.Advance(FrameMemoryBudget.StallTimeout / 2);
         await third;
-        Assert.Equal(FrameRoom.LimitBytes, _room.Bytes);
+        Assert.Equal(FrameMemoryBudget.LimitBytes, _room.Bytes);
         Assert.Empty(_aborted);
     }
 
@@ -35,7 +35,7 @@ public sealed class FrameRoomTests
     {
         var slow = await BegunAsync("slow", Half);
         var trickle = await BegunAsync("trickle", Half);
-        _time.Advance(FrameRoom.StallTimeout * 10);
+        _time.Advance(FrameMemoryBudget.StallTimeout * 10);
         await slow.GoOnAsync(Half, Limits.FrameTargetBytes, Cancel);
         await trickle.GoOnAsync(Half, Limits.FrameTargetBytes - 1, Cancel);
         Assert.Empty(_aborted);
@@ -44,7 +44,7 @@ public sealed class FrameRoomTests
         Assert.False(BegunAsync("last", Half).IsCompleted);
         trickle.Dispose();
         Assert.Equal(["trickle"], _aborted);
-        Assert.Equal(FrameRoom.LimitBytes, _room.Bytes);
+        Assert.Equal(FrameMemoryBudget.LimitBytes, _room.Bytes);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class FrameRoomTests
     public async Task One_more_than_may_wait_is_refused()
     {
         await BegunAsync("all", 2 * Half);
-        var waiting = Enumerable.Range(0, FrameRoom.MaxWaiting)
+        var waiting = Enumerable.Range(0, FrameMemoryBudget.MaxWaiting)
             .Select(_ => BegunAsync("waits", Half)).ToList();
         var refused = await Assert.ThrowsAsync<StreamEndedException>(() => BegunAsync("one more", Half));
         Assert.Equal(StreamEnd.NoRoom, refused.End);

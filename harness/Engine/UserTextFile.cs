@@ -5,7 +5,7 @@ using Testbed.Results;
 namespace Testbed.Harness;
 
 /// <summary>Reads short hand-written text files, regardless of their encoding and line endings.</summary>
-internal static class TypedFile
+internal static class UserTextFile
 {
     private static readonly string[] Comments = ["#", "!", ";", "//"];
 

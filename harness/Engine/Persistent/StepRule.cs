@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Harness.Clusters;
 
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 internal enum Step
 {

@@ -6,7 +6,7 @@ namespace Testbed.Ecc;
 /// Writes and replays the log records for a node's start count, incarnation, recovered slots and crash vector.
 /// </summary>
 /// <param name="log">The log, or null at durability level memory.</param>
-internal sealed class StandingLog(
+internal sealed class IncarnationLog(
     EccCode code, IReplicaLog? log, CrashVector known, Readiness readiness)
 {
     /// <summary>The number of times a process has started with this log.</summary>

@@ -5,7 +5,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Systems;
 using Testbed.Injectors;
 
-namespace Testbed.Harness.Kept;
+namespace Testbed.Harness.Persistent;
 
 /// <summary>
 /// Tells the nodes of a LOST cluster to discard their data, and waits until they have formed a new cluster.
