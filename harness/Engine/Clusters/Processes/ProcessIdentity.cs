@@ -43,12 +43,16 @@ internal sealed record ProcessStat(
     int Pid, char State, int Parent, long Ticks, long Threads, long Start, bool IgnoresChildren)
 {
     private const int ChildSignal = 17;
+    private const int ForkedWithoutExec = 0x40; // PF_FORKNOEXEC
 
     /// <summary>The children's part of the ticks.</summary>
     public long ChildTicks { get; init; }
 
     /// <summary>It has a handler for SIGTERM, be it only that of its runtime.</summary>
     public bool HandlesTerminate { get; init; }
+
+    /// <summary>True if the process has not called exec since it was forked.</summary>
+    public bool IsFork { get; init; }
 
     /// <summary>The first 15 characters of its program's name.</summary>
     public string Name { get; init; } = "";
@@ -72,6 +76,7 @@ internal sealed record ProcessStat(
             (At(30) & (1 << (ChildSignal - 1))) != 0)
         {
             ChildTicks = At(13) + At(14),
+            IsFork = (At(6) & ForkedWithoutExec) != 0,
             HandlesTerminate = (At(31) & (1 << (UnixSignal.Terminate - 1))) != 0,
             Name = text[(text.IndexOf('(', StringComparison.Ordinal) + 1)..text.LastIndexOf(')')],
         };

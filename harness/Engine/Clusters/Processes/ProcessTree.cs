@@ -40,6 +40,7 @@ internal sealed class ProcessTree
     private readonly OrderedDictionary<int, Member> _members = [];
     private readonly HashSet<int> _strangers = [];
     private readonly ProcessListing _listing = new();
+    private readonly TreeMemory _memory = new(ProcessStat.Text, TimeProvider.System);
 
     // What those used that ended without a parent in the tree that took over their counters.
     private Counters _retired;
@@ -144,16 +145,7 @@ internal sealed class ProcessTree
         {
             var living = Look(_listing.Recent);
             MayMissChildren |= living.Any(stat => stat.IgnoresChildren);
-            var (own, shared) = (0L, 0L);
-            foreach (var pages in living.Select(stat => ProcessStat.Text(stat.Pid, "statm").Split(' ')))
-            {
-                if (pages.Length > 2)
-                {
-                    // Program text and shared memory are mostly the same pages in all of them.
-                    own += Number(pages[1]) - Number(pages[2]);
-                    shared = Math.Max(shared, Number(pages[2]));
-                }
-            }
+            var (privateBytes, sharedBytes) = _memory.Measure(living);
 
             // A child that is waited for between two reads is missing for one sample. Counters never fall.
             _reported =
@@ -161,8 +153,8 @@ internal sealed class ProcessTree
             return living.Count == 0 ? default : new NodeUse
             {
                 CpuSeconds = Math.Round(_reported.CpuSeconds, 6),
-                RssBytes = (own + shared) * Environment.SystemPageSize,
-                WorkingSetBytes = own * Environment.SystemPageSize,
+                RssBytes = privateBytes + sharedBytes,
+                WorkingSetBytes = privateBytes,
                 DiskReadBytes = _reported.Read,
                 DiskWriteBytes = _reported.Written,
             };

@@ -105,6 +105,22 @@ public sealed class ProcessTreeTests
         Assert.InRange(after.RssBytes ?? 0, 1, 10_000_000);
     }
 
+    [Fact]
+    public async Task Pages_that_forked_children_share_with_their_parent_count_once()
+    {
+        using var nodes = new ScriptedNodes(Data + """
+            held=$(head -c 20000000 /dev/zero | tr '\0' x)
+            mkfifo never
+            for child in 1 2 3 4 5 6 7 8; do { read -r nothing < never; } & done
+            echo > serving; wait
+            """);
+        await using var cluster = await nodes.StartAsync(nodes.Options(1), Cancel);
+
+        var sample = await cluster.SampleAsync(0, Cancel);
+
+        Assert.InRange(sample.RssBytes ?? 0, 20_000_000, 150_000_000);
+    }
+
     [Theory]
     [InlineData("-", false)]
     [InlineData("''", true)]
