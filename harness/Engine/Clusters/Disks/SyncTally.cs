@@ -17,6 +17,8 @@ internal sealed partial class SyncTally
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _notes = new(StringComparer.Ordinal);
     private string? _neverSynced;
+    private string? _missingFileSync;
+    private string? _missingDirectorySync;
     private long _count;
 
     /// <summary>How a node can make data durable without a sync that is counted; null: none can.</summary>
@@ -40,8 +42,12 @@ internal sealed partial class SyncTally
         }
     }
 
-    /// <summary>A sentence on the last power failure that undid names out of order; null: none did.</summary>
-    public string? Reordering { get; private set; }
+    /// <summary>
+    /// Names the missing syncs, for the verdict. Returns null if no power failure undid names out of order.
+    /// </summary>
+    public string? Reordering => _missingFileSync is not null && _missingDirectorySync is not null
+        ? $"{_missingFileSync}; {_missingDirectorySync}"
+        : _missingFileSync ?? _missingDirectorySync;
 
     public void BeginMeasuring()
     {
@@ -68,9 +74,19 @@ internal sealed partial class SyncTally
         }
 
         var reordered = undone.Files.Where(file => file.IsReordered).ToList();
+        var unsynced = files.FindAll(file => file is { IsReordered: true, Name: NameFate.Lost });
+        if (unsynced.Count > 0)
+        {
+            _missingFileSync = $"{node} lost files that it had never synced ({FileLoss.Describe(unsynced, MeasuredFrom)}); "
+                + "only a sync of the file itself makes its contents durable";
+        }
+
+        // These files would have lost their contents even if their names had survived.
+        var unsyncedPaths = unsynced.Select(file => file.Path).ToHashSet();
+        reordered.RemoveAll(file => unsyncedPaths.Contains(file.Path));
         if (reordered.Count > 0)
         {
-            Reordering = "the loss may rest on an order that POSIX allows, but that ext4, XFS and btrfs often do not show: "
+            _missingDirectorySync = "the loss may rest on an order that POSIX allows, but that ext4, XFS and btrfs often do not show: "
                 + $"{node} lost changes of names although it synced something later ({FileLoss.Describe(reordered, MeasuredFrom)}); "
                 + "a sync of the directory rules that out";
         }
