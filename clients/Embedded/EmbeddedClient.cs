@@ -46,19 +46,32 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
             switch (await call.Task.ConfigureAwait(false))
             {
                 case Delivery.Answered:
-                    return Interpret(request, call);
+                    var answer = Interpret(request, call);
+                    if (RetryOf(request, call.Reply, answer) is not { } retry)
+                    {
+                        return answer;
+                    }
+
+                    request = retry;
+                    break;
                 case Delivery.Late:
-                    return Unanswered(request, "no answer before the deadline");
+                    return Unanswered(request, request.LastError ?? "no answer before the deadline");
                 case Delivery.Broken when !request.IsRead:
                     return Unanswered(request, IsClosed ? "client closed" : "the store's program ended");
             }
 
-            await Task.Delay(PauseMillis).ConfigureAwait(false);
+            await Task.Delay(Math.Max(PauseMillis, request.BackoffMillis)).ConfigureAwait(false);
         }
         while (!IsClosed && Environment.TickCount64 < request.DeadlineMillis);
 
-        return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : "the store is down, or busy with earlier requests");
+        var reason = request.LastError ?? "the store is down, or busy with earlier requests";
+        return new ClientAnswer(Outcome.Failed, IsClosed ? "client closed" : reason);
     }
+
+    private ExecCall? RetryOf(ExecCall request, in ExecReply reply, in ClientAnswer answer) =>
+        reply.Code != EmbeddedRelay.BrokenProtocol && ExecAnswers.IsRetryable(request, reply, answer)
+            ? request.NextAttempt(Interlocked.Increment(ref _lastNumber), answer.Reason)
+            : null;
 
     private ClientAnswer Interpret(ExecCall request, EmbeddedCall call)
     {

@@ -35,6 +35,10 @@ internal static class ExecAnswers
         }
     }
 
+    /// <summary>Returns true if a read failed with an error that a retry may not get.</summary>
+    public static bool IsRetryable(ExecCall call, in ExecReply reply, in ClientAnswer answer) =>
+        call.IsRead && answer.Outcome == Outcome.Failed && reply.IsError && ExecErrors.MayBeTransient(reply.Code);
+
     /// <summary>The program cannot run a workload of transactions, so the run is of no use.</summary>
     public static bool LacksTransactions(ExecCall call, in ExecReply reply) =>
         call.Kind == RequestKind.Transaction && reply is { IsError: true, Code: ExecErrors.NotSupported };

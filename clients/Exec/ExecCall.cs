@@ -13,6 +13,8 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
     private const int Writing = 1;
     private const int Sent = 2;
     private const int Ended = 3;
+    private const int MinBackoffMillis = 20;
+    private const int MaxBackoffMillis = 160;
 
     private int _state;
 
@@ -31,6 +33,21 @@ internal sealed class ExecCall(KvOperation operation, long number, long deadline
     public long Number { get; } = number;
 
     public long DeadlineMillis { get; } = deadlineMillis;
+
+    /// <summary>The error of the previous attempt, or null for the first attempt.</summary>
+    public string? LastError { get; private init; }
+
+    /// <summary>The wait before this attempt. It grows so that retries do not flood the program in an outage.</summary>
+    public int BackoffMillis { get; private init; }
+
+    /// <summary>Creates the next attempt. Returns null if the deadline would pass during its backoff.</summary>
+    public ExecCall? NextAttempt(long nextNumber, string? error)
+    {
+        var backoff = Math.Clamp(2 * BackoffMillis, MinBackoffMillis, MaxBackoffMillis);
+        return Environment.TickCount64 + backoff < DeadlineMillis
+            ? new ExecCall(Operation, nextNumber, DeadlineMillis) { LastError = error, BackoffMillis = backoff }
+            : null;
+    }
 
     /// <summary>True when it may be written now; then <see cref="Written"/> follows.</summary>
     public bool TryWrite() => Interlocked.CompareExchange(ref _state, Writing, Waiting) == Waiting;

@@ -267,8 +267,31 @@ internal sealed class ExecClient : ExternalClient
                     Blame($"has no transactions ({answer.Reason}); use another --workload");
                 }
 
+                if (ExecAnswers.IsRetryable(call, reply, answer)
+                    && call.NextAttempt(Interlocked.Increment(ref _lastNumber), answer.Reason) is { } retry)
+                {
+                    _ = RetryAsync(retry);
+                    return;
+                }
+
                 End(call.Operation, answer with { MayBeForwarded = !_hasLocalReads });
             }
+        }
+    }
+
+    private async Task RetryAsync(ExecCall call)
+    {
+        // Registered before the backoff, so that a sweep ends the call if the program exits or the client is closed.
+        _calls[call.Number] = call;
+        await Task.Delay(call.BackoffMillis).ConfigureAwait(false);
+        try
+        {
+            _queue.Add(call);
+        }
+        catch (InvalidOperationException)
+        {
+            // The client was disposed during the backoff.
+            Sweep();
         }
     }
 
@@ -321,7 +344,7 @@ internal sealed class ExecClient : ExternalClient
                 _calls.TryRemove(number, out _);
                 End(call.Operation, new ClientAnswer(
                     mayHaveEffect && !call.IsRead ? Outcome.Unknown : Outcome.Failed,
-                    reason ?? "no answer before the deadline"));
+                    reason ?? call.LastError ?? "no answer before the deadline"));
             }
         }
     }

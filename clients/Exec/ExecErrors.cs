@@ -16,6 +16,7 @@ internal sealed class ExecErrors(Func<string, string> redact)
     public const int Abort = 14;
     public const int PreconditionFailed = 22;
 
+    private const int MalformedRequest = 12;
     private const int KeyDoesNotExist = 20;
     private const int KeyExists = 21;
     private const int Conflict = 30;
@@ -29,7 +30,7 @@ internal sealed class ExecErrors(Func<string, string> redact)
         [1] = ("node not found", true),
         [NotSupported] = ("not supported", true),
         [11] = ("temporarily unavailable", true),
-        [12] = ("malformed request", true),
+        [MalformedRequest] = ("malformed request", true),
         [Crash] = ("crash", false),
         [Abort] = ("abort", true),
         [KeyDoesNotExist] = ("key does not exist", true),
@@ -39,6 +40,10 @@ internal sealed class ExecErrors(Func<string, string> redact)
     };
 
     private readonly ConcurrentDictionary<(int Code, string? Text), string> _phrases = new();
+
+    /// <summary>Returns false if the same request would get this error again.</summary>
+    public static bool MayBeTransient(int code) =>
+        code is not (NotSupported or MalformedRequest or KeyDoesNotExist or KeyExists or PreconditionFailed);
 
     public ClientAnswer Of(ExecCall call, int code, string? text)
     {

@@ -108,6 +108,22 @@ public sealed class EmbeddedStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_read_is_retried_after_a_transient_error()
+    {
+        var system = Script(Init + """
+
+            reply() { read -r l; n=${l#*msg_id?:}; echo '{"body":{'$1',"in_reply_to":'${n%%,*}'}}'; }
+            reply '"type":"error","code":11'
+            reply '"type":"read_ok","value":"v"'
+            read l
+            """);
+        await using var cluster = await StartAsync(system);
+        await using var client = Connect(system, cluster);
+
+        Assert.Equal(Outcome.Ok, (await client.GetAsync(Key, Patience)).Outcome);
+    }
+
+    [Fact]
     public async Task Stray_output_of_an_earlier_life_is_among_the_notes()
     {
         await using var cluster = await StartAsync(Script($"echo; mkdir once && echo banner; {Init}; read l"));

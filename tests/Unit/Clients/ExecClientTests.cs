@@ -26,29 +26,45 @@ public sealed class ExecClientTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(0, Outcome.Unknown, Outcome.Failed, Outcome.Unknown)]
-    [InlineData(1, Outcome.Failed, Outcome.Failed, Outcome.Failed)]
+    [InlineData(0, Outcome.Unknown, Outcome.Ok, Outcome.Unknown)]
+    [InlineData(1, Outcome.Failed, Outcome.Ok, Outcome.Failed)]
     [InlineData(10, Outcome.Failed, Outcome.Failed, Outcome.Failed)]
-    [InlineData(11, Outcome.Failed, Outcome.Failed, Outcome.Failed)]
+    [InlineData(11, Outcome.Failed, Outcome.Ok, Outcome.Failed)]
     [InlineData(12, Outcome.Failed, Outcome.Failed, Outcome.Failed)]
-    [InlineData(13, Outcome.Unknown, Outcome.Failed, Outcome.Unknown)]
-    [InlineData(14, Outcome.Failed, Outcome.Failed, Outcome.Failed)]
+    [InlineData(13, Outcome.Unknown, Outcome.Ok, Outcome.Unknown)]
+    [InlineData(14, Outcome.Failed, Outcome.Ok, Outcome.Failed)]
     [InlineData(20, Outcome.Failed, Outcome.NotFound, Outcome.PreconditionFailed)]
     [InlineData(21, Outcome.Failed, Outcome.Failed, Outcome.PreconditionFailed)]
     [InlineData(22, Outcome.Failed, Outcome.Failed, Outcome.PreconditionFailed)]
-    [InlineData(30, Outcome.Failed, Outcome.Failed, Outcome.Failed)]
-    [InlineData(1234, Outcome.Unknown, Outcome.Failed, Outcome.Unknown)]
-    public async Task Errors_count_as_proof_only_where_the_protocol_calls_them_definite(
+    [InlineData(30, Outcome.Failed, Outcome.Ok, Outcome.Failed)]
+    [InlineData(1234, Outcome.Unknown, Outcome.Ok, Outcome.Unknown)]
+    public async Task Only_definite_errors_fail_a_write_and_a_read_is_retried_unless_its_error_is_final(
         int code, Outcome put, Outcome get, Outcome swap)
     {
         var errors = string.Concat(Enumerable.Range(2, 3).Select(number =>
             $$$"""read l; echo '{"body":{"type":"error","code":{{{code}}},"in_reply_to":{{{number}}}}}'; """));
-        await using var client = Connect(Ready + errors + "cat >/dev/null");
+        const string Retried = """read l; echo '{"body":{"type":"read_ok","value":"v","in_reply_to":5}}'""";
+        await using var client = Connect(Ready + errors + Retried + Wait);
         Assert.Equal(put, (await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
-        Assert.Equal(get, (await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         var swapped = await client.CompareAndSetAsync(Key, Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
         Assert.Equal(swap, swapped.Outcome);
+        Assert.Equal(get, (await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel)).Outcome);
         Assert.Null(client.Fault);
+    }
+
+    [Fact]
+    public async Task A_read_that_keeps_failing_ends_at_its_deadline_with_the_error_of_the_program()
+    {
+        await using var client = Connect(Ready + """
+            n=1
+            while read l; do n=$((n + 1)); echo '{"body":{"type":"error","code":11,"text":"busy","in_reply_to":'$n'}}'; done
+            """);
+
+        // Waits for the program, so that its start does not use up the timeout of the read.
+        _ = await client.PutAsync(Key, Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
+        var get = await client.GetAsync(Key, TimeSpan.FromSeconds(1)).WaitAsync(WaitTimeout, Cancel);
+
+        Assert.Equal((Outcome.Failed, "error 11: busy"), (get.Outcome, get.Reason));
     }
 
     [Theory]
@@ -84,9 +100,9 @@ public sealed class ExecClientTests
     public async Task What_a_program_says_of_an_error_is_one_line_for_people()
     {
         await using var client = Connect(Ready
-            + """read l; printf '%s\n' '{"body":{"type":"error","code":11,"text":"no\u001b[2J\nleader","in_reply_to":2}}'""" + Wait);
+            + """read l; printf '%s\n' '{"body":{"type":"error","code":12,"text":"no\u001b[2J\nleader","in_reply_to":2}}'""" + Wait);
         var get = await client.GetAsync(Key, WaitTimeout).WaitAsync(WaitTimeout, Cancel);
-        Assert.Equal((Outcome.Failed, "error 11: no [2J leader"), (get.Outcome, get.Reason));
+        Assert.Equal((Outcome.Failed, "error 12: no [2J leader"), (get.Outcome, get.Reason));
     }
 
     [Theory]
