@@ -102,6 +102,8 @@ public static class HuntReport
             { Uncounted: [] } => "give more time with --budget",
             _ => "see the runs that proved nothing",
         },
+        HuntOutcome.OnlyMeasured => $"{hunt.Store} was only measured, not searched for bugs; give more time with --budget"
+            + (hunt.Uncounted.Count > 0 ? ", and see the runs that proved nothing" : ""),
         _ => Passed(hunt),
     };
 

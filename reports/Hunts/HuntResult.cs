@@ -18,6 +18,9 @@ public enum HuntOutcome
 
     /// <summary>A failure needs a repeat to count, and the hunt's deadline left no time for one.</summary>
     NotRepeated,
+
+    /// <summary>The only faults that counted were those that measure failover and restart times.</summary>
+    OnlyMeasured,
 }
 
 /// <summary>What a hunt found, and what it tried.</summary>
@@ -73,6 +76,8 @@ public sealed record HuntResult
         { WasRunCutOff: true } => HuntOutcome.RunCutOff,
         { Counted: [] } => HuntOutcome.NoRunCounted,
         { ExpectsFaults: true } when Counted.All(run => run.Faults.Count == 0) => HuntOutcome.NoFaultTested,
+        { ExpectsFaults: true } when Counted.All(run => run.IsTimingRun || run.Faults.Count == 0) =>
+            HuntOutcome.OnlyMeasured,
         _ => HuntOutcome.NoFinding,
     };
 

@@ -9,6 +9,9 @@ public sealed record HuntRow(string Cluster, string Workload, string Clients)
     /// <summary>The version that the store told; null: it told none.</summary>
     public string? Version { get; private init; }
 
+    /// <summary>True if the run measured the store's failover and restart times, before the search began.</summary>
+    public bool IsTimingRun { get; init; }
+
     public long Operations { get; private init; }
 
     /// <summary>The kind of each fault that took effect.</summary>

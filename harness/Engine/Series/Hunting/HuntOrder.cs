@@ -111,7 +111,7 @@ internal sealed class HuntOrder
 
         var ends = schedule.AnyKind(FaultKinds.Kill) ?? schedule.AnyKind(FaultKinds.PowerOff, FaultKinds.Stop);
         schedule.Add(ends, "follower", electionNanos + Second, 100 * Milli);
-        return Loaded(cluster, known, schedule, "the times to fail over and to restart");
+        return Loaded(cluster, known, schedule, "the times to fail over and to restart") with { IsTimingRun = true };
     }
 
     /// <summary>Null: the cluster can have none of the faults that keep its data.</summary>

@@ -112,6 +112,9 @@ internal sealed record Trial(HuntCluster Cluster, HuntLoad Load, ClientMode Mode
 
     public bool AllowsOutage { get; init; }
 
+    /// <summary>True if the run measures the store's failover and restart times, before the search begins.</summary>
+    public bool IsTimingRun { get; init; }
+
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
     /// <summary>What it is for; null: the kinds of its faults say that.</summary>

@@ -176,10 +176,21 @@ public sealed class HuntTests : IDisposable
         Assert.True(File.Exists(Path.Combine(Hunt, "known", "README.md")));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(10)]
+    public async Task A_hunt_in_which_only_the_measuring_runs_counted_is_void(int minutes)
+    {
+        var exitCode = await HuntAsync(_ => _runs.Count <= 2 ? null : CauseKind.LoadLate, minutes: minutes);
+
+        Assert.Equal(ExitCodes.Void, exitCode);
+        Assert.Contains("only measured", _out.ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_headline_says_if_most_runs_proved_nothing()
     {
-        await HuntAsync(_ => _runs.Count <= 2 ? null : CauseKind.LoadLate);
+        await HuntAsync(_ => _runs.Count is 1 or 4 ? null : CauseKind.LoadLate);
 
         Assert.Contains("NO FINDING  little was tested, since 4 of 6 runs", _out.ToString(), StringComparison.Ordinal);
     }
@@ -191,9 +202,9 @@ public sealed class HuntTests : IDisposable
         _failedFault = 1;
 
         Assert.Equal(
-            ExitCodes.Ok, await HuntAsync(run => HasFaults(run) ? CauseKind.FaultNotAsPlanned : null, minutes: 3));
+            ExitCodes.Ok, await HuntAsync(run => HasFaults(run) ? CauseKind.FaultNotAsPlanned : null, minutes: 6));
 
-        Assert.Matches(@"(?s)faults +kill \(1\).*untested +faults: partition", _out.ToString());
+        Assert.Matches(@"(?s)faults +kill \(\d\).*untested +faults: partition", _out.ToString());
     }
 
     [Fact]
