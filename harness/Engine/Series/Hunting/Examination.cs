@@ -16,14 +16,14 @@ internal sealed class Examination
     private readonly Repeater _repeater;
     private readonly Cause _suspect;
     private readonly TimeSpan _foundAfter;
-    private readonly Func<FindingName, bool> _isWanted;
+    private readonly Func<Cause, Summary, bool> _isWanted;
     private readonly int _firstFaults;
     private TriedPlan _whole;
     private TriedPlan? _fewest;
     private bool _isSmallest;
 
     /// <param name="isWanted">False for a failure of the same kind that must not pass for this one.</param>
-    public Examination(RunSeries series, HuntedRun first, Cause suspect, Func<FindingName, bool> isWanted)
+    public Examination(RunSeries series, HuntedRun first, Cause suspect, Func<Cause, Summary, bool> isWanted)
     {
         _series = series;
         _suspect = suspect;
@@ -89,7 +89,7 @@ internal sealed class Examination
     private static Repeats RepeatsOf(TriedPlan plan) => new(plan.Shown, plan.Runs, plan.IsAbandoned);
 
     private Cause? CauseIn(Summary run) => Suspects.In(run)
-        .FirstOrDefault(cause => Symptom.AreSame(cause, _suspect) && _isWanted(FindingName.Of(cause, run)));
+        .FirstOrDefault(cause => Symptom.AreSame(cause, _suspect) && _isWanted(cause, run));
 
     private PlanShrinker ShrinkerUntil(TimeSpan until, int tries)
     {

@@ -26,20 +26,26 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
     };
 
     /// <param name="suspect">One of the run's <see cref="Suspects"/>.</param>
-    /// <param name="known">Where several faults took data away, a name among these is preferred.</param>
+    /// <param name="known">If the failure has several names, one that these cover is preferred.</param>
     public static FindingName Of(Cause suspect, Summary run, params IReadOnlyList<FindingName> known)
     {
+        var names = NamesOf(SymptomsOf(suspect, run), run);
+        return names.Find(name => known.Any(each => each.Covers(name))) ?? names[0];
+    }
+
+    /// <summary>Returns the symptom, followed by its alias if it has one.</summary>
+    public static IReadOnlyList<string> SymptomsOf(Cause suspect, Summary run)
+    {
         var symptom = Symptoms.GetValueOrDefault(suspect.Kind) ?? SymptomOf(suspect.Promise ?? Promise.Linearizable);
-        var panic = Suspects.StopOf(suspect, run)?.LastLines.FirstOrDefault(LogAlarms.IsAlarm);
-        if (panic is not null && StoreKnowledge.PhraseOf(panic) is { } phrase)
+        var lines = Suspects.StopOf(suspect, run)?.LastLines ?? [];
+        if (CrashWords.Of(lines) is not { } words)
         {
-            symptom += ":" + phrase.ToLowerInvariant().Replace(' ', '-');
+            return [symptom];
         }
 
-        var applied = run.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind).ToHashSet();
-        var names = Harms.Where(kind => applied.Contains(kind.Name)).DefaultIfEmpty()
-            .Select(harm => new FindingName(symptom, harm)).ToList();
-        return names.Find(known.Contains) ?? names[0];
+        // Up to version 0.4, a report without an alarm phrase, such as a Python traceback, had the bare symptom.
+        var specific = $"{symptom}:{words}";
+        return CrashWords.AlarmPhrase(lines) is null ? [specific, symptom] : [specific];
     }
 
     /// <summary>Throws <see cref="FormatException"/>.</summary>
@@ -63,6 +69,13 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
 
     private static IEnumerable<FaultKind> Harms =>
         FaultKinds.All.Where(kind => kind.Harm != DataHarm.None || !DenseSchedules.KeepsData(kind));
+
+    private static List<FindingName> NamesOf(IEnumerable<string> symptoms, Summary run)
+    {
+        var applied = run.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind).ToHashSet();
+        var harms = Harms.Where(kind => applied.Contains(kind.Name)).DefaultIfEmpty().ToList();
+        return [.. from symptom in symptoms from harm in harms select new FindingName(symptom, harm)];
+    }
 
     private static string SymptomOf(Promise broken) => broken switch
     {

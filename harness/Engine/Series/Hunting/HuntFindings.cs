@@ -75,12 +75,19 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         }
 
         var known = Known.FirstOrDefault(each => each.Covers(name));
-        var examination = new Examination(
-            series, _runsByPath[run.DirectoryPath], suspect, other => other.Symptom == name.Symptom && !IsKnown(other));
+        var examination = new Examination(series, _runsByPath[run.DirectoryPath], suspect, IsSameFailure);
         var entry = new Entry(examination, isKnown: known is not null) { Name = known ?? name };
         _entries.Add(entry);
         Write(entry);
         return entry;
+
+        bool IsSameFailure(Cause cause, Summary repeat)
+        {
+            // Damaged files can fail each start with another exception. A shared alias is enough to confirm that.
+            var wanted = Suspects.IsCertain(suspect) ? [name.Symptom] : FindingName.SymptomsOf(suspect, run.Summary);
+            var hasSymptom = FindingName.SymptomsOf(cause, repeat).Intersect(wanted).Any();
+            return hasSymptom && !IsKnown(FindingName.Of(cause, repeat, Known));
+        }
     }
 
     private async Task ExamineAsync(Entry entry)

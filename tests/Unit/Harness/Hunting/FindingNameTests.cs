@@ -1,4 +1,5 @@
 using Testbed.Checker;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -24,6 +25,42 @@ public sealed class FindingNameTests
         };
 
         Assert.Equal(FindingName.Parse(name), FindingName.Of(Assert.Single(Suspects.Distinct(run)), run));
+    }
+
+    [Theory]
+    [InlineData("thread 'main' (71) panicked at src/a.rs:4:9:\nbad checksum in /tmp/x/log\nnote: run with", "bad-checksum-in")]
+    [InlineData("thread 'main' panicked at 'no root', src/a.rs:4:9", "no-root")]
+    [InlineData("thread 'main' panicked at a.rs:4:9:\nassertion failed: len > 0", "assertion-failed-len")]
+    [InlineData("panic: runtime error: index out of range [7] with length 3", "index-out-of-range")]
+    [InlineData("panic: no root\n\ngoroutine 1 [running]:", "no-root")]
+    [InlineData("fatal error: concurrent map writes", "concurrent-map-writes")]
+    [InlineData("Exception in thread \"main\" java.io.IOException: no root\n\tat A.main(A.java:3)", "ioexception-no-root")]
+    [InlineData("Unhandled exception. System.IO.IOException: no root\n   at A.Main()", "ioexception-no-root")]
+    [InlineData("  File \"a.py\", line 3, in f\n    d[k]\n    ~^^^\nKeyError: 'abc'", "keyerror")]
+    [InlineData("  File \"a.py\", line 3, in f\n    raise Corrupt(x)\ndb.Corrupt: no root", "corrupt-no-root")]
+    [InlineData("    assert root, why\nAssertionError: no root", "assertionerror-no-root")]
+    [InlineData("    assert has_root\n    ^^^^\nAssertionError", "assert-has-root")]
+    [InlineData("terminate called after throwing an instance of 'std::logic_error'\n  what():  no root", "std-logic-error-no-root")]
+    [InlineData("a: a.c:3: main: Assertion `root != NULL' failed.", "root-null")]
+    [InlineData("==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x60", "heap-use-after-free")]
+    [InlineData("# === ASSERTION FAILED ===\n# ==> db.c:12 'de != NULL' is not true", "de-null")]
+    [InlineData("Error: handled\nTypeError: no root\n    at f (/a.js:1:7)\n\nNode.js v20.1.0", "typeerror-no-root")]
+    public void A_crash_is_named_after_its_message_and_not_the_fixed_words_of_its_runtime(string log, string words) =>
+        Assert.Equal(words, CrashWords.Of(LogTail.LastLinesOf(log)));
+
+    [Theory]
+    [InlineData("TypeError: no root", "crash", true)]
+    [InlineData("TypeError: no root", "crash:typeerror-no-leaf", false)]
+    [InlineData("thread 'main' panicked at a.rs:4:9:\nno root", "crash:no-root", true)]
+    [InlineData("thread 'main' panicked at a.rs:4:9:\nno root", "crash:panicked-at", false)]
+    [InlineData("thread 'main' panicked at a.rs:4:9:\nno root", "crash", false)]
+    public void A_known_crash_is_matched_by_its_words_or_its_released_bare_name(string log, string name, bool covers)
+    {
+        var stop = new Reaction(ReactionKind.Crashed, ["n1"], "kill") { IsUnfair = true, LastLines = log.Split('\n') };
+        var run = Sample.Summary("r", complete: true) with { Reactions = [stop] };
+        var known = FindingName.Parse(name);
+
+        Assert.Equal(covers, known.Covers(FindingName.Of(stop.ToCause(), run, known)));
     }
 
     [Theory]
