@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Testbed.Checker;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Specs;
 using Testbed.Harness.Systems.External;
@@ -28,25 +29,13 @@ internal static partial class FindingDirectory
 
         var data = RunData.Load(run.FullPath) with { DirectoryPath = "" };
         using var history = HistoryReader.Read(run.HistoryPath);
-        var check = KnownWorkloads.Of(WorkloadChoice.Resolve(found.Options, Environment.CurrentDirectory).Spec)
-            .Check(history.InRun(run, data.Summary)) with
-        {
-            CorruptReads = data.Summary.Check.CorruptReads,
-        };
-        var promises = new PromiseCheck(
-            check, found.Options.Promises, data.Summary.Replicas, PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
 
         // The copy's cause and reaction have no paths in them.
         var cause = data.Summary.Causes[found.Result.Summary.Causes.ToList().IndexOf(examination.Cause)];
-        var example = FindingEvidence.ExampleOf(cause, promises);
         var command = string.Join(' ', arguments.Select(ShellWord.Quote).Prepend("harness"));
         var finding = new Finding(name.ToString(), cause, data, examination.Recurrence, command)
         {
-            Example = example is null ? null : example with
-            {
-                Violation = FindingEvidence.AsLossIfGone(
-                    example.Violation, history.Operations, data.Faults, found.Options.Nodes),
-            },
+            Example = ExampleOf(cause, found, history.InRun(run, data.Summary), data),
             Stop = Suspects.StopOf(cause, data.Summary),
             LastWrites = FindingEvidence.LastWrites(data.Summary.Replicas, history.Operations),
             Needs =
@@ -68,6 +57,42 @@ internal static partial class FindingDirectory
         };
         FindingReport.Write(finding, directory, painter);
         return finding;
+    }
+
+    /// <summary>Returns true if the finding would be reported as a lost write. Checks the history again.</summary>
+    public static bool ShowsLostWrite(HuntedRun found, Cause cause)
+    {
+        var summary = found.Result.Summary;
+        if (cause is not { Kind: CauseKind.PromiseBroken, Promise: { } broken })
+        {
+            return false;
+        }
+
+        if (Promises.LevelOf(broken) is not null)
+        {
+            return summary.Check.LostWrites > 0;
+        }
+
+        var run = RunDirectory.Open(found.Result.DirectoryPath);
+        using var history = HistoryReader.Read(run.HistoryPath);
+        var example = ExampleOf(cause, found, history.InRun(run, summary), found.Result.Run);
+        return example?.Violation.Kind is ViolationKind.LostAcknowledgedWrite or ViolationKind.LostDelete;
+    }
+
+    private static Counterexample? ExampleOf(Cause cause, HuntedRun found, History history, RunData data)
+    {
+        var workload = KnownWorkloads.Of(WorkloadChoice.Resolve(found.Options, Environment.CurrentDirectory).Spec);
+        var check = workload.Check(history) with { CorruptReads = data.Summary.Check.CorruptReads };
+        var promises = new PromiseCheck(
+            check, found.Options.Promises, data.Summary.Replicas, PromiseCheck.WhyNotReadBack(data.Summary.ReadBack));
+        if (FindingEvidence.ExampleOf(cause, promises) is not { } example)
+        {
+            return null;
+        }
+
+        var violation = FindingEvidence.AsLossIfGone(
+            example.Violation, history.Operations, data.Faults, found.Options.Nodes);
+        return example with { Violation = violation };
     }
 
     /// <summary>Those of the run, with paths that begin in the directory.</summary>

@@ -33,6 +33,9 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
         return names.Find(name => known.Any(each => each.Covers(name))) ?? names[0];
     }
 
+    /// <summary>Returns the names that a lost write would have in this run.</summary>
+    public static List<FindingName> OfLostWrite(Summary run) => NamesOf([SymptomOf(Promise.NoLostWrites)], run);
+
     /// <summary>Returns the symptom, followed by its alias if it has one.</summary>
     public static IReadOnlyList<string> SymptomsOf(Cause suspect, Summary run)
     {

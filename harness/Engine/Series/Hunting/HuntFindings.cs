@@ -7,7 +7,11 @@ using static System.FormattableString;
 namespace Testbed.Harness.Series.Hunting;
 
 /// <summary>A finished run with what a finding needs besides its files.</summary>
-internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View);
+internal sealed record HuntedRun(RunOptions Options, FinishedRun Result, HuntView View)
+{
+    /// <summary>The suspects that are lost writes. Empty unless <c>--known</c> covers a lost write here.</summary>
+    public IReadOnlyList<Cause> KnownLosses { get; init; } = [];
+}
 
 /// <summary>
 /// The failures that a hunt has seen, each once. A failure is on the disk before anything else is done about it.
@@ -34,7 +38,14 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
     private IReadOnlyList<FindingName> Known => spec.Get(HuntOptions.Known);
 
     /// <summary>To be told of every run with a suspect, repeats included. From any thread.</summary>
-    public void Remember(HuntedRun run) => _runsByPath[run.Result.DirectoryPath] = run;
+    public void Remember(HuntedRun run)
+    {
+        // The history is read now, because the series may later move or remove the run's files.
+        var summary = run.Result.Summary;
+        var suspects = FindingName.OfLostWrite(summary).Exists(IsKnown) ? Suspects.In(summary) : [];
+        var losses = suspects.Where(suspect => FindingDirectory.ShowsLostWrite(run, suspect)).ToList();
+        _runsByPath[run.Result.DirectoryPath] = run with { KnownLosses = losses };
+    }
 
     /// <summary>Takes in a run of the search that failed. False: it may have been the machine.</summary>
     /// <param name="otherRuns">Repeats wait for these, so that they have the machine to themselves.</param>
@@ -67,7 +78,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
 
     private Entry Record(FinishedRun run, Cause suspect)
     {
-        var name = FindingName.Of(suspect, run.Summary, Known);
+        var name = NameOf(suspect, run.Summary);
         if (Covering(name) is { } earlier)
         {
             earlier.Runs++;
@@ -86,7 +97,7 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
             // Damaged files can fail each start with another exception. A shared alias is enough to confirm that.
             var wanted = Suspects.IsCertain(suspect) ? [name.Symptom] : FindingName.SymptomsOf(suspect, run.Summary);
             var hasSymptom = FindingName.SymptomsOf(cause, repeat).Intersect(wanted).Any();
-            return hasSymptom && !IsKnown(FindingName.Of(cause, repeat, Known));
+            return hasSymptom && !IsKnown(NameOf(cause, repeat));
         }
     }
 
@@ -114,6 +125,15 @@ internal sealed class HuntFindings(RunSeries series, RunSpec spec, Action change
         }
 
         examination.Release();
+    }
+
+    /// <summary>A lost write also breaks stronger promises. If it is known, their failure takes its name.</summary>
+    private FindingName NameOf(Cause suspect, Summary summary)
+    {
+        var name = FindingName.Of(suspect, summary, Known);
+        var isKnownLoss = _runsByPath.Values
+            .Any(run => run.Result.Summary == summary && run.KnownLosses.Contains(suspect));
+        return isKnownLoss && !IsKnown(name) ? FindingName.OfLostWrite(summary).First(IsKnown) : name;
     }
 
     private bool IsKnown(FindingName name) => Known.Any(known => known.Covers(name));

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Testbed.Checker;
+using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Cli.Views;
@@ -31,6 +32,7 @@ public sealed class HuntTests : IDisposable
     private int? _failedFault;
     private string _log = "ready";
     private bool _hasCrashed;
+    private bool _losesWrites;
 
     private string Hunt => Assert.Single(Directory.GetDirectories(_results.FullPath));
 
@@ -174,6 +176,20 @@ public sealed class HuntTests : IDisposable
 
         Assert.Matches("(?s)known +corrupt-values in 2 runs.*lost-writes was not seen", _out.ToString());
         Assert.True(File.Exists(Path.Combine(Hunt, "known", "README.md")));
+    }
+
+    [Theory]
+    [InlineData("lost-writes", true, ExitCodes.Ok)]
+    [InlineData("not-linearizable", true, ExitCodes.Ok)]
+    [InlineData("lost-writes", false, ExitCodes.Invalid)]
+    [InlineData("lost-writes/power-off", true, ExitCodes.Invalid)]
+    public async Task Known_lost_writes_cover_broken_linearizability_only_if_a_write_was_lost(
+        string known, bool losesWrites, int exitCode)
+    {
+        _spec = _spec.With(HuntOptions.Known, [FindingName.Parse(known)], null);
+        _losesWrites = losesWrites;
+
+        Assert.Equal(exitCode, await HuntAsync(_ => CauseKind.PromiseBroken, minutes: 6));
     }
 
     [Theory]
@@ -340,11 +356,16 @@ public sealed class HuntTests : IDisposable
 
     private static bool HasFaults(RunOptions run) => run.CompilePlan().Faults.Count > 0;
 
-    private static FinishedRun TinyRun(string results, IRunView view)
+    private FinishedRun TinyRun(string results, IRunView view)
     {
         var time = new FakeTimeProvider();
         var host = new FakeHost(time);
         var store = new MemoryStore(host, time);
+        if (_losesWrites)
+        {
+            store.Data.Script = request => request.Kind == RequestKind.Get ? Outcome.NotFound : null;
+        }
+
         var tiny = new TestRun
         {
             Described = store, Nodes = 1, Workload = "a", Records = 5, RatePerSecond = 400,
@@ -387,7 +408,9 @@ public sealed class HuntTests : IDisposable
             _time.Advance(TimeSpan.FromSeconds(_hasCrashed ? 1 : 100));
             _hasCrashed |= cause == CauseKind.Crashed;
             var made = TinyRun(run.ResultsRoot, seen);
-            var summary = made.Summary.WithCauses(cause is { } kind ? [new Cause(kind, "") { Fault = _failedFault }] : []) with
+            Promise? broken = cause == CauseKind.PromiseBroken ? Promise.Linearizable : null;
+            Cause[] causes = cause is { } kind ? [new Cause(kind, "") { Fault = _failedFault, Promise = broken }] : [];
+            var summary = made.Summary.WithCauses(causes) with
             {
                 Faults = [.. run.CompilePlan().Faults.Select(Applied)],
             };
