@@ -117,7 +117,8 @@ internal sealed class MetricSummary(PhaseBook phases, long endNanos)
             return null;
         }
 
-        var good = Count(Outcome.Ok) + Count(Outcome.NotFound);
+        var fills = cells[Window.CellOf(type, Outcome.Ok)]?.Fills ?? 0;
+        var good = Count(Outcome.Ok) + Count(Outcome.NotFound) - fills;
         return new OperationSummary(
             phase, OperationNames.Of(type), Count(Outcome.Ok), Count(Outcome.NotFound),
             Count(Outcome.Failed), Count(Outcome.Unknown), Count(Outcome.Corrupt),

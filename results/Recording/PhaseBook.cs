@@ -7,6 +7,7 @@ internal sealed class PhaseCell
 {
     public long Count;
     public long Degraded;
+    public long Fills;
     public LongHistogram? Latency;
     public LongHistogram? Service;
     public LongHistogram? Lag;
@@ -15,6 +16,7 @@ internal sealed class PhaseCell
     {
         Count++;
         Degraded += sample.Degraded ? 1 : 0;
+        Fills += sample.IsFill ? 1 : 0;
         (Latency ??= Histograms.Create()).RecordValue(sample.LatencyNanos);
         (Service ??= Histograms.Create()).RecordValue(sample.ServiceNanos);
         (Lag ??= Histograms.Create()).RecordValue(Math.Max(0, sample.LatencyNanos - sample.ServiceNanos));
@@ -24,6 +26,7 @@ internal sealed class PhaseCell
     {
         Count += other.Count;
         Degraded += other.Degraded;
+        Fills += other.Fills;
         Histograms.Merge(ref Latency, other.Latency);
         Histograms.Merge(ref Service, other.Service);
         Histograms.Merge(ref Lag, other.Lag);

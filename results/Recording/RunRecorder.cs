@@ -236,7 +236,11 @@ public sealed class RunRecorder : IDisposable
             var counts = operation.Outcome.IsAnswer() ? _successes : _failures;
             counts[(int)operation.Type]++;
             _pauses.Add(operation.IntendedNanos, operation.StartNanos);
-            _meter.Add(operation.Type, operation.Outcome, latency);
+            if (!operation.IsFill || !operation.Outcome.IsAnswer())
+            {
+                _meter.Add(operation.Type, operation.Outcome, latency);
+            }
+
             _downtime.Add(operation.Type, operation.Outcome, operation.IntendedNanos, latency);
             if (KeepsOperations)
             {
@@ -250,7 +254,7 @@ public sealed class RunRecorder : IDisposable
 
             _windows.Add(
                 operation.IntendedNanos, Window.CellOf(operation.Type, operation.Outcome), operation.Degraded,
-                latency, service);
+                operation.IsFill, latency, service);
         }
     }
 

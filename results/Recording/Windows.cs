@@ -6,7 +6,7 @@ namespace Testbed.Results;
 /// <param name="OffsetNanos">The intended start, relative to the start of the window.</param>
 /// <param name="LatencyNanos">The latency, which is the schedule lag plus the service time.</param>
 internal readonly record struct WindowSample(
-    int OffsetNanos, bool Degraded, long LatencyNanos, long ServiceNanos);
+    int OffsetNanos, bool Degraded, bool IsFill, long LatencyNanos, long ServiceNanos);
 
 /// <summary>
 /// Holds the operations whose intended start falls in one 100 ms window, until the window is written.
@@ -64,7 +64,7 @@ internal sealed class OpenWindows
     private Window? _last;
     private long _writtenBefore;
 
-    public void Add(long intendedNanos, int cell, bool degraded, long latency, long service)
+    public void Add(long intendedNanos, int cell, bool degraded, bool isFill, long latency, long service)
     {
         var index = Math.Max(0, intendedNanos) / WindowRow.LengthNanos;
         if (_last?.Index != index)
@@ -73,7 +73,7 @@ internal sealed class OpenWindows
         }
 
         var offset = (int)(Math.Max(0, intendedNanos) - (index * WindowRow.LengthNanos));
-        _last.Add(cell, new WindowSample(offset, degraded, latency, service));
+        _last.Add(cell, new WindowSample(offset, degraded, isFill, latency, service));
     }
 
     /// <summary>

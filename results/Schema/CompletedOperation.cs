@@ -10,6 +10,9 @@ public readonly record struct CompletedOperation
     public required OperationType Type { get; init; }
     public required Outcome Outcome { get; init; }
 
+    /// <summary>True for the write after a cache miss. It adds no goodput, or misses would count twice.</summary>
+    public bool IsFill { get; init; }
+
     /// <summary>
     /// The scheduled start, from which latency is measured. In a closed loop it equals the actual start.
     /// </summary>

@@ -22,6 +22,7 @@ internal sealed class EventBatch
     /// <summary>Set in the first byte of a completed operation. A history event starts with its type instead.</summary>
     private const byte OperationMark = 0x80;
     private const byte DegradedMark = 0x01;
+    private const byte FillMark = 0x02;
 
     private byte[] _buffer = new byte[1 << 16];
 
@@ -51,7 +52,7 @@ internal sealed class EventBatch
         Span<byte> reason = stackalloc byte[MaxReasonBytes];
         _ = Utf8.FromUtf16(operation.Reason ?? "", reason, out _, out var length);
         var to = Take(OperationBytes + length);
-        to[0] = (byte)(OperationMark | (operation.Degraded ? DegradedMark : 0));
+        to[0] = (byte)(OperationMark | (operation.Degraded ? DegradedMark : 0) | (operation.IsFill ? FillMark : 0));
         to[1] = (byte)operation.Type;
         to[2] = (byte)operation.Outcome;
         to[3] = (byte)length;
@@ -91,6 +92,7 @@ internal sealed class EventBatch
                 Type = (OperationType)from[1],
                 Outcome = (Outcome)from[2],
                 Degraded = (from[0] & DegradedMark) != 0,
+                IsFill = (from[0] & FillMark) != 0,
                 IntendedNanos = BinaryPrimitives.ReadInt64LittleEndian(from[4..]),
                 StartNanos = BinaryPrimitives.ReadInt64LittleEndian(from[12..]),
                 EndNanos = BinaryPrimitives.ReadInt64LittleEndian(from[20..]),

@@ -69,14 +69,15 @@ internal sealed class OperationReporter(IOperationSink sink)
         }
 
         Metrics(slot, outcome, slot.EndNanos, slot.Degraded || slot.FirstDegraded, slot.Reason);
-        if (IsFill(slot) && !OutcomeOf(slot).IsAnswer())
+        if (IsFill(slot))
         {
             NextOperation() = new CompletedOperation
             {
                 Type = OperationType.Update,
                 Outcome = OutcomeOf(slot),
-                IntendedNanos = slot.IntendedNanos,
-                StartNanos = slot.StartNanos,
+                IsFill = true,
+                IntendedNanos = slot.RequestNanos,
+                StartNanos = slot.RequestNanos,
                 EndNanos = slot.EndNanos,
                 Reason = slot.Reason,
             };

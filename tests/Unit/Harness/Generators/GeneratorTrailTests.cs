@@ -30,7 +30,7 @@ public sealed class GeneratorTrailTests
                     var operation = new CompletedOperation
                     {
                         Type = OperationType.Scan, Outcome = Outcome.Unknown, IntendedNanos = nanos,
-                        StartNanos = nanos / 2, EndNanos = nanos / 3, Degraded = isDegraded,
+                        StartNanos = nanos / 2, EndNanos = nanos / 3, Degraded = isDegraded, IsFill = nanos % 2 == 0,
                         Reason = reason,
                     };
                     batch.Add(e);

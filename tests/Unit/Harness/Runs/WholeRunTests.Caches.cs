@@ -63,6 +63,24 @@ public sealed partial class WholeRunTests
     }
 
     [Fact]
+    public void Fills_count_as_updates_whether_they_fail_or_not_and_add_no_goodput()
+    {
+        var puts = 0;
+        _store.Data.Script = asked => asked.Kind switch
+        {
+            RequestKind.Get => Outcome.NotFound,
+            RequestKind.Put when ++puts % 10 == 0 => Outcome.Failed,
+            _ => null,
+        };
+        var summary = Run(AsCache() with { RatePerSecond = 500 }).Summary;
+
+        var measured = summary.Operations.Where(row => row.Phase == PhaseNames.Measured).ToList();
+        var updates = measured.Single(row => row.Operation == "update");
+        Assert.Equal(0.1, (double)updates.Failed / updates.Offered, tolerance: 0.01);
+        Assert.InRange(measured.Sum(row => row.GoodputPerSecond), 450, 550);
+    }
+
+    [Fact]
     public void The_replicas_of_a_cache_may_have_evicted_different_keys()
     {
         _store.ReplicaScript = (node, read) => node == 1 && read.Key.Span[^1] % 2 == 0 ? Outcome.NotFound : null;
