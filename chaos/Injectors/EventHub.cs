@@ -3,12 +3,12 @@ using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
-/// <summary>Tells the faults that wait for an event of all that happens in a cluster. From any thread.</summary>
+/// <summary>Broadcasts a cluster's events to the faults that are waiting for one. Thread-safe.</summary>
 public sealed class EventHub
 {
     private ImmutableList<Func<ClusterEvent, Task>> _listeners = [];
 
-    /// <summary>The task ends once no fault needs the node to be held at this event any more.</summary>
+    /// <summary>Publishes an event. The task completes when no fault needs the node held at it any longer.</summary>
     public Task Raise(ClusterEvent seen) => Task.WhenAll(_listeners.Select(listener => listener(seen)));
 
     internal void Add(Func<ClusterEvent, Task> listener) =>

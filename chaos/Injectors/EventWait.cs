@@ -2,7 +2,7 @@ using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
-/// <summary>One fault's wait for its event. The node is held at the event until this is disposed.</summary>
+/// <summary>Waits for the event that triggers a fault, and holds the node there until released or disposed.</summary>
 internal sealed class EventWait : IDisposable
 {
     private readonly FaultTrigger _trigger;
@@ -13,7 +13,8 @@ internal sealed class EventWait : IDisposable
     private readonly TaskCompletionSource _hold = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _matches;
 
-    /// <param name="claim">Reserves the event's node if the fault needs it. False: a later event must do.</param>
+    /// <param name="claim">Reserves the event's node if the fault needs it. Returns false to skip this event and wait
+    /// for the next.</param>
     public EventWait(FaultTrigger trigger, EventHub hub, Func<ClusterEvent, bool> claim)
     {
         _trigger = trigger;
@@ -22,15 +23,15 @@ internal sealed class EventWait : IDisposable
         hub.Add(Offer);
     }
 
-    /// <summary>Ends with the event, or with null after <see cref="GiveUp"/>.</summary>
+    /// <summary>Completes with the event, or with null after <see cref="GiveUp"/>.</summary>
     public Task<ClusterEvent?> Ended => _end.Task;
 
-    /// <summary>Why the fault did not come, once the wait was given up.</summary>
+    /// <summary>Explains why the fault was not triggered. Valid after the wait was abandoned.</summary>
     public string WhyNone
     {
         get
         {
-            // Such a wait ends before the phase does, so the event may have come later.
+            // With a time limit or a delay, the wait ends before the phase does, so the event may have occurred later.
             var inTime = _trigger is { WithinNanos: null, AfterNanos: 0 } ? "" : " in time";
             if (_matches == 0)
             {
@@ -43,7 +44,7 @@ internal sealed class EventWait : IDisposable
         }
     }
 
-    /// <summary>The task ends when the node may go on.</summary>
+    /// <summary>Checks an event against the trigger. The task completes when the node may continue.</summary>
     public Task Offer(ClusterEvent seen)
     {
         if (!_trigger.Matches(seen))
@@ -69,7 +70,7 @@ internal sealed class EventWait : IDisposable
         }
     }
 
-    /// <summary>Does nothing if the event has come.</summary>
+    /// <summary>Abandons the wait. Does nothing if the event has already occurred.</summary>
     public void GiveUp()
     {
         lock (_lock)

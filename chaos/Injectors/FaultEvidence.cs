@@ -1,15 +1,18 @@
 namespace Testbed.Injectors;
 
 /// <summary>
-/// What was seen of a fault or of its healing. Decisions read its values; <see cref="ToString"/> words it
-/// when it is recorded.
+/// The evidence that a fault took effect or was healed. Decisions are based on its properties; <see cref="ToString"/>
+/// formats it for the fault's record.
 /// </summary>
 public abstract record FaultEvidence
 {
-    /// <summary>An observation on which nothing is decided.</summary>
+    /// <summary>Wraps a plain remark that no decision depends on.</summary>
     public static implicit operator FaultEvidence(string text) => new Remark(text);
 
-    /// <summary>Of a healing: why the fault, seen over its whole time, was not the one asked for; else null.</summary>
+    /// <summary>
+    /// Explains why the fault, judged over its whole duration, did not have the requested effect. Null if it did. Only
+    /// the evidence of a healing sets this.
+    /// </summary>
     public virtual string? Refutation => null;
 
     /// <summary>The time spent collecting this evidence after the fault had already been healed.</summary>
@@ -21,7 +24,7 @@ public abstract record FaultEvidence
 
     protected abstract FormattableString Words { get; }
 
-    /// <summary>For a clause that may be empty.</summary>
+    /// <summary>Prefixes a clause with a comma, unless the clause is empty.</summary>
     protected static string AfterComma(string clause) => clause.Length == 0 ? "" : ", " + clause;
 
     private sealed record Remark(string Text) : FaultEvidence

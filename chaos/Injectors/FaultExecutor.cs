@@ -3,17 +3,15 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Carries out a plan on a cluster: applies each fault at its time or event, keeps the evidence, undoes it at its
-/// time. One object per run. A fault that could not be applied is recorded as such and stops nothing; the run
-/// then proves nothing about it.
+/// Executes a fault plan on a cluster: injects each fault at its time or event, records the evidence, and heals it on
+/// schedule. Use one instance per run. If a fault cannot be injected, that is recorded and the run continues, but it
+/// proves nothing about that fault.
 /// </summary>
-/// <param name="log">Told of every step.</param>
-/// <param name="originNanos">When on the run's clock the measured time began, from which the plan
-/// counts.</param>
-/// <param name="time">What delays wait on; null for the system's.</param>
-/// <param name="guard">
-/// Holds faults back that the cluster would not survive; null where an outage is allowed.
-/// </param>
+/// <param name="log">Receives every change of a fault's state.</param>
+/// <param name="originNanos">The start of the measurement on the run's clock. The plan's times are relative to
+/// it.</param>
+/// <param name="time">The time source for delays, or null to use the system clock.</param>
+/// <param name="guard">Delays faults that the cluster would not survive. Null if an outage is allowed.</param>
 public sealed class FaultExecutor(
     FaultPlan plan, INodeControl control, Func<long> nowNanos, IFaultLog log, long originNanos = 0,
     TimeProvider? time = null, ToleranceGuard? guard = null)
@@ -28,7 +26,10 @@ public sealed class FaultExecutor(
     private static readonly TimeSpan LeaderPoll = TimeSpan.FromMilliseconds(15);
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>Enough to put a fault in force. Most show their effect only once the node works again.</summary>
+    /// <summary>
+    /// How long a node is held at its event while a fault is injected. The hold is short because most faults show their
+    /// effect only after the node resumes.
+    /// </summary>
     private static readonly TimeSpan ShortHold = TimeSpan.FromMilliseconds(50);
 
     private readonly TimeProvider _time = time ?? TimeProvider.System;
@@ -40,7 +41,7 @@ public sealed class FaultExecutor(
     /// <summary>When the phase ends, on the run's clock. No fault waits for its event, or lasts, beyond that.</summary>
     public long EndNanos { get; init; } = long.MaxValue;
 
-    /// <summary>What became of the faults so far, by id; those whose time has not come are missing.</summary>
+    /// <summary>The current record of each fault, ordered by id. Faults that are not due yet are omitted.</summary>
     public IReadOnlyList<FaultRecord> Records
     {
         get
@@ -53,18 +54,16 @@ public sealed class FaultExecutor(
     }
 
     /// <summary>
-    /// Runs the plan to its end. Cancelling leaves what is in force; call <see cref="HealAllAsync"/>
-    /// afterwards in any case.
+    /// Runs the whole plan. Cancellation leaves active faults in place, so always call <see cref="HealAllAsync"/>
+    /// afterwards.
     /// </summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        // Faults run beside each other: a slow restart must not delay the next fault.
+        // Faults run concurrently, so that a slow restart does not delay the next fault.
         await Task.WhenAll(plan.Faults.Select(f => RunOneAsync(f, cancel))).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Undoes what is still in force, all at once; call it after <see cref="RunAsync"/> has ended.
-    /// </summary>
+    /// <summary>Heals all active faults concurrently. Call it after <see cref="RunAsync"/> has completed.</summary>
     public async Task HealAllAsync(CancellationToken cancel)
     {
         var open = Records.Where(r => r.State is FaultState.Applied or FaultState.NotHealed).ToList();
@@ -85,7 +84,7 @@ public sealed class FaultExecutor(
         }
 
         await WaitUntilAsync(heal, cancel).ConfigureAwait(false);
-        // A restart is undone as soon as it is done, whenever that is.
+        // A restart has no duration: its healing is due as soon as the node is seen to have stopped.
         var wanted = Math.Max(heal, record.ObservedNanos ?? 0);
         await HealAsync(record with { HealRequestedNanos = wanted }, cancel).ConfigureAwait(false);
     }
@@ -131,7 +130,10 @@ public sealed class FaultExecutor(
         return await ApplyAsync(Request(moved), came, wait, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>A node cannot be held while it waits for its turn, so the fault must be possible at once.</summary>
+    /// <summary>
+    /// Reserves the event's node if the fault targets it. Returns false if the fault cannot start immediately, because
+    /// the node cannot be held while the fault waits.
+    /// </summary>
     private bool Claim(PlannedFault fault, ClusterEvent seen)
     {
         if (fault.Target.Kind != TargetKind.Same)
@@ -153,7 +155,7 @@ public sealed class FaultExecutor(
         return true;
     }
 
-    /// <summary>A leader is new if another one led before, or none did when the wait began.</summary>
+    /// <summary>Polls the leader, and offers an event whenever it changes or the first one is elected.</summary>
     private async Task WatchLeadersAsync(EventWait wait, CancellationToken cancel)
     {
         var former = await control.LeaderAsync(cancel).ConfigureAwait(false);
@@ -168,7 +170,7 @@ public sealed class FaultExecutor(
         }
     }
 
-    /// <param name="seen">The event that the fault has waited for; null: it comes by the clock.</param>
+    /// <param name="seen">The event that triggered the fault, or null if the fault is scheduled by time.</param>
     /// <param name="wait">Holds the node at that event.</param>
     private async Task<FaultRecord> ApplyAsync(
         FaultRecord record, ClusterEvent? seen, EventWait? wait, CancellationToken cancel)
@@ -189,8 +191,8 @@ public sealed class FaultExecutor(
             using var release = wait is null || record.Fault.Kind.StopsAtOnce ? null
                 : _time.CreateTimer(_ => wait.Release(), null, ShortHold, Timeout.InfiniteTimeSpan);
 
-            // Not cancelled half-way: a signal that was sent without its evidence would be a fault nobody
-            // knows of. The cluster bounds each of these itself.
+            // Injection is never cancelled, because that could leave a fault in effect without a record. The cluster
+            // applies its own timeout to each injection.
             var evidence = await control.InjectAsync(
                 fault, record.Node ?? FaultTarget.NoNode, CancellationToken.None).ConfigureAwait(false);
             var observed = nowNanos();
@@ -217,7 +219,9 @@ public sealed class FaultExecutor(
         return record;
     }
 
-    /// <summary>Records the start of a fault. One that had to wait keeps its length, unless the phase ends.</summary>
+    /// <summary>
+    /// Records the start of a fault. A delayed fault keeps its duration, unless the phase ends first.
+    /// </summary>
     private FaultRecord StartingNow(FaultRecord record)
     {
         var now = nowNanos();
@@ -231,12 +235,12 @@ public sealed class FaultExecutor(
         return record;
     }
 
-    /// <summary>Finds the nodes that the fault's target means now.</summary>
+    /// <summary>Resolves the fault's target to specific nodes.</summary>
     private async Task<FaultRecord> PlaceAsync(FaultRecord record, ClusterEvent? seen, CancellationToken cancel)
     {
         var fault = record.Fault;
 
-        // Links between several nodes may be at fault whatever else these are under.
+        // A fault on the links between several nodes reserves none of them, so it can overlap any other fault.
         if (fault.Target.IsGroup)
         {
             return record;
@@ -276,7 +280,10 @@ public sealed class FaultExecutor(
         RaiseIf(record.State == FaultState.Healed, EventKind.FaultEnd, record);
     }
 
-    /// <summary>Of a fault between groups, a side with a single node is the node of the event.</summary>
+    /// <summary>
+    /// Raises the start or end event of a fault. If a fault between groups isolates a single node, the event names that
+    /// node.
+    /// </summary>
     private void RaiseIf(bool hasHappened, EventKind kind, FaultRecord record)
     {
         if (hasHappened)
@@ -287,8 +294,8 @@ public sealed class FaultExecutor(
     }
 
     /// <summary>
-    /// The node that a fault's target means now, reserved for it. After a leader was taken away it takes an
-    /// election until there is one again, and a fault that comes again may come before its node is back.
+    /// Resolves a fault's target to a node and reserves it. Retries for a while, because an election may be in
+    /// progress, or a repeated fault may be due before its node has recovered.
     /// </summary>
     private async Task<int> ResolveAsync(PlannedFault fault, CancellationToken cancel)
     {
@@ -318,15 +325,13 @@ public sealed class FaultExecutor(
             : target.Kind == TargetKind.Leader ? [leader]
             : [.. Enumerable.Range(0, control.Count).Where(n => n != leader)];
 
-    /// <summary>
-    /// Waits until nodes that came back before have caught up, where the cluster needs them.
-    /// </summary>
+    /// <summary>Waits until enough restarted nodes have caught up for the cluster to survive this fault.</summary>
     private async Task AdmitAsync(PlannedFault fault, IReadOnlyList<int> nodes, CancellationToken cancel)
     {
         var limit = nowNanos() + CatchUpTimeoutNanos;
         while (guard is not null && !guard.TryAdmit(fault, [.. nodes]))
         {
-            // Nobody starts such a node again before the phase is over.
+            // A node that could not be healed is not restarted during this phase, so waiting is pointless.
             var gone = Records.FirstOrDefault(record => record.State == FaultState.NotHealed)?.Node;
             if (nowNanos() >= limit || gone is not null)
             {
@@ -351,7 +356,7 @@ public sealed class FaultExecutor(
 
     private async Task WaitUntilAsync(long atNanos, CancellationToken cancel)
     {
-        // In steps: one long delay would drift away from the run's clock.
+        // Wait in steps, because one long delay would drift from the run's clock.
         for (var left = atNanos - nowNanos(); left > 0; left = atNanos - nowNanos())
         {
             var delay = TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerMillisecond, ((left - 1) / 100) + 1));

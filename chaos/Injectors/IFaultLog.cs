@@ -3,11 +3,11 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Where a <see cref="FaultExecutor"/> says what becomes of each fault. Calls come one at a time, from any
+/// Receives the state changes of faults from a <see cref="FaultExecutor"/>. Calls are serialized, but may come from any
 /// thread.
 /// </summary>
 public interface IFaultLog
 {
-    /// <summary>The newest state of one fault; the same id comes again with each step.</summary>
+    /// <summary>Reports the latest state of a fault. Called again with the same id after each change.</summary>
     void Updated(FaultRecord record);
 }

@@ -2,26 +2,28 @@ using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
-/// <summary>What a <see cref="FaultExecutor"/> needs of a cluster.</summary>
+/// <summary>The cluster operations that a <see cref="FaultExecutor"/> needs.</summary>
 public interface INodeControl
 {
     int Count { get; }
 
-    /// <summary>Why a node did not count as the leader, as a clause; null: nothing is known.</summary>
+    /// <summary>
+    /// A clause that explains why no node was recognized as the leader, or null if the reason is unknown.
+    /// </summary>
     string? WhyNoLeader => null;
 
-    /// <summary>Tells of the nodes' starts, logs and files; null: the cluster cannot.</summary>
+    /// <summary>Publishes node start, log and file events. Null if the cluster does not support events.</summary>
     EventHub? Events => null;
 
     /// <summary>
-    /// Returns once the fault is seen to have taken effect; throws <see cref="NodeControlException"/> where
-    /// it could not. Of a fault for several nodes the node is <see cref="FaultTarget.NoNode"/>.
+    /// Injects a fault and waits for evidence that it took effect. Throws <see cref="NodeControlException"/> on
+    /// failure. If the fault targets several nodes, the node is <see cref="FaultTarget.NoNode"/>.
     /// </summary>
     Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel);
 
     /// <summary>Undoes what <see cref="InjectAsync"/> did; returns once the node serves again.</summary>
     Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel);
 
-    /// <summary>The node that leads now; null when none is known or the store has no leader.</summary>
+    /// <summary>Returns the current leader, or null if it is unknown or the store has no leader.</summary>
     Task<int?> LeaderAsync(CancellationToken cancel);
 }

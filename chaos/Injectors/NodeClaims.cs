@@ -2,7 +2,7 @@ using Testbed.Faults;
 
 namespace Testbed.Injectors;
 
-/// <summary>Which faults the nodes are under, or about to be. From any thread.</summary>
+/// <summary>Tracks which nodes are reserved by active or imminent faults. Thread-safe.</summary>
 internal sealed class NodeClaims(ulong seed)
 {
     private readonly FaultRandom _random = new(seed);
@@ -10,7 +10,8 @@ internal sealed class NodeClaims(ulong seed)
     private readonly Dictionary<int, Claim> _byFault = [];
 
     /// <summary>
-    /// Claims a node that is under no fault or, if there is none, under faults that go with this one. Null: none is.
+    /// Reserves a random candidate that has no fault or, failing that, only faults compatible with this one. Returns
+    /// null if no candidate qualifies.
     /// </summary>
     public int? Take(IReadOnlyList<int> candidates, PlannedFault fault)
     {
@@ -58,7 +59,7 @@ internal sealed class NodeClaims(ulong seed)
 
     private static bool Allows(Claim claim, PlannedFault fault)
     {
-        // Only an event shows that the process of a node that is being healed is there again.
+        // While a node is being healed, only an event from that node proves that its process is running again.
         var isStarting = claim.IsHealing && fault.Target.Kind == TargetKind.Same;
         return !fault.OccupiesNode || FaultPairs.GoTogether(claim.Kind, fault.Kind)
             || (isStarting && FaultPairs.InterruptsStart(claim.Kind, fault.Kind));

@@ -1,10 +1,11 @@
 namespace Testbed.Injectors;
 
 /// <summary>
-/// A node could not be acted upon (already down, signal refused). The message is one line for a person.
+/// An action on a node failed, for example because the node was already down or a signal was refused. The message is a
+/// single line for the user.
 /// </summary>
 public class NodeControlException(string message) : Exception(message)
 {
-    /// <summary>The other side was reached and said no.</summary>
+    /// <summary>True if the remote side was reached and rejected the request.</summary>
     public bool IsRefusal { get; init; }
 }

@@ -3,12 +3,12 @@ using Testbed.Faults;
 namespace Testbed.Injectors;
 
 /// <summary>
-/// Counts the nodes that a cluster has to do without. One that came back empty lacks what it had until it has
-/// caught up, so a fault that follows too soon could take the last copy of a record, which no plan says by
-/// its times alone.
+/// Keeps the number of unavailable nodes within the cluster's fault tolerance. A node that restarted empty counts as
+/// unavailable until it has caught up, because another fault in that period could destroy the last copy of a record.
+/// The times in a plan cannot rule that out.
 /// </summary>
-/// <param name="tolerance">Nodes that may lack something at once.</param>
-/// <param name="isForgetful">True when every node that ends comes back empty.</param>
+/// <param name="tolerance">The number of nodes that may be down or missing data at the same time.</param>
+/// <param name="isForgetful">True if every node loses its data when it restarts.</param>
 /// <param name="hasCaughtUp">
 /// True when the node has caught up since the fault with this id was healed.
 /// </param>
@@ -16,12 +16,14 @@ public sealed class ToleranceGuard(int tolerance, bool isForgetful, Func<int, bo
 {
     private readonly Lock _lock = new();
 
-    /// <summary>In the order in which they met their nodes.</summary>
+    /// <summary>The admitted faults, oldest first, with one entry per affected node.</summary>
     private readonly List<Admitted> _admitted = [];
 
     private readonly record struct Admitted(int FaultId, int Node, bool Empties, FaultState State);
 
-    /// <summary>True when the cluster can do without these nodes too; they count from then on.</summary>
+    /// <summary>
+    /// Returns true if the cluster can also tolerate losing these nodes, and then counts them as unavailable.
+    /// </summary>
     public bool TryAdmit(PlannedFault fault, params int[] nodes)
     {
         if (!fault.Kind.TakesAway)
@@ -58,8 +60,8 @@ public sealed class ToleranceGuard(int tolerance, bool isForgetful, Func<int, bo
         }
     }
 
-    // A node that came back empty may meet other faults before it has caught up: it has once it did after any
-    // of them. What was not applied changed nothing.
+    // A node that restarted empty may suffer more faults before it catches up. Catching up after any of those counts
+    // too. Faults that were not applied are ignored.
     private bool Lacks(int node)
     {
         var met = _admitted.FindAll(each => each.Node == node && each.State != FaultState.NotApplied);

@@ -3,16 +3,15 @@ using System.Net;
 
 namespace Testbed.Links;
 
-/// <summary>
-/// A command line that cannot be used; the message is one line for the person who typed it.
-/// </summary>
+/// <summary>The command line is invalid. The message is a single line for the user.</summary>
 internal sealed class LinkOptionsException(string message) : Exception(message);
 
-/// <summary>What the link proxy was asked to be; checked once, here.</summary>
+/// <summary>The validated command-line options of the link proxy.</summary>
 internal sealed record LinkOptions
 {
     /// <summary>
-    /// Maximum links one proxy carries: 32 nodes with each other and their clients, twice at each of seven ports.
+    /// The maximum number of links per proxy. It is enough to connect 32 nodes to each other and to their clients twice
+    /// on each of seven ports.
     /// </summary>
     public const int MaxLinks = 16384;
 
@@ -52,16 +51,16 @@ internal sealed record LinkOptions
 
     public required IReadOnlyList<LinkSpec> Links { get; init; }
 
-    /// <summary>Where commands are taken.</summary>
+    /// <summary>The address of the control port.</summary>
     public required IPEndPoint Control { get; init; }
 
-    /// <summary>Who dials from which address; empty: they are known by their processes.</summary>
+    /// <summary>Maps source addresses to party names. If empty, parties are identified by their processes.</summary>
     public required IReadOnlyDictionary<IPAddress, string> Parties { get; init; }
 
-    /// <summary>Directory with the certificate of those who may command; null: anybody may.</summary>
+    /// <summary>The directory of the certificate that control clients must present. Null allows any client.</summary>
     public string? Certificates { get; init; }
 
-    /// <summary>True: the proxy ends with its standard input.</summary>
+    /// <summary>True if the proxy exits when its standard input is closed.</summary>
     public bool ExitWithParent { get; init; }
 
     /// <summary>True if a link refuses connections while its target does.</summary>

@@ -3,10 +3,10 @@ using System.Net.Sockets;
 
 namespace Testbed.Links;
 
-/// <summary>An address could not be listened on; the message is one line for a person.</summary>
+/// <summary>The proxy could not listen on an address. The message is a single line for the user.</summary>
 internal sealed class AddressTakenException(string message) : Exception(message);
 
-/// <summary>Accepts connections at one address until it is disposed, and waits for their ends then.</summary>
+/// <summary>Accepts connections on one address. Disposal stops accepting and waits for them to close.</summary>
 internal sealed class Listener : IAsyncDisposable
 {
     private const int Backlog = 4096;
@@ -20,8 +20,11 @@ internal sealed class Listener : IAsyncDisposable
     // Non-null while the listener is closed. Completes when it opens again.
     private volatile TaskCompletionSource? _reopened;
 
-    /// <summary>Throws <see cref="AddressTakenException"/>, which names <paramref name="purpose"/>.</summary>
-    /// <param name="maxConnections">More stay unanswered in the kernel's queue until others end.</param>
+    /// <summary>
+    /// Starts listening. On failure, throws an <see cref="AddressTakenException"/> that mentions
+    /// <paramref name="purpose"/>.
+    /// </summary>
+    /// <param name="maxConnections">Connections beyond this limit wait in the kernel's backlog.</param>
     public Listener(IPEndPoint address, string purpose, int maxConnections, Func<Socket, CancellationToken, Task> serve)
     {
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -39,7 +42,7 @@ internal sealed class Listener : IAsyncDisposable
         _accepting = AcceptAsync(new SemaphoreSlim(maxConnections), serve);
     }
 
-    /// <summary>With the port that the system chose where 0 was asked for.</summary>
+    /// <summary>The bound address. If port 0 was requested, it has the port that the system chose.</summary>
     public string Address { get; }
 
     /// <summary>
@@ -109,7 +112,7 @@ internal sealed class Listener : IAsyncDisposable
             }
             catch (Exception e) when (IsOver(e))
             {
-                // The other side is gone, or the proxy ends.
+                // The peer has disconnected, or the proxy is stopping.
             }
             finally
             {

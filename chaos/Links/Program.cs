@@ -6,8 +6,8 @@ const int ok = 0;
 const int wrongUsage = 64;
 const int portInUse = 69;
 
-// Completions run on the thread that polls the sockets: one switch of threads less per buffer. Read by the
-// framework at the first socket.
+// Run completions on the thread that polls the sockets, which saves one thread switch per buffer. The runtime reads
+// this variable when the first socket is created.
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
 if (args.Contains("--help") || args.Contains("-h"))
 {
@@ -37,7 +37,7 @@ try
     void Ask(PosixSignalContext signal)
     {
         signal.Cancel = true;
-        // Ctrl-C goes to the whole foreground group; the links are needed until the nodes have ended.
+        // Ctrl-C goes to the whole foreground process group, but the links are needed until the nodes have exited.
         if (signal.Signal != PosixSignal.SIGINT || !options.ExitWithParent)
         {
             end.TrySetResult(signal.Signal.ToString());

@@ -2,10 +2,10 @@ using static System.FormattableString;
 
 namespace Testbed.Links;
 
-/// <summary>The commands, from text to text; lines end with a line feed.</summary>
+/// <summary>Implements the text commands of the control port. Lines end with a line feed.</summary>
 internal static class Commands
 {
-    /// <summary>Carries out one line; the answer ends with a line "ok" or "error ...".</summary>
+    /// <summary>Executes one command. The last line of the response is "ok" or "error ...".</summary>
     public static string Answer(ProxyServer proxy, string line, Action<string> log)
     {
         var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

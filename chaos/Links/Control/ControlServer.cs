@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Testbed.Links;
 
-/// <summary>Takes commands over TCP, one line each, and answers them in order.</summary>
+/// <summary>Accepts commands over TCP, one per line, and responds in order.</summary>
 internal sealed class ControlServer(ProxyServer proxy, Action<string> log, ControlTls? tls = null)
 {
     private const int MaxLineBytes = 64 * 1024;

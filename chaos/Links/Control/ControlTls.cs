@@ -6,8 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Testbed.Links;
 
 /// <summary>
-/// Takes commands only from who shows the certificate that the proxy has, too, as the nodes of the cluster do
-/// among each other. What the links carry is theirs, and passes as it is.
+/// Secures the control port with mutual TLS. A client must present the proxy's own certificate, which is also how the
+/// nodes authenticate each other. Traffic on the links is forwarded unchanged.
 /// </summary>
 internal sealed class ControlTls
 {
@@ -21,7 +21,8 @@ internal sealed class ControlTls
     }
 
     /// <summary>
-    /// With cert.pem and key.pem of a directory; null for no directory. Throws <see cref="LinkOptionsException"/>.
+    /// Loads cert.pem and key.pem from a directory. Returns null if the directory is null. Throws
+    /// <see cref="LinkOptionsException"/> if the files cannot be read.
     /// </summary>
     public static ControlTls? Load(string? directory)
     {
@@ -36,7 +37,7 @@ internal sealed class ControlTls
                 Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
             if (OperatingSystem.IsWindows())
             {
-                // As in the nodes: Windows shows no certificate whose key was never in one of its stores.
+                // Windows cannot use an in-memory key for TLS, so import the certificate again, as the nodes do.
                 using var read = own;
                 own = X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), null);
             }
@@ -49,7 +50,7 @@ internal sealed class ControlTls
         }
     }
 
-    /// <summary>The connection once both sides know each other; throws <see cref="IOException"/>.</summary>
+    /// <summary>Performs the mutual TLS handshake. Throws <see cref="IOException"/> if it fails.</summary>
     public async Task<Stream> SecureAsync(Stream connection, CancellationToken cancel)
     {
         var secured = new SslStream(connection);

@@ -5,9 +5,9 @@ using System.Text.RegularExpressions;
 namespace Testbed.Links;
 
 /// <summary>
-/// Finds out who dials where several parties dial one address: on this machine the process behind a
-/// connection can be found. The mark that the harness gave its node names the party, or a variable of its
-/// environment, or the directory it works in; where none does, its parent's do.
+/// Identifies the party that connected to a shared address by finding the local process that owns the socket. The
+/// party's name comes from the harness's process mark, an environment variable or the working directory. If none of
+/// them names a party, the parent process is checked.
 /// </summary>
 internal static partial class Dialler
 {
@@ -15,15 +15,14 @@ internal static partial class Dialler
 
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-    /// <summary>The party that dialled; null where its process is gone or names none.</summary>
-    /// <param name="parties">Who may dial.</param>
+    /// <summary>Returns the party that connected, or null if its process has exited or belongs to no party.</summary>
+    /// <param name="parties">The names of the possible parties.</param>
     public static string? PartyOf(IPEndPoint from, IPEndPoint to, IReadOnlyCollection<string> parties) =>
         OperatingSystem.IsLinux() && InodeOf(from.Port, to.Port) is { } inode
             ? PartyWith($"socket:[{inode}]", parties) : null;
 
     /// <summary>
-    /// The kernel's number of the dialling socket. A connection within this machine stands in the table once
-    /// for each end.
+    /// Returns the inode of the connecting socket. A local connection appears in the table twice, once for each end.
     /// </summary>
     private static string? InodeOf(int localPort, int remotePort)
     {
@@ -81,12 +80,12 @@ internal static partial class Dialler
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It has ended, or is somebody else's.
+            // The process has exited or belongs to another user.
             return "";
         }
     }
 
-    /// <summary>The harness's ProcessMark, whose last two digits are the node.</summary>
+    /// <summary>Matches the harness's ProcessMark, whose last two digits are the node's index.</summary>
     [GeneratedRegex(@"Max file locks +7357\d{12}0?(\d\d?) ")]
     private static partial Regex Mark();
 

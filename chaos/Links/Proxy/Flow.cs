@@ -17,21 +17,21 @@ internal sealed class Flow(int pair, FlowTotals totals)
     private volatile bool _isHeld;
     private volatile int _heldBytes;
 
-    /// <summary>Number of the pair (source, sink) on the board.</summary>
+    /// <summary>The index of the (source, sink) pair in the <c>RuleBoard</c>.</summary>
     public int Pair { get; } = pair;
 
     public FlowTotals Totals { get; } = totals;
 
-    /// <summary>Where bytes come from; null until the connection is made.</summary>
+    /// <summary>The socket to read from. Null until the connection is established.</summary>
     public Socket? Source { get; set; }
 
-    /// <summary>Where they go; null until the connection is made.</summary>
+    /// <summary>The socket to write to. Null until the connection is established.</summary>
     public Socket? Sink { get; set; }
 
-    /// <summary>True while a rule keeps this flow from going on.</summary>
+    /// <summary>True while a rule stalls this flow.</summary>
     public bool IsHeld => _isHeld;
 
-    /// <summary>A rule holds these bytes, which were read already.</summary>
+    /// <summary>Marks the flow as stalled, with this many bytes read but not yet forwarded.</summary>
     public void Hold(int bytes)
     {
         _heldBytes = bytes;
@@ -45,8 +45,8 @@ internal sealed class Flow(int pair, FlowTotals totals)
     }
 
     /// <summary>
-    /// Bytes known to wait: those in hand and those the kernel has taken in. What waits at the sender is not
-    /// seen from here, so it is a lower bound.
+    /// Returns the number of stalled bytes in the proxy and in the kernel's receive buffer. This is a lower bound,
+    /// because the proxy cannot see the sender's buffers.
     /// </summary>
     public long WaitingBytes()
     {

@@ -3,21 +3,21 @@ using System.Net.Sockets;
 
 namespace Testbed.Links;
 
-/// <summary>What one link has carried and what it holds back now.</summary>
-/// <param name="Link">Name, <c>n0>n1</c>.</param>
-/// <param name="AcceptedStalled">Connections that came while the link was stalled.</param>
-/// <param name="Up">Bytes of the one who dials.</param>
-/// <param name="Down">Bytes of the one who is dialled.</param>
+/// <summary>The traffic counters of one link.</summary>
+/// <param name="Link">The link's name, such as <c>n0>n1</c>.</param>
+/// <param name="AcceptedStalled">The number of connections accepted while the link was stalled.</param>
+/// <param name="Up">The traffic from the connecting party to the target.</param>
+/// <param name="Down">The traffic from the target to the connecting party.</param>
 internal sealed record LinkCounters(
     string Link, int Open, long Accepted, long AcceptedStalled, FlowCounters Up, FlowCounters Down);
 
-/// <summary>The same of one direction.</summary>
-/// <param name="Bytes">Handed on so far.</param>
-/// <param name="WaitingBytes">Held back now, as far as the proxy can see.</param>
-/// <param name="Held">Connections held back now.</param>
+/// <summary>The traffic counters of one direction of a link.</summary>
+/// <param name="Bytes">The number of bytes forwarded so far.</param>
+/// <param name="WaitingBytes">A lower bound on the number of bytes currently stalled.</param>
+/// <param name="Held">The number of connections currently stalled.</param>
 internal readonly record struct FlowCounters(long Bytes, long WaitingBytes, int Held);
 
-/// <summary>One link: carries its connections, takes new ones in a stall too, and counts.</summary>
+/// <summary>Forwards and counts the connections of one link. It accepts connections even while stalled.</summary>
 internal sealed class Link(LinkSpec spec, RuleBoard board)
 {
     public const int MaxConnections = 256;
@@ -28,7 +28,7 @@ internal sealed class Link(LinkSpec spec, RuleBoard board)
     private readonly FlowTotals _down = new();
     private readonly ConcurrentDictionary<LinkConnection, bool> _connections = new();
 
-    // Where links share an address, a stalled one must not take the room of the others.
+    // Each link has its own limit, so a stalled link cannot starve others that share its address.
     private readonly SemaphoreSlim _slots = new(MaxConnections);
     private long _accepted;
     private long _acceptedStalled;

@@ -3,16 +3,16 @@ using System.Net.Sockets;
 
 namespace Testbed.Links;
 
-/// <content>Flows that a rule holds up.</content>
+/// <content>Forwards the flows that a rule stalls or slows down.</content>
 internal sealed partial class LinkConnection
 {
-    /// <summary>What was read at once, and when it arrives; no bytes are the end of the flow.</summary>
+    /// <summary>The data of one read and its delivery time. An empty piece marks the end of the flow.</summary>
     private readonly record struct Piece(byte[] Bytes, int Count, long ReadAt, long DueAt);
 
     /// <summary>
-    /// Goes on with what was read while a rule is about the flow. Over a slow link more is read while some is
-    /// under way, so that a delay costs no throughput, and the order stays. Returns what was read last once
-    /// nothing is under way and the link is quick, or the end of the flow when that arrives.
+    /// Forwards data while a rule applies to the flow. On a slow link, it keeps reading while earlier data is in
+    /// flight, so a delay does not reduce throughput. Order is preserved. Returns the size of the last read once the
+    /// link is fast again and nothing is in flight, or the end-of-flow marker when that is due.
     /// </summary>
     private async Task<int> CarryAsync(Flow flow, Memory<byte> buffer, int count)
     {
@@ -22,7 +22,7 @@ internal sealed partial class LinkConnection
         var lastDue = 0L;
         var turns = 0;
 
-        // What a stall or a sink that does not read held up is not late by the proxy's fault.
+        // Time lost to a stall or to a full sink does not count as the proxy being late.
         var blockedUntil = 0L;
         int? read = count;
         Task<int>? reading = null;

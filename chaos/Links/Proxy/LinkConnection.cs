@@ -5,36 +5,35 @@ using System.Net.Sockets;
 namespace Testbed.Links;
 
 /// <summary>
-/// One accepted connection and the one made for it. Each direction is a loop of its own that obeys the rule
-/// of its pair: what a party sends, its end and its reset included, reaches the other only while that pair is
-/// not stalled.
+/// An accepted connection and the matching connection to the target. Each direction has its own loop, which applies the
+/// rule of its (source, sink) pair. While a pair is stalled, no data, FIN or reset is forwarded.
 /// </summary>
 internal sealed partial class LinkConnection(
     RuleBoard board, Socket client, IPEndPoint target, Flow up, Flow down, Action targetClosed)
 {
     private const int BufferBytes = 64 * 1024;
 
-    // In the place of a number of bytes: that party is gone.
+    // Sentinel byte counts that indicate which side has disconnected.
     private const int SourceGone = -1;
     private const int SinkGone = -2;
 
-    // A flow that never has to wait would keep its thread from all others.
+    // Yield after this many synchronous reads, so that a busy flow cannot monopolize the thread.
     private const int TurnsWithoutWait = 16;
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
 
-    // Never disposed: both pumps may still look at it, and without a timer there is nothing to free.
+    // Never disposed: both pumps may still use it, and without a timer there is nothing to free.
     private readonly CancellationTokenSource _end = new();
     private readonly Socket _server = new(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private bool _closed;
 
-    /// <summary>From the one who dialled.</summary>
+    /// <summary>The flow from the connecting party to the target.</summary>
     public Flow Up { get; } = up;
 
-    /// <summary>To the one who dialled.</summary>
+    /// <summary>The flow from the target to the connecting party.</summary>
     public Flow Down { get; } = down;
 
     /// <summary>
-    /// Carries the connection until both directions have ended. Cancelled when it is closed from outside.
+    /// Forwards data until both directions have ended. The task is cancelled if the connection is aborted.
     /// </summary>
     public async Task RunAsync()
     {
@@ -44,7 +43,7 @@ internal sealed partial class LinkConnection(
         {
             targetClosed();
 
-            // The refusal is an answer of the one who was dialled.
+            // The refusal travels from the target to the client, so that direction's rule applies to it.
             await PassAsync(Down, 0).ConfigureAwait(false);
             Abort();
             return;
@@ -55,16 +54,16 @@ internal sealed partial class LinkConnection(
     }
 
     /// <summary>
-    /// Resets both sides; may be called from any thread and again. False: it was closed already.
+    /// Resets both sides. Returns false if the connection was already closed. Thread-safe and idempotent.
     /// </summary>
     public bool Abort() => Close(reset: true);
 
-    /// <summary>True when it carries the bytes of one of these pairs, by their numbers.</summary>
+    /// <summary>Returns true if either direction belongs to one of the given pair indexes.</summary>
     public bool IsOf(IReadOnlySet<int> pairs) => pairs.Contains(Up.Pair) || pairs.Contains(Down.Pair);
 
     private bool IsStalledBy(RuleSnapshot rules) => rules.Of(Up.Pair).Stalls || rules.Of(Down.Pair).Stalls;
 
-    /// <summary>Resets both sides when a rule wants it.</summary>
+    /// <summary>Resets both sides if a rule requires it.</summary>
     public void Obey(RuleSnapshot rules)
     {
         if (rules.Of(Up.Pair).Resets || rules.Of(Down.Pair).Resets)
@@ -74,8 +73,8 @@ internal sealed partial class LinkConnection(
     }
 
     /// <summary>
-    /// The handshake of TCP needs both directions: a connection made while either is stalled gets no further
-    /// until neither is, and over a slow link it takes a round trip.
+    /// Simulates the TCP handshake, which needs both directions. Waits until neither is stalled and, on a slow link,
+    /// for one more round trip.
     /// </summary>
     private async Task OpenAsync()
     {
@@ -159,7 +158,7 @@ internal sealed partial class LinkConnection(
 
             if (count < 0)
             {
-                // Whoever is left hears of it on the way that the bytes of the other one go.
+                // The reset travels from the disconnected side to the other, so that direction's rule applies to it.
                 await PassAsync(count == SourceGone ? flow : reverse, 0).ConfigureAwait(false);
                 Abort();
                 return;
@@ -178,7 +177,9 @@ internal sealed partial class LinkConnection(
         }
     }
 
-    /// <summary>Hands on what was read; nothing is the end of what the source sends.</summary>
+    /// <summary>
+    /// Forwards data, or shuts down sending if the buffer is empty. Returns false if the sink has disconnected.
+    /// </summary>
     private static async ValueTask<bool> TrySendAsync(Flow flow, Socket sink, ReadOnlyMemory<byte> bytes)
     {
         try
@@ -204,9 +205,7 @@ internal sealed partial class LinkConnection(
         }
     }
 
-    /// <summary>
-    /// Waits until the rule of the flow lets bytes pass; resets the connection if it says so.
-    /// </summary>
+    /// <summary>Waits until the flow is no longer stalled, then resets the connection if a rule requires it.</summary>
     private async Task PassAsync(Flow flow, int bytesInHand)
     {
         for (var rules = board.Current; rules.Of(flow.Pair).Stalls; rules = board.Current)
@@ -227,7 +226,7 @@ internal sealed partial class LinkConnection(
             return false;
         }
 
-        // First the sockets: whoever waits for the end would close the client's without a reset.
+        // Close the sockets before cancelling, or the listener would close the client's socket without a reset.
         CloseSocket(client, reset);
         CloseSocket(_server, reset);
         _end.Cancel();
@@ -245,7 +244,7 @@ internal sealed partial class LinkConnection(
         }
         catch (Exception e) when (IsGone(e))
         {
-            // It is gone already.
+            // The socket is already closed.
         }
 
         socket.Dispose();

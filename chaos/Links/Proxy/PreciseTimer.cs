@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Testbed.Links;
 
 /// <summary>
-/// Ends waits within some tens of microseconds. The framework's timers follow the kernel's coarse clock, and are up
-/// to 4 ms late. One thread sleeps until the next wait is due, and runs its continuation itself.
+/// A timer accurate to tens of microseconds. .NET's timers use the kernel's coarse clock and fire up to 4 ms late. A
+/// dedicated thread sleeps until the next wait is due and runs its continuation inline.
 /// </summary>
 internal sealed class PreciseTimer
 {
@@ -14,15 +14,15 @@ internal sealed class PreciseTimer
     private readonly PriorityQueue<TaskCompletionSource, long> _waits = new();
     private readonly WakeSignal _signal = new();
 
-    /// <summary>When the thread will look at the waits again; 0 while it is awake.</summary>
+    /// <summary>The timestamp at which the thread will wake up, or 0 while it is awake.</summary>
     private long _sleepsUntil;
 
     private PreciseTimer() => new Thread(Run) { IsBackground = true, Name = "testbed timer" }.Start();
 
-    /// <summary>It lives as long as the process, like the framework's.</summary>
+    /// <summary>The process-wide instance. It is never disposed.</summary>
     public static PreciseTimer Shared { get; } = new();
 
-    /// <summary>Ends at a timestamp of <see cref="Stopwatch"/>, and never before.</summary>
+    /// <summary>Returns a task that completes at a <see cref="Stopwatch"/> timestamp, and never earlier.</summary>
     public Task UntilAsync(long timestamp)
     {
         var wait = new TaskCompletionSource();

@@ -3,20 +3,22 @@ using System.Net.Sockets;
 
 namespace Testbed.Links;
 
-/// <summary>All links of a cluster and the rules they obey. Its end resets every connection.</summary>
+/// <summary>Owns all links of a cluster and their rules. Disposal resets every connection.</summary>
 internal sealed class ProxyServer : IAsyncDisposable
 {
-    /// <summary>Who dials a shared address and is none of its parties.</summary>
+    /// <summary>The fallback party for a caller that has no link of its own on a shared address.</summary>
     public const string Others = "others";
 
-    /// <summary>Who dials a shared address and cannot be named: a client that a node has sent there.</summary>
+    /// <summary>
+    /// The party for an unidentified caller on a shared address, such as a client redirected by a node.
+    /// </summary>
     public const string Client = "client";
 
     private readonly IReadOnlyDictionary<IPAddress, string>? _parties;
     private readonly Dictionary<Link, Listener> _listeners = [];
     private readonly PortMirrors? _mirrors;
 
-    /// <summary>Throws <see cref="AddressTakenException"/> at the first address that is taken.</summary>
+    /// <summary>Starts all listeners. Throws <see cref="AddressTakenException"/> if an address is in use.</summary>
     public ProxyServer(
         IReadOnlyList<LinkSpec> links, IReadOnlyDictionary<IPAddress, string>? parties = null,
         bool mirrorsPorts = false)
@@ -38,14 +40,14 @@ internal sealed class ProxyServer : IAsyncDisposable
 
     public RuleBoard Board { get; }
 
-    /// <summary>In the order of the command line.</summary>
+    /// <summary>The links, in command-line order.</summary>
     public IReadOnlyList<Link> Links { get; }
 
     private IEnumerable<LinkConnection> Connections => Links.SelectMany(link => link.Connections);
 
     public string AddressOf(Link link) => _listeners[link].Address;
 
-    /// <summary>Puts these rules in the place of all former ones, for living connections too.</summary>
+    /// <summary>Replaces all rules. The new rules also apply to open connections.</summary>
     public void Apply(IReadOnlyDictionary<string, LinkRule> rules)
     {
         Board.Swap(rules);
@@ -56,7 +58,7 @@ internal sealed class ProxyServer : IAsyncDisposable
     /// <summary>Probes every target now instead of at the next poll.</summary>
     public void RefreshPorts() => _mirrors?.Refresh();
 
-    /// <summary>Resets the living connections of some pairs once; returns how many there were.</summary>
+    /// <summary>Resets the open connections of the given pairs once, and returns their number.</summary>
     public int Reset(IEnumerable<string> pairs)
     {
         var numbers = pairs.Select(pair => Board.PairOf(pair)).ToHashSet();
@@ -70,12 +72,10 @@ internal sealed class ProxyServer : IAsyncDisposable
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Where several parties dial one address, each connection goes over the link of whoever dials.
-    /// </summary>
+    /// <summary>Routes a connection on a shared address to the link of the party that opened it.</summary>
     private async Task RouteAsync(Link[] links, Socket client, CancellationToken stop)
     {
-        // Finding the process takes too long for the thread that carries all bytes.
+        // The process lookup is too slow to run on the thread that forwards all traffic.
         await Task.Yield();
         var (from, door) = ((IPEndPoint)client.RemoteEndPoint!, links[0].Spec);
         var party = (_parties is { Count: > 0 } ? _parties.GetValueOrDefault(from.Address)

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Testbed.Links;
 
 /// <summary>
-/// An auto-reset event whose timeout counts in nanoseconds on Linux: ppoll on an eventfd. Elsewhere it counts in
-/// milliseconds. It is kept for the life of the process.
+/// An auto-reset event whose timeout has nanosecond resolution on Linux (ppoll on an eventfd) and millisecond
+/// resolution elsewhere. It is never disposed.
 /// </summary>
 internal sealed class WakeSignal
 {
@@ -35,7 +35,7 @@ internal sealed class WakeSignal
         _ = EventFdWrite(_descriptor, 1);
     }
 
-    /// <summary>May return early.</summary>
+    /// <summary>Waits for the signal or the timeout. May return early.</summary>
     public void Wait(TimeSpan timeout)
     {
         if (_descriptor < 0)

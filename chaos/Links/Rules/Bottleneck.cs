@@ -1,6 +1,8 @@
 namespace Testbed.Links;
 
-/// <summary>Something that carries one piece at a time at a rate: a link, or one direction of a network card.</summary>
+/// <summary>
+/// A rate-limited resource that transmits one piece at a time: a link, or one direction of a network card.
+/// </summary>
 internal sealed class Bottleneck(double bytesPerSecond)
 {
     private readonly Lock _lock = new();
@@ -8,7 +10,9 @@ internal sealed class Bottleneck(double bytesPerSecond)
 
     public double BytesPerSecond => bytesPerSecond;
 
-    /// <summary>The timestamp at which a piece is through, and whether it had to wait for others.</summary>
+    /// <summary>
+    /// Schedules a piece. Returns the timestamp at which its transmission ends, and whether it had to queue.
+    /// </summary>
     public (long ThroughAt, bool HasQueued) Pass(int bytes, long now)
     {
         lock (_lock)

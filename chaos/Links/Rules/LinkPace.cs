@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Testbed.Links;
 
-/// <summary>What has passed over a slow link since it is slow.</summary>
-/// <param name="Pieces">Pieces, as they were read.</param>
-/// <param name="TotalMicros">The time they took, all together.</param>
-/// <param name="MaxMicros">The most that one took.</param>
+/// <summary>Statistics on a link's traffic since the link was slowed down.</summary>
+/// <param name="Pieces">The number of pieces forwarded. A piece is the data of one read.</param>
+/// <param name="TotalMicros">The total time that pieces spent in the proxy.</param>
+/// <param name="MaxMicros">The longest time that a piece spent in the proxy.</param>
 /// <param name="Queued">Pieces that had to wait because the link was busy with others.</param>
 /// <param name="Late">Pieces that the proxy kept far longer than their delay.</param>
 /// <param name="MedianMicros">The median time of the latest pieces.</param>
@@ -13,22 +13,22 @@ internal readonly record struct PaceMetrics(
     long Pieces, long TotalMicros, long MaxMicros, long Queued, long Late, long MedianMicros);
 
 /// <summary>
-/// When the bytes of one pair arrive while their link is slow. All connections between the two share it, as
-/// they would share a wire.
+/// Computes the delivery times for one (source, sink) pair on a slow link. All connections between the two parties
+/// share one instance, as they would share a wire.
 /// </summary>
 internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
 {
-    // As much as a usual TCP connection has under way at most.
+    // The maximum number of bytes that a typical TCP connection has in flight.
     private const int MaxUnderWay = 4 << 20;
 
-    // What a slow router keeps of one connection: with more, others would wait for long.
+    // Limits the queue per connection, as a router does. A longer queue would delay the other connections.
     private const double MaxQueuedSeconds = 0.1;
 
-    // So many pieces a second at least, so that connections take turns.
+    // The minimum number of pieces per second, so that connections take turns.
     private const int TurnsPerSecond = 100;
     private const int MinPiece = 1024;
 
-    // A piece is late by more than half of its delay, and by more than waking a thread takes.
+    // A piece counts as late if it is overdue by more than half its delay and by more than a thread's wake-up time.
     private static readonly TimeSpan MinLateness = TimeSpan.FromMicroseconds(200);
 
     private readonly Lock _lock = new();
@@ -38,11 +38,11 @@ internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
 
     public LinkRule Rule => rule;
 
-    /// <summary>Bytes that one connection may have under way before no more are read.</summary>
+    /// <summary>The number of bytes that a connection may have in flight before the proxy stops reading.</summary>
     public int Window =>
         (int)Math.Clamp(_lowestRate * (rule.Delay.TotalSeconds + MaxQueuedSeconds), MinPiece, MaxUnderWay);
 
-    /// <summary>Maximum bytes that are read at once.</summary>
+    /// <summary>The maximum number of bytes per read.</summary>
     public int Piece => (int)Math.Clamp(_lowestRate / TurnsPerSecond, MinPiece, MaxUnderWay);
 
     public PaceMetrics Metrics
@@ -60,7 +60,7 @@ internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
 
     public static long Ticks(double seconds) => (long)Math.Ceiling(seconds * Stopwatch.Frequency);
 
-    /// <summary>When a piece arrives, as a timestamp like that of its reading.</summary>
+    /// <summary>Schedules a piece and returns its delivery time as a <c>Stopwatch</c> timestamp.</summary>
     public long ArrivalOf(int bytes, long readAt)
     {
         // Packets stream through all bottlenecks at once, so the slowest decides, and their times do not add up.
@@ -85,7 +85,7 @@ internal sealed class LinkPace(LinkRule rule, Bottleneck[] bottlenecks)
         return throughAt + Ticks(Math.Max(0, rule.Delay.TotalSeconds + swing));
     }
 
-    /// <summary>A piece is handed on, so long after it was read and after it could have been.</summary>
+    /// <summary>Records a forwarded piece: how long it spent in the proxy, and how long it was overdue.</summary>
     public void Passed(TimeSpan took, TimeSpan overdue)
     {
         var micros = (long)took.TotalMicroseconds;

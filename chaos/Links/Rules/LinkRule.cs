@@ -2,45 +2,45 @@ using System.Globalization;
 
 namespace Testbed.Links;
 
-/// <summary>What happens to the bytes one party sends to another. The default lets them pass.</summary>
+/// <summary>The faults applied to the traffic from one party to another. The default value applies none.</summary>
 internal readonly record struct LinkRule
 {
-    /// <summary>The words there are, for whoever wrote another one.</summary>
+    /// <summary>The list of valid rules, for error messages.</summary>
     public const string Words = "stall, reset, delay=MS, jitter=MS, rate=BYTES, egress=BYTES or ingress=BYTES";
 
     private const double LongestMillis = 60_000;
 
-    /// <summary>Nothing passes and nothing is lost; what waits flows when the rule is gone.</summary>
+    /// <summary>True if traffic is held back. It is delivered without loss when the rule is removed.</summary>
     public bool Stalls { get; init; }
 
-    /// <summary>Connections are reset, living ones at once and new ones as they come.</summary>
+    /// <summary>True if both open and new connections are reset.</summary>
     public bool Resets { get; init; }
 
-    /// <summary>How much later bytes arrive.</summary>
+    /// <summary>The added one-way latency.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>By how much the delay is longer or shorter at times.</summary>
+    /// <summary>The maximum random deviation from the delay, in either direction.</summary>
     public TimeSpan Jitter { get; init; }
 
-    /// <summary>Maximum bytes that pass in a second; 0: no limit.</summary>
+    /// <summary>The bandwidth limit of this pair, or 0 for no limit.</summary>
     public double BytesPerSecond { get; init; }
 
-    /// <summary>A limit that all pairs of this source share which have it; 0: none.</summary>
+    /// <summary>A bandwidth limit shared by all pairs with the same source and limit, or 0 for no limit.</summary>
     public double EgressBytesPerSecond { get; init; }
 
-    /// <summary>A limit that all pairs of this sink share which have it; 0: none.</summary>
+    /// <summary>A bandwidth limit shared by all pairs with the same sink and limit, or 0 for no limit.</summary>
     public double IngressBytesPerSecond { get; init; }
 
-    /// <summary>True when bytes simply pass.</summary>
+    /// <summary>True if the rule has no effect on traffic.</summary>
     public bool IsFree => this == default;
 
-    /// <summary>True when bytes pass, but take their time.</summary>
+    /// <summary>True if the rule delays traffic or limits its bandwidth.</summary>
     public bool IsSlow => Slowness != default;
 
     /// <summary>The part of the rule that says how slow the link is.</summary>
     public LinkRule Slowness => this with { Stalls = false, Resets = false };
 
-    /// <summary>Reads <c>stall</c>, <c>reset</c>, <c>delay=50</c>, or several with commas between.</summary>
+    /// <summary>Parses a comma-separated list of rules such as <c>stall</c>, <c>reset</c> or <c>delay=50</c>.</summary>
     public static bool TryParse(string text, out LinkRule rule)
     {
         rule = default;

@@ -3,18 +3,18 @@ using System.Collections.Concurrent;
 namespace Testbed.Links;
 
 /// <summary>
-/// The rules in force, for every ordered pair of parties. One reference is swapped, so all links change at
-/// the same moment; pumps look at it once per buffer.
+/// Holds the active rule for every ordered pair of parties. An update swaps a single reference, so all links change
+/// atomically. The forwarding loops read it once per buffer.
 /// </summary>
 internal sealed class RuleBoard
 {
     private readonly Dictionary<string, int> _pairs = new(StringComparer.Ordinal);
 
-    // They outlive the rules: a pair that keeps its pace and one that gets a new one must go on sharing a card.
+    // The simulated network cards outlive rule changes, so that changed and unchanged pairs keep sharing a card.
     private readonly ConcurrentDictionary<(string Party, bool IsEgress, double Rate), Bottleneck> _cards = [];
     private RuleSnapshot _current;
 
-    /// <summary>Gives each pair of parties that share a link a number per direction.</summary>
+    /// <summary>Assigns an index to each direction of every pair of linked parties.</summary>
     public RuleBoard(IEnumerable<LinkSpec> links)
     {
         foreach (var link in links)
@@ -28,13 +28,13 @@ internal sealed class RuleBoard
 
     public RuleSnapshot Current => Volatile.Read(ref _current);
 
-    /// <summary>The number of the bytes that go from one party to another.</summary>
+    /// <summary>Returns the index of the (source, sink) pair.</summary>
     public int PairOf(string source, string sink) => PairOf(LinkSpec.PairName(source, sink));
 
-    /// <summary>The same by the name of the pair, which must be known.</summary>
+    /// <summary>Returns the index of the named pair, which must exist.</summary>
     public int PairOf(string pair) => _pairs[pair];
 
-    /// <summary>The pairs whose links are slow, with what has passed there since they are.</summary>
+    /// <summary>Returns the pairs that are currently slowed down, with their statistics.</summary>
     public IEnumerable<(string Pair, PaceMetrics Metrics)> SlowPairs()
     {
         var rules = Current;
@@ -44,9 +44,7 @@ internal sealed class RuleBoard
 
     public bool Knows(string pair) => _pairs.ContainsKey(pair);
 
-    /// <summary>
-    /// Puts these rules in the place of all former ones; pairs that are not named are free.
-    /// </summary>
+    /// <summary>Replaces all rules. Pairs that are not listed have no rule afterwards.</summary>
     public void Swap(IReadOnlyDictionary<string, LinkRule> rules)
     {
         var former = Current;
@@ -57,7 +55,7 @@ internal sealed class RuleBoard
             var place = _pairs[pair];
             next[place] = rule;
 
-            // Links that stay as slow as they were go on at the same pace.
+            // A pair whose delay and rates are unchanged keeps its queue and statistics.
             paces[place] = !rule.IsSlow ? null
                 : former.PaceOf(place) is { } same && same.Rule == rule.Slowness ? same
                 : new LinkPace(rule.Slowness, [.. BottlenecksOf(pair, rule)]);

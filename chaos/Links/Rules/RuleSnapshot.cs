@@ -1,8 +1,8 @@
 namespace Testbed.Links;
 
 /// <summary>
-/// All rules of one moment. Immutable, but for the news that another one has taken its place, and for what
-/// passes at the pace of slow links.
+/// A snapshot of all rules. It is immutable, except for the <c>Superseded</c> signal and the pacing state of slow
+/// links.
 /// </summary>
 internal sealed class RuleSnapshot(LinkRule[] rules, LinkPace?[] paces)
 {
@@ -10,15 +10,15 @@ internal sealed class RuleSnapshot(LinkRule[] rules, LinkPace?[] paces)
     private readonly TaskCompletionSource _superseded =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Ends when another snapshot has taken the place of this one.</summary>
+    /// <summary>Completes when another snapshot replaces this one.</summary>
     public Task Superseded => _superseded.Task;
 
-    /// <summary>The rule for the bytes of a pair, by the number the board gave it.</summary>
+    /// <summary>Returns the rule of the pair with this index.</summary>
     public ref readonly LinkRule Of(int pair) => ref rules[pair];
 
-    /// <summary>The pace of a pair whose link is slow; null: it is not.</summary>
+    /// <summary>Returns the pacing state of a pair, or null if the pair is not slowed down.</summary>
     public LinkPace? PaceOf(int pair) => paces[pair];
 
-    /// <summary>Wakes those who wait for the next snapshot.</summary>
+    /// <summary>Wakes the flows that are waiting for the next snapshot.</summary>
     public void Supersede() => _superseded.TrySetResult();
 }
