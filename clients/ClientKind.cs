@@ -9,11 +9,11 @@ using Testbed.Clients.Resp;
 
 namespace Testbed.Clients;
 
-/// <summary>A way to talk to an external store. Any code can make one and give it to a description.</summary>
-/// <param name="Connect">
-/// Returns at once and connects in the background; operations wait for that within their timeout. Throws
-/// <see cref="ExternalClientException"/> when the options make no sense.
-/// </param>
+/// <summary>
+/// A type of client for an external store. Library users can define their own and pass it to a store description.
+/// </summary>
+/// <param name="Connect">Creates a client, which connects in the background. Operations wait for the connection until
+/// they time out. Throws <see cref="ExternalClientException"/> if the options are invalid.</param>
 public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClient> Connect)
 {
     /// <summary>etcd's version 3 API.</summary>
@@ -28,7 +28,10 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
         NeedsNodes = true, Settings = RespClient.Settings,
     };
 
-    /// <summary>No read can be aimed at one replica: the server picks which answers a direct get.</summary>
+    /// <summary>
+    /// The NATS key-value client. It cannot read a specific replica, because the server chooses which one serves a
+    /// direct get.
+    /// </summary>
     public static ClientKind Nats { get; } = new("nats", options => new NatsClient(options))
     {
         NeedsNodes = true, ReadsSingleNodes = false, Settings = NatsClient.Settings,
@@ -39,40 +42,44 @@ public sealed record ClientKind(string Name, Func<ExternalClientOptions, IKvClie
         CanTransact = true, NeedsNodes = true, Settings = PostgresClient.Settings,
     };
 
-    /// <summary>Sends the requests that a description gives, see docs/guides/http.md.</summary>
+    /// <summary>Sends the HTTP requests defined in a store description. See docs/guides/http.md.</summary>
     public static ClientKind Http { get; } = new("http", options => new HttpStoreClient(options))
     {
         NeedsNodes = true, Settings = HttpStoreClient.Settings,
     };
 
-    /// <summary>A program that takes requests as lines of JSON, see docs/guides/write-a-client.md.</summary>
+    /// <summary>Runs a client program that reads requests as JSON lines. See docs/guides/write-a-client.md.</summary>
     public static ClientKind Exec { get; } = new("exec", options => new ExecClient(options))
     {
         CanTransact = true, NeedsProgram = true, Settings = [ExecClient.LogSetting],
     };
 
-    /// <summary>The program of the only node takes those lines itself, see docs/guides/embedded.md.</summary>
+    /// <summary>Sends requests as JSON lines directly to the store's only node. See docs/guides/embedded.md.</summary>
     public static ClientKind Embedded { get; } = new("embedded", options => new EmbeddedClient(options))
     {
         CanTransact = true, NeedsNodes = true,
     };
 
-    /// <summary>Those that a description can name.</summary>
+    /// <summary>The client types that a store description can select by name.</summary>
     public static IReadOnlyList<ClientKind> BuiltIn { get; } = [Etcd, Resp, Nats, Postgres, Http, Exec, Embedded];
 
     public bool CanScan { get; init; }
 
     public bool CanTransact { get; init; }
 
-    /// <summary>A pinned client can read its node's own state, so that replicas can be compared.</summary>
+    /// <summary>True if a pinned client can read its node's local state, so that replicas can be compared.</summary>
     public bool ReadsSingleNodes { get; init; } = true;
 
-    /// <summary>Its clients dial the nodes. Others may be the whole store themselves.</summary>
+    /// <summary>
+    /// True if the client connects to nodes. Otherwise the client may implement the whole store itself.
+    /// </summary>
     public bool NeedsNodes { get; init; }
 
     public bool NeedsProgram { get; init; }
 
-    /// <summary>It is code of this process: load generators in other processes cannot have it.</summary>
+    /// <summary>
+    /// True if the client exists only in this process, so load generators in other processes cannot use it.
+    /// </summary>
     public bool IsInProcess { get; init; }
 
     public IReadOnlyList<string> Settings { get; init; } = [];

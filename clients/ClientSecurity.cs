@@ -7,7 +7,7 @@ using System.Text;
 
 namespace Testbed.Clients;
 
-/// <summary>User, password and TLS of a client, as its settings give them.</summary>
+/// <summary>The credentials and TLS configuration from a client's settings.</summary>
 public sealed class ClientSecurity
 {
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(2);
@@ -42,16 +42,16 @@ public sealed class ClientSecurity
     public static IReadOnlyList<string> Settings { get; } =
         ["user", "password", "tls", "tls_ca", "tls_cert", "tls_key"];
 
-    /// <summary>Null: none is given.</summary>
+    /// <summary>The user name, or null if it is not set.</summary>
     public string? User { get; }
 
-    /// <summary>Null: none is given.</summary>
+    /// <summary>The password, or null if it is not set.</summary>
     public string? Password { get; }
 
-    /// <summary>Connections are encrypted, and the server's certificate is verified.</summary>
+    /// <summary>True if connections are encrypted and the server's certificate is verified.</summary>
     public bool UsesTls { get; }
 
-    /// <summary>The credentials of HTTP's basic authentication.</summary>
+    /// <summary>Encodes credentials for HTTP basic authentication.</summary>
     internal static string BasicLogin(string? user, string? password) =>
         Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}"));
 
@@ -62,7 +62,7 @@ public sealed class ClientSecurity
         return tls;
     }
 
-    /// <summary>The same for a library that makes the options itself.</summary>
+    /// <summary>Applies the TLS settings to existing options, such as those created by a client library.</summary>
     internal void Configure(SslClientAuthenticationOptions tls)
     {
         tls.ClientCertificateContext = _identity;
@@ -77,8 +77,8 @@ public sealed class ClientSecurity
     }
 
     /// <summary>
-    /// Why a server and these settings cannot agree on TLS; null when nothing proves that. It takes a
-    /// handshake of its own, since client libraries report each of these causes as a broken connection.
+    /// Explains why the TLS settings do not match the server's. Returns null if there is no proof of a mismatch. It
+    /// performs its own handshake, because client libraries report every mismatch as a broken connection.
     /// </summary>
     public async Task<string?> TlsMismatchAsync(string address, CancellationToken cancel)
     {
@@ -89,7 +89,7 @@ public sealed class ClientSecurity
         {
             var server = new Uri("tcp://" + address);
 
-            // Plain text comes first: a server without TLS logs a handshake as an error, which misleads its reader.
+            // Try plain text first, because a handshake leaves a misleading error in the log of a server without TLS.
             if (await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
             {
                 return UsesTls ? $"{address} does not speak TLS; take the tls settings out of client.settings" : null;
@@ -133,8 +133,9 @@ public sealed class ClientSecurity
     }
 
     /// <summary>
-    /// Servers without TLS meet a handshake with silence, which proves nothing. They do answer this line:
-    /// Redis with an error, etcd with a 404. Go's servers with TLS answer it, too, but with a 400.
+    /// Returns true if the server speaks plain text. Such servers ignore a TLS handshake, which proves nothing, but
+    /// they do respond to an HTTP request: Redis with an error, and etcd with a 404. Go servers with TLS respond with a
+    /// 400.
     /// </summary>
     private static async Task<bool> AnswersPlainTextAsync(Uri server, CancellationToken cancel)
     {
@@ -162,7 +163,7 @@ public sealed class ClientSecurity
 
     private static SslStreamCertificateContext Identity(string certificate, string? key)
     {
-        // Windows cannot use a key that only exists in memory, as one from PEM does.
+        // Windows cannot use an in-memory key, such as one loaded from a PEM file.
         using var pair = X509Certificate2.CreateFromPemFile(certificate, key);
         return SslStreamCertificateContext.Create(
             X509CertificateLoader.LoadPkcs12(pair.Export(X509ContentType.Pkcs12), null),

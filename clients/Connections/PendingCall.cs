@@ -1,6 +1,6 @@
 namespace Testbed.Clients.Connections;
 
-/// <summary>What became of a request.</summary>
+/// <summary>The transport-level result of a request.</summary>
 internal enum Delivery
 {
     Answered,
@@ -8,18 +8,20 @@ internal enum Delivery
     /// <summary>No connection could be made, so nothing was sent.</summary>
     Unreachable,
 
-    /// <summary>The connection or the server did not take it, and it will never be carried out.</summary>
+    /// <summary>The connection or the server rejected the request, so it will never be executed.</summary>
     Refused,
 
-    /// <summary>No answer will come, but it may have been carried out.</summary>
+    /// <summary>No response will arrive, but the request may have been executed.</summary>
     Broken,
 
-    /// <summary>Its deadline has passed; it may still be carried out.</summary>
+    /// <summary>The request timed out, but it may still be executed.</summary>
     Late,
 }
 
-/// <summary>A request that waits for its answer. Whoever awaits it goes on in the thread that read that.</summary>
-/// <param name="deadline">In <see cref="Environment.TickCount64"/>.</param>
+/// <summary>
+/// A request that is waiting for its response. Continuations run on the thread that reads the response.
+/// </summary>
+/// <param name="deadline">The deadline as a value of <see cref="Environment.TickCount64"/>.</param>
 internal abstract class PendingCall(long deadline) : TaskCompletionSource<Delivery>
 {
     public long Deadline => deadline;

@@ -6,9 +6,9 @@ using Testbed.Transport;
 namespace Testbed.Clients.Connections;
 
 /// <summary>
-/// One TCP connection with many requests in flight. It takes them while it still connects, never reconnects and
-/// never sends anything twice. No thread is woken for a request: its caller writes it, and the
-/// <see cref="EventThread"/> completes it. What those completions send leaves together.
+/// A TCP connection with many requests in flight. It accepts requests while still connecting, and never reconnects or
+/// resends. A request needs no thread switch: the caller writes it, and the <see cref="EventThread"/> completes it.
+/// Requests sent by those completions are batched into one write.
 /// </summary>
 internal abstract class PipelinedConnection : IDisposable
 {
@@ -16,10 +16,10 @@ internal abstract class PipelinedConnection : IDisposable
     private const int MaxAnswerBytes = 1 << 30;
     private const int MaxStalledBytes = 16 << 20;
 
-    /// <summary>After so many the server gets new work, and does it while the other answers are read.</summary>
+    /// <summary>Flush after this many responses, so that the server has work while the rest are processed.</summary>
     private const int AnswersPerWrite = 32;
 
-    /// <summary>Then a reader that never had to wait leaves the event thread to the other sockets.</summary>
+    /// <summary>After this many synchronous reads, the reader yields the event thread to other sockets.</summary>
     private const int MaxReadsInRow = 16;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
@@ -42,16 +42,16 @@ internal abstract class PipelinedConnection : IDisposable
     /// <summary>Guards <see cref="Output"/> and the calls. No call is completed while it is held.</summary>
     protected Lock Gate { get; } = new();
 
-    /// <summary>What the next <see cref="Flush"/> sends.</summary>
+    /// <summary>The buffer that the next <see cref="Flush"/> sends.</summary>
     protected ArrayBufferWriter<byte> Output { get; private set; } = new();
 
-    /// <summary>Under the gate: the calls that have no answer yet.</summary>
+    /// <summary>The calls that have no response yet. The caller must hold <c>Gate</c>.</summary>
     protected abstract IEnumerable<PendingCall> Calls { get; }
 
     public void Dispose() => Close(Delivery.Broken);
 
     /// <summary>Connects and reads, until the connection is closed. Never throws.</summary>
-    /// <param name="tls">Null: none.</param>
+    /// <param name="tls">The TLS options, or null for plain text.</param>
     /// <param name="opened">Called once the connection is made.</param>
     public async Task RunAsync(
         DnsEndPoint server, SslClientAuthenticationOptions? tls, ByteCounters network, Action? opened,
@@ -60,7 +60,7 @@ internal abstract class PipelinedConnection : IDisposable
         using var stopping = stop.UnsafeRegister(_ => Dispose(), null);
         var end = Delivery.Unreachable;
 
-        // Here and after a failed write: callers may hold locks, under which no call must end.
+        // Yield, because the caller may hold a lock, and no call may complete under it. A failed write does the same.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
@@ -86,7 +86,7 @@ internal abstract class PipelinedConnection : IDisposable
         }
         catch (Exception failed) when (failed is not OutOfMemoryException)
         {
-            // After bytes that make no sense, too, nobody knows which answer is whose.
+            // Close on any error. After malformed data, responses can no longer be matched to requests.
         }
         finally
         {
@@ -95,16 +95,19 @@ internal abstract class PipelinedConnection : IDisposable
     }
 
     /// <summary>
-    /// Handles the first message, and returns its length; 0 if it is not whole yet. Throws if it makes no sense.
+    /// Handles the first message and returns its length, or 0 if it is incomplete. Throws if it is malformed.
     /// </summary>
     protected abstract int Take(ReadOnlySpan<byte> received);
 
-    /// <summary>Under the gate: nobody waits for these any more.</summary>
+    /// <summary>Discards calls that have timed out. Called with <c>Gate</c> held.</summary>
     protected virtual void Abandon(PendingCall[] late)
     {
     }
 
-    /// <summary>Under the gate: watches the call's deadline, or ends the call, which nobody awaits yet.</summary>
+    /// <summary>
+    /// Starts tracking a call's deadline, or fails the call and returns false. The caller must hold <c>Gate</c>;
+    /// completing the call is safe here because nothing awaits it yet.
+    /// </summary>
     protected bool Admit(PendingCall call)
     {
         if (_isClosed || (_isStalled && Output.WrittenCount > MaxStalledBytes))
@@ -186,7 +189,7 @@ internal abstract class PipelinedConnection : IDisposable
         }
     }
 
-    /// <summary>Moves what is left to the front, and returns its length.</summary>
+    /// <summary>Handles all complete messages, moves the remainder to the front, and returns its length.</summary>
     private int TakeAll(Span<byte> received)
     {
         var rest = received;
@@ -217,7 +220,10 @@ internal abstract class PipelinedConnection : IDisposable
         }
     }
 
-    /// <summary>One timer serves all calls: while answers come in time, it fires once in a timeout.</summary>
+    /// <summary>
+    /// Times out overdue calls. All calls share one timer, which fires only once per timeout period while responses
+    /// arrive on time.
+    /// </summary>
     private void ExpireCalls()
     {
         PendingCall[] late;

@@ -7,8 +7,8 @@ using Testbed.Operations;
 namespace Testbed.Clients.Embedded;
 
 /// <summary>
-/// The client of a node that is itself a client program. Operations wait for a node that is down. A write that may
-/// have reached the program is never sent again.
+/// The client of an embedded store, whose node speaks the protocol of client programs. Operations wait while the node
+/// is down. A write that may have reached the program is never resent.
 /// </summary>
 internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalClient(options)
 {

@@ -13,17 +13,17 @@ internal sealed class EmbeddedCall(ExecCall request) : PendingCall(request.Deadl
     /// <summary>Set once the call is <see cref="Delivery.Answered"/>.</summary>
     public ExecReply Reply { get; set; }
 
-    /// <summary>Why the reply could not be read; null: it could.</summary>
+    /// <summary>The reason why the reply could not be parsed, or null if it is valid.</summary>
     public string? Mistake { get; set; }
 }
 
-/// <summary>The lines of a client program, on a connection to an <see cref="EmbeddedRelay"/>.</summary>
+/// <summary>A connection to an <see cref="EmbeddedRelay"/> that carries the JSON lines of a client program.</summary>
 internal sealed class EmbeddedConnection : PipelinedConnection
 {
     private readonly Dictionary<long, EmbeddedCall> _calls = [];
 
-    // The program also carries out requests that have timed out. If more kept coming, a slow store would never again
-    // answer in time. So after a timeout it gets one request at a time, until it does.
+    // The program still executes requests that have timed out, so under continued load a slow store would never catch
+    // up. After a timeout, send one request at a time until a reply arrives on time.
     private bool _isBehind;
 
     public EmbeddedConnection(DnsEndPoint relay, CancellationToken stop) =>
@@ -62,7 +62,7 @@ internal sealed class EmbeddedConnection : PipelinedConnection
             return 0;
         }
 
-        // A reply that makes no sense still ends its call, so that the client can blame the program.
+        // A malformed reply still completes its call, so that the client can report the program's error.
         var line = received[..length];
         var number = MessageNumber.OfReply(line)?.Value ?? 0;
         EmbeddedCall? call;

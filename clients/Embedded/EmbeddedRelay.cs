@@ -10,18 +10,18 @@ using Testbed.Clients.Exec;
 namespace Testbed.Clients.Embedded;
 
 /// <summary>
-/// Gives one life of a client program a port, so that probes, clients and load generators reach it like any node.
-/// The port opens when the program has answered init, and closes with the program's output. The relay runs outside
-/// the node: faults, exit codes, CPU time and memory are those of the program alone.
+/// Exposes one process of a client program on a TCP port, so that probes, clients and load generators can reach it like
+/// any node. The port opens when the program replies to init, and closes when its output ends. The relay runs outside
+/// the node, so faults, exit codes, CPU time and memory apply only to the program.
 /// </summary>
 public sealed class EmbeddedRelay : IAsyncDisposable
 {
-    /// <summary>The code of the error that the relay gives for a program whose output it cannot follow.</summary>
+    /// <summary>The error code that the relay returns when it cannot parse the program's output.</summary>
     internal const int BrokenProtocol = int.MinValue;
 
     private const int MaxLineBytes = 32 * 1024 * 1024;
 
-    /// <summary>A request is forgotten when so many have followed it without its answer.</summary>
+    /// <summary>An unanswered request is dropped after this many later requests.</summary>
     private const int MaxUnanswered = 1 << 20;
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
@@ -34,7 +34,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     private readonly SemaphoreSlim _writing = new(1);
     private readonly Task _running;
 
-    // Each client counts its own requests, so the program gets other numbers: the keys here.
+    // Each client numbers its own requests, so the relay renumbers them. The key is the number that the program sees.
     private readonly ConcurrentDictionary<long, (Stream Client, long Number)> _requests = new();
     private long _lastNumber = ExecMessages.Init;
     private volatile string? _breach;
@@ -43,7 +43,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
 
     /// <param name="input">The program's standard input.</param>
     /// <param name="output">The program's standard output.</param>
-    /// <param name="log">Takes lines for the node's log.</param>
+    /// <param name="log">Writes a line to the node's log.</param>
     public EmbeddedRelay(IPEndPoint address, Stream input, Stream output, Action<string> log, StrayOutput stray)
     {
         _input = input;
@@ -53,7 +53,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         _running = RunAsync(output);
     }
 
-    /// <summary>Asks the program to exit, after the request that is being written.</summary>
+    /// <summary>Asks the program to exit by closing its input once the current request has been written.</summary>
     public void CloseInput() => _closingInput ??= CloseInputAsync();
 
     public async ValueTask DisposeAsync()
@@ -68,13 +68,13 @@ public sealed class EmbeddedRelay : IAsyncDisposable
     {
         try
         {
-            // It is never released: no request may follow.
+            // The semaphore is never released, because no request may follow.
             await _writing.WaitAsync(_stop.Token).ConfigureAwait(false);
             await _input.DisposeAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (IsEnd(e))
         {
-            // The program has ended already.
+            // The program has already exited.
         }
     }
 
@@ -91,14 +91,14 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         }
         catch (Exception e) when (IsEnd(e))
         {
-            // The host sees the end of the program, and reports it.
+            // The host detects and reports the program's exit.
         }
 
         await _stop.CancelAsync().ConfigureAwait(false);
         await (_accepting ?? Task.CompletedTask).ConfigureAwait(false);
         _listener.Dispose();
 
-        // The end of its input asks a program that still runs to exit.
+        // If the program is still running, closing its input tells it to exit.
         await _input.DisposeAsync().ConfigureAwait(false);
         await output.DisposeAsync().ConfigureAwait(false);
     }
@@ -119,7 +119,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         }
         catch (InvalidDataException e) when (_accepting is not null)
         {
-            // The pipes stay open. Closing them would end the program, and that would count as its crash.
+            // Keep the pipes open. Closing them would make the program exit, which would count as a crash.
             _log("error: " + e.Message);
             _breach = e.Message;
             foreach (var number in _requests.Keys)
@@ -153,7 +153,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
             }
             catch (Exception e) when (IsEnd(e))
             {
-                // That client is gone; others still wait for their answers.
+                // This client has disconnected, but others are still waiting for replies.
             }
         }
         else if (number.Value == ExecMessages.Init && _accepting is null)
@@ -206,7 +206,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         }
         catch (Exception e) when (IsEnd(e) || e is InvalidDataException)
         {
-            // The client sees that its connection has ended.
+            // The client will notice that its connection was closed.
         }
     }
 
@@ -233,7 +233,9 @@ public sealed class EmbeddedRelay : IAsyncDisposable
         }
     }
 
-    /// <summary>Lines keep their line break. A last line without one was cut off by a kill, and is dropped.</summary>
+    /// <summary>
+    /// Reads lines, including their line breaks. Drops an unterminated last line, which a kill has truncated.
+    /// </summary>
     private async Task ReadLinesAsync(Stream stream, Func<byte[], ValueTask> take)
     {
         var reader = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: 64 * 1024));

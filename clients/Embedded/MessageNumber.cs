@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Testbed.Clients.Embedded;
 
-/// <summary>The number that ties a reply to its request, and where it stands in a line.</summary>
+/// <summary>The message id that matches a reply to its request, and the id's position in the line.</summary>
 internal readonly record struct MessageNumber(long Value, int Start, int End)
 {
     private const int DepthOfBody = 2;
@@ -12,7 +12,7 @@ internal readonly record struct MessageNumber(long Value, int Start, int End)
 
     public static MessageNumber? OfReply(ReadOnlySpan<byte> line) => Find(line, "in_reply_to"u8);
 
-    /// <summary>A copy of the line with another number in the place of this one.</summary>
+    /// <summary>Returns a copy of the line with this id replaced by another.</summary>
     public byte[] Replace(ReadOnlySpan<byte> line, long other)
     {
         Span<byte> digits = stackalloc byte[20];

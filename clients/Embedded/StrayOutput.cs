@@ -3,7 +3,7 @@ using Testbed.Clients.Exec;
 
 namespace Testbed.Clients.Embedded;
 
-/// <summary>The lines that are no answers, over all lives of an embedded store's program. From any thread.</summary>
+/// <summary>Tracks the output lines of an embedded store that are not replies, across restarts. Thread-safe.</summary>
 public sealed class StrayOutput(Func<string, string> redact)
 {
     private const int MaxLoggedLines = 100;
@@ -11,11 +11,14 @@ public sealed class StrayOutput(Func<string, string> redact)
     private long _count;
     private volatile string? _first;
 
-    /// <summary>For the summary; null while there was no such line.</summary>
+    /// <summary>A warning for the run's summary, or null if there was no stray output.</summary>
     public string? Warning => _first is null ? null : FormattableString.Invariant(
         $"WARNING: stray standard output can spoil answers, which then time out (lines: {Interlocked.Read(ref _count):N0}): {_first}");
 
-    /// <summary>Returns a line for the node's log, or null if that has had enough of them.</summary>
+    /// <summary>
+    /// Counts a stray line and returns a message for the node's log. Returns null if the line is blank or the log limit
+    /// is reached.
+    /// </summary>
     internal string? Add(ReadOnlySpan<byte> line)
     {
         if (line.Trim(" \t\r\n"u8).IsEmpty || Interlocked.Increment(ref _count) > MaxLoggedLines)

@@ -6,13 +6,13 @@ using Testbed.Transport;
 namespace Testbed.Clients.Etcd;
 
 /// <summary>
-/// A client of etcd's version 3 interface. Like etcd's own it asks the members in turn and leaves out those
-/// that fail or are silent while another serves. Reads are repeated within their timeout; writes only after
-/// an error that proves them undone, see <see cref="EtcdFault"/>.
+/// A client for etcd's v3 API. Like etcd's own client, it uses the members round-robin, and skips failing or
+/// unresponsive ones while another is healthy. Reads are retried until they time out. Writes are retried only after an
+/// error that proves they had no effect; see <see cref="EtcdFault"/>.
 /// </summary>
 internal sealed class EtcdClient : ExternalClient
 {
-    /// <summary>Waited each time a majority of the members has refused, as etcd's own client does.</summary>
+    /// <summary>The backoff after each time a majority of the members has refused, as in etcd's own client.</summary>
     private const int PauseMillis = 25;
 
     private static readonly EtcdLogin LateLogin =
@@ -92,8 +92,8 @@ internal sealed class EtcdClient : ExternalClient
 
             member.Asked();
 
-            // Nothing is thrown here: in a bad second thousands of calls fail, and each throw costs more
-            // than a call.
+            // Avoid exceptions here. During an outage, thousands of calls fail per second, and a throw costs more than
+            // a call.
             var login = member.LoginAsync();
             if (!login.IsCompleted)
             {
@@ -119,7 +119,7 @@ internal sealed class EtcdClient : ExternalClient
             if (!isUndone || !fault.IsPassing
                 || !await MayRepeatAsync(attempt, deadline).ConfigureAwait(false))
             {
-                // A member gives up at the deadline, too, and may be the first to say so in its own words.
+                // The member enforces the deadline too, and its own timeout error may arrive first.
                 var reason = IsClosed ? "client closed"
                     : !fault.NothingDone && PendingCall.After(PauseMillis) >= deadline ? EtcdFault.Late
                     : fault.Reason;
@@ -152,8 +152,8 @@ internal sealed class EtcdClient : ExternalClient
     }
 
     /// <summary>
-    /// The member to ask: the next that serves, or else the next that may. When none can be reached, waits
-    /// for one; null when none comes in time.
+    /// Picks the next healthy member or, failing that, the next reachable one. If none is reachable, waits for one.
+    /// Returns null on timeout.
     /// </summary>
     private async ValueTask<EtcdMember?> MemberAsync(long deadline)
     {

@@ -6,17 +6,17 @@ using Testbed.Transport;
 
 namespace Testbed.Clients.Etcd;
 
-/// <summary>What is known about a member; the earlier ones are asked first.</summary>
+/// <summary>The health of a member, in order of preference.</summary>
 internal enum EtcdMemberState
 {
-    /// <summary>It answers, or nobody has asked yet.</summary>
+    /// <summary>The member is responding, or has not been used yet.</summary>
     Serving,
 
-    /// <summary>It has answered, but then failed or was silent for a while.</summary>
+    /// <summary>The member responded earlier, but has since failed or stopped responding.</summary>
     Doubtful,
 
     /// <summary>
-    /// It was away and takes connections again, which a member does long before it answers.
+    /// The member was unreachable and accepts connections again. It may not serve requests until much later.
     /// </summary>
     Returning,
 
@@ -24,12 +24,12 @@ internal enum EtcdMemberState
     Away,
 }
 
-/// <summary>The token that calls need, if any, or why a member did not give it.</summary>
+/// <summary>The result of a login: the auth token, if one is needed, or the error.</summary>
 internal sealed record EtcdLogin(string? Token = null, EtcdFault? Fault = null);
 
 /// <summary>
-/// One member and the one connection to it. A member that failed is asked again and again, linearizably,
-/// until it answers: one that is cut off from the others still answers anything less.
+/// An etcd member and the connection to it. A failed member is probed until it responds. The probe is a linearizable
+/// read, because a partitioned member still serves weaker reads.
 /// </summary>
 internal sealed class EtcdMember : IAsyncDisposable
 {
@@ -56,9 +56,9 @@ internal sealed class EtcdMember : IAsyncDisposable
     private int _probing;
     private Task _probe = Task.CompletedTask;
 
-    /// <param name="address">host:port.</param>
+    /// <param name="address">The member's address, as host:port.</param>
     /// <param name="security">User, password and TLS.</param>
-    /// <param name="reachable">Called when a member that was away can be asked again.</param>
+    /// <param name="reachable">Called when an unreachable member becomes reachable again.</param>
     public EtcdMember(
         string address, ClientSecurity security, ByteCounters network, Action reachable,
         CancellationToken stop)
@@ -70,7 +70,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         _server = HostAndPort.Parse(address, security.UsesTls ? 443 : 80);
     }
 
-    /// <summary>Makes one call; returns its answer, or why there is none. Never throws.</summary>
+    /// <summary>Makes one call and returns its response or error. Never throws.</summary>
     public async ValueTask<(IMessage? Answer, EtcdFault Fault)> CallAsync(
         IMessage request, string? token, long deadline)
     {
@@ -87,9 +87,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         return call.Read(await call.Task.ConfigureAwait(false), parser);
     }
 
-    /// <summary>
-    /// Logs in, once for all calls: the member takes a tenth of a second for it. Never throws.
-    /// </summary>
+    /// <summary>Logs in. All calls share one login, because it takes the member about 100 ms. Never throws.</summary>
     public Task<EtcdLogin> LoginAsync()
     {
         if (_login is { } known)
@@ -103,7 +101,7 @@ internal sealed class EtcdMember : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes the next call log in anew, if a call with this login has failed for its sake.</summary>
+    /// <summary>Discards a login that caused a call to fail, so that the next call logs in again.</summary>
     public void Expire(Task<EtcdLogin> login, in EtcdFault fault)
     {
         if (fault.NeedsLogin || login is { IsCompletedSuccessfully: true, Result.Fault.IsDenied: false })
@@ -126,7 +124,9 @@ internal sealed class EtcdMember : IAsyncDisposable
         return _state;
     }
 
-    /// <summary>A call begins; <see cref="Answered"/> or <see cref="Failed"/> says how it ended.</summary>
+    /// <summary>
+    /// Records the start of a call. Record its end with <see cref="Answered"/> or <see cref="Failed"/>.
+    /// </summary>
     public void Asked()
     {
         if (Interlocked.Increment(ref _waiting) == 1)
@@ -147,7 +147,7 @@ internal sealed class EtcdMember : IAsyncDisposable
 
     public void Failed(in EtcdFault fault)
     {
-        // Before this call stops counting: it may be the one that has heard nothing.
+        // Check for silence before decrementing, because this may be the only call that was waiting.
         Look();
         Interlocked.Decrement(ref _waiting);
         if (fault.Member is { } state)
@@ -158,7 +158,7 @@ internal sealed class EtcdMember : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _probe.ConfigureAwait(false);
 
-    /// <summary>There is no backing off: a member that comes back is seen at once.</summary>
+    /// <summary>Connects without backoff, so that a recovered member is noticed immediately.</summary>
     private GrpcConnection Connect()
     {
         GrpcConnection made;
@@ -249,7 +249,7 @@ internal sealed class EtcdMember : IAsyncDisposable
             fault = why;
         }
 
-        // A member looks at permissions only once the read is linearizable.
+        // A denied read also proves health, because a member checks permissions only after linearizing the read.
         if (fault is not { IsDenied: false } failure)
         {
             Serves();

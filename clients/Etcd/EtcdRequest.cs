@@ -4,10 +4,10 @@ using Testbed.Operations;
 
 namespace Testbed.Clients.Etcd;
 
-/// <summary>An operation in etcd's words.</summary>
+/// <summary>An operation translated into an etcd request.</summary>
 internal sealed class EtcdRequest
 {
-    // As the end of a range: everything from its beginning on. As a beginning: the first key there can be.
+    // As the end of a range, a zero byte means no upper bound. As the start, it is the smallest possible key.
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
     private readonly RequestKind _kind;
@@ -20,7 +20,7 @@ internal sealed class EtcdRequest
         _message = message;
     }
 
-    /// <summary>True when it changes nothing, so that it may be sent again whatever became of it.</summary>
+    /// <summary>True if the request changes nothing, so it is always safe to resend.</summary>
     public bool IsRead => _kind is RequestKind.Get or RequestKind.Scan;
 
     public static EtcdRequest Of(KvOperation operation)
@@ -39,7 +39,7 @@ internal sealed class EtcdRequest
         });
     }
 
-    /// <summary>One of the calls of an <see cref="EtcdTransaction"/>.</summary>
+    /// <summary>Creates one of the requests of an <see cref="EtcdTransaction"/>.</summary>
     public static EtcdRequest Of(TxnRequest txn, bool isRead, Func<TxnResponse, ClientAnswer> read) =>
         new(isRead ? RequestKind.Get : RequestKind.Transaction, txn) { _readTxn = read };
 
@@ -55,7 +55,7 @@ internal sealed class EtcdRequest
 
     private static ByteString Copy(ReadOnlyMemory<byte> bytes) => ByteString.CopyFrom(bytes.Span);
 
-    // A comparison with the value of an absent key never holds; an absent key was created by revision 0.
+    // A value comparison always fails for an absent key, so test for absence with a create revision of 0.
     private static TxnRequest Swap(KvOperation operation, ByteString key) => new()
     {
         Compare =

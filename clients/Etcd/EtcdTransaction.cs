@@ -5,8 +5,9 @@ using Testbed.Operations;
 namespace Testbed.Clients.Etcd;
 
 /// <summary>
-/// A transaction on lists, by optimistic concurrency control. One <c>Txn</c> reads all of its lists at one revision.
-/// A second writes those that grew, if no list has been modified since; else the transaction is aborted.
+/// Runs a list-append transaction with optimistic concurrency control. The first <c>Txn</c> reads all of its lists at
+/// one revision. The second writes the changed lists if none of the lists has been modified since. Otherwise the
+/// transaction aborts.
 /// </summary>
 internal sealed class EtcdTransaction(KvOperation operation)
 {
@@ -14,7 +15,7 @@ internal sealed class EtcdTransaction(KvOperation operation)
     private readonly string[] _names = [.. operation.Steps.Select(step => step.Name).Distinct()];
     private readonly TxnRequest _commit = new();
 
-    /// <param name="send">Sends a request, and again while that is safe.</param>
+    /// <param name="send">Sends a request, and retries it while that is safe.</param>
     public async Task<ClientAnswer> RunAsync(Func<EtcdRequest, Task<ClientAnswer>> send)
     {
         var snapshot = new TxnRequest
@@ -41,7 +42,7 @@ internal sealed class EtcdTransaction(KvOperation operation)
             return new ClientAnswer(Outcome.Failed, "the answer lacks some of the lists");
         }
 
-        // An absent key has no value, and was modified by revision 0.
+        // An absent key has an empty value and a mod revision of 0.
         var found = _names.Zip(snapshot.Responses).ToDictionary(
             each => each.First, each => each.Second.ResponseRange?.Kvs.FirstOrDefault() ?? new KeyValue());
         Dictionary<string, byte[]> grown = [];

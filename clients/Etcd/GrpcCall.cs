@@ -6,11 +6,11 @@ using Testbed.Clients.Connections;
 
 namespace Testbed.Clients.Etcd;
 
-/// <summary>A unary call: its request, and what has come of its answer.</summary>
-/// <param name="token">Of the login; null: there is none.</param>
+/// <summary>A unary gRPC call: the request, and the part of the response received so far.</summary>
+/// <param name="token">The auth token, or null if there is none.</param>
 internal sealed class GrpcCall(string method, IMessage request, string? token, long deadline) : PendingCall(deadline)
 {
-    /// <summary>Before a message: whether it is compressed, and its length.</summary>
+    /// <summary>The size of the gRPC message prefix, which holds a compression flag and the length.</summary>
     private const int PrefixBytes = 5;
 
     private byte[] _body = [];
@@ -23,10 +23,10 @@ internal sealed class GrpcCall(string method, IMessage request, string? token, l
 
     public string? Token => token;
 
-    /// <summary>0 until its headers are written.</summary>
+    /// <summary>The HTTP/2 stream id, or 0 until the headers are written.</summary>
     public int Stream { get; set; }
 
-    /// <summary>What the server has added to the stream's initial window, less what was sent.</summary>
+    /// <summary>The sum of the server's window updates for this stream, minus the bytes sent.</summary>
     public long Credit { get; set; }
 
     public ReadOnlyMemory<byte> Unsent { get; set; } = Framed(request);
@@ -49,7 +49,7 @@ internal sealed class GrpcCall(string method, IMessage request, string? token, l
         _isNotFound |= header is (":status", "404");
     }
 
-    /// <summary>Once it has ended: its answer, or why it has none.</summary>
+    /// <summary>Returns the response or the error of a completed call.</summary>
     public (IMessage? Answer, EtcdFault Fault) Read(Delivery delivery, MessageParser parser)
     {
         if (delivery != Delivery.Answered)

@@ -5,8 +5,8 @@ using static System.Buffers.Binary.BinaryPrimitives;
 namespace Testbed.Clients.Etcd;
 
 /// <summary>
-/// As much of HTTP/2 (RFC 9113) as a client of unary gRPC calls needs. HttpClient hands each call from thread to
-/// thread, which costs more than etcd needs to answer a read.
+/// Implements the subset of HTTP/2 (RFC 9113) needed for unary gRPC calls. HttpClient is not used because it passes
+/// each call between threads, which takes longer than etcd needs to serve a read.
 /// </summary>
 internal sealed class GrpcConnection : PipelinedConnection
 {
@@ -15,21 +15,24 @@ internal sealed class GrpcConnection : PipelinedConnection
     private const int EnablePush = 2, MaxConcurrentStreams = 3, InitialWindowSize = 4;
     private const int RefusedStream = 7, Cancel = 8;
 
-    /// <summary>Of the connection it is renewed; for a stream it is the largest answer.</summary>
+    /// <summary>
+    /// The flow-control window. The connection's window is replenished, but a stream's is not, so this also limits the
+    /// size of a response.
+    /// </summary>
     private const int ReceiveWindow = 1 << 30, RenewedBytes = 1 << 20;
 
-    /// <summary>The header has eight digits.</summary>
+    /// <summary>The grpc-timeout header allows at most eight digits.</summary>
     private const long MaxTimeoutMillis = 99_999_999;
 
     private readonly Dictionary<int, GrpcCall> _streams = [];
 
-    // Calls that wait for a stream or for a window.
+    // Calls that are waiting for a free stream or for flow-control credit.
     private readonly List<GrpcCall> _blocked = [];
     private readonly ArrayBufferWriter<byte> _common = new(), _headersOut = new(), _headersIn = new();
     private readonly HeaderBlocks _decoder = new();
     private long _window = DefaultWindow, _streamWindow = DefaultWindow;
 
-    // Until the server's settings come, the least that it should allow.
+    // Until the server's SETTINGS frame arrives, assume the recommended minimum.
     private long _maxStreams = 100;
     private int _nextStream = 1, _unrenewed;
     private bool _hasSettings, _headersEndStream;
