@@ -29,7 +29,7 @@ public sealed class ClientSecurity
         var (authority, certificate, key) = (FileOf("tls_ca"), FileOf("tls_cert"), FileOf("tls_key"));
         UsesTls = Setting("tls") is not { } tls ? (authority ?? certificate ?? key) is not null
             : bool.TryParse(tls, out var isOn) ? isOn
-            : throw new ExternalClientException($"the client setting tls is true or false, not '{tls}'");
+            : throw new ExternalClientException($"the client setting tls must be true or false, not '{tls}'");
         if (!UsesTls)
         {
             return;
@@ -92,7 +92,7 @@ public sealed class ClientSecurity
             // Try plain text first, because a handshake leaves a misleading error in the log of a server without TLS.
             if (await AnswersPlainTextAsync(server, timeout.Token).ConfigureAwait(false))
             {
-                return UsesTls ? $"{address} does not speak TLS; take the tls settings out of client.settings" : null;
+                return UsesTls ? $"{address} does not speak TLS; remove the tls settings from client.settings" : null;
             }
 
             using var socket = new TcpClient();
@@ -158,7 +158,7 @@ public sealed class ClientSecurity
     {
         var all = new X509Certificate2Collection();
         all.ImportFromPemFile(path);
-        return all.Count > 0 ? all : throw new CryptographicException($"{path} holds no PEM certificate");
+        return all.Count > 0 ? all : throw new CryptographicException($"{path} contains no PEM certificate");
     }
 
     private static SslStreamCertificateContext Identity(string certificate, string? key)
@@ -179,7 +179,7 @@ public sealed class ClientSecurity
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException
             or ArgumentException)
         {
-            throw new ExternalClientException($"{settings} of the client cannot be read: {e.Message}");
+            throw new ExternalClientException($"cannot read the client's {settings}: {e.Message}");
         }
     }
 }

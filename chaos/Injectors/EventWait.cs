@@ -35,12 +35,12 @@ internal sealed class EventWait : IDisposable
             var inTime = _trigger is { WithinNanos: null, AfterNanos: 0 } ? "" : " in time";
             if (_matches == 0)
             {
-                return $"its event never came{inTime} ({_trigger.Event})";
+                return $"its event did not occur{inTime} ({_trigger.Event})";
             }
 
             return _matches < _trigger.Nth
-                ? FormattableString.Invariant($"its event came only {_matches} of {_trigger.Nth} times{inTime} ({_trigger.Event})")
-                : $"its event came only while the node could not take the fault ({_trigger.Event})";
+                ? FormattableString.Invariant($"its event occurred only {_matches} of {_trigger.Nth} times{inTime} ({_trigger.Event})")
+                : $"its event occurred only while the fault could not be applied to the node ({_trigger.Event})";
         }
     }
 

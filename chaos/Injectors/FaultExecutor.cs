@@ -311,7 +311,7 @@ public sealed class FaultExecutor(
             if (nowNanos() >= limit)
             {
                 throw new NodeControlException(candidates.Length > 0
-                    ? $"{fault.Target} is already under another fault"
+                    ? $"{fault.Target} is already affected by another fault"
                     : $"no {fault.Target} was found within 5 s" + (control.WhyNoLeader is { } why ? ": " + why : ""));
             }
 
@@ -336,7 +336,7 @@ public sealed class FaultExecutor(
             if (nowNanos() >= limit || gone is not null)
             {
                 throw new NodeControlException(
-                    (gone is null ? "nodes that came back before have not caught up within 30 s" : $"n{gone} did not come back")
+                    (gone is null ? "previously restarted nodes have not caught up within 30 s" : $"n{gone} did not come back")
                     + $", and the cluster would not survive the loss of n{string.Join(" and n", nodes)} too");
             }
 

@@ -16,36 +16,36 @@ internal sealed record LinkOptions
     public const int MaxLinks = 16384;
 
     public const string Help = """
-        testbed-linkd: carries the TCP links of a cluster, so that they can be cut, reset and mended
+        testbed-linkd: proxies the TCP links of a cluster, so that they can be cut, reset and restored
 
           testbed-linkd --control 127.0.0.1:9000 --link 'n0>n1=127.0.0.1:9001=127.0.0.1:7001' ...
 
           --link FROM>TO=LISTEN=TARGET
-                                FROM dials LISTEN and is carried on to TARGET, where TO listens; IP:PORT each;
-                                give it once per link. Links may share LISTEN: then FROM is found by the process
-                                that dials, whose environment says TESTBED_NODE=FROM; client>TO is for those that
-                                say nothing, and others>TO for the rest
-          --party NAME=IP       who dials a shared LISTEN is found by the address instead; once for each party
-          --control IP:PORT     where commands are taken
-          --certificates DIR    take them only over TLS, from who shows the directory's cert.pem
+                                forward FROM's connections from LISTEN to TO at TARGET (both IP:PORT); repeat for
+                                each link. If links share LISTEN, FROM is identified by TESTBED_NODE=FROM in the
+                                environment of the connecting process; client>TO matches unidentified processes,
+                                and others>TO matches the rest
+          --party NAME=IP       identify a party on a shared LISTEN by its address instead; repeat for each party
+          --control IP:PORT     listen for commands on this address
+          --certificates DIR    accept commands only over TLS, from clients that present DIR/cert.pem
           --mirror-ports        refuse connections at LISTEN while TARGET refuses them (Linux; not for port 0)
-          --exit-with-parent    end when standard input ends, and not at Ctrl-C
-          --help                print this
+          --exit-with-parent    exit when standard input closes, and ignore Ctrl-C
+          --help                print this help
 
-        Commands are lines over TCP to the control address; each answer ends with a line "ok" or "error ...".
+        Send one command per line to the control address. Each response ends with a line "ok" or "error ...".
 
           rules [SOURCE>SINK:RULE[,RULE] ...]
-                                replaces all rules at once, for living connections too; RULE is about the bytes
-                                that SOURCE sends to SINK over the links of both directions:
-                                stall: nothing passes, nothing is lost; reset: connections are reset;
-                                delay=MS: they arrive later, jitter=MS: by more or less than that;
-                                rate=BYTES: no more pass in a second; egress=BYTES, ingress=BYTES:
-                                a rate that the pairs of one SOURCE, or of one SINK, share
-          reset SOURCE>SINK ... resets the living connections that carry such bytes, once
+                                replaces all rules at once, also for open connections; RULE applies to the traffic
+                                from SOURCE to SINK, whichever side connected:
+                                stall: hold traffic without losing it; reset: reset connections;
+                                delay=MS: add latency; jitter=MS: vary the latency by up to this much;
+                                rate=BYTES: limit the bytes per second; egress=BYTES, ingress=BYTES:
+                                a rate limit shared by all pairs with the same SOURCE, or the same SINK
+          reset SOURCE>SINK ... resets the open connections of these pairs once
           refresh               with --mirror-ports, probes every TARGET now
-          delays                one line per pair that is slow now, with the time that bytes took
+          delays                one line per slowed pair, with its measured delays
           counters              one line per link
-          links                 one line per link: name, where it listens, where it leads
+          links                 one line per link: name, listen address, target address
 
         """;
 

@@ -31,7 +31,7 @@ try
 
     Log(string.Create(
         CultureInfo.InvariantCulture, $"links: {options.Links.Count}, control on {control.Address}"));
-    Log("ends: " + await end.Task);
+    Log("exiting: " + await end.Task);
     return ok;
 
     void Ask(PosixSignalContext signal)

@@ -8,5 +8,5 @@ internal static class HostAndPort
     public static DnsEndPoint Parse(string address, int defaultPort) =>
         Uri.TryCreate("tcp://" + address, UriKind.Absolute, out var uri) && uri.IdnHost.Length > 0
             ? new DnsEndPoint(uri.IdnHost, uri.Port < 0 ? defaultPort : uri.Port)
-            : throw new ExternalClientException($"'{address}' is no address; write host:port");
+            : throw new ExternalClientException($"'{address}' is not a valid address; use host:port");
 }

@@ -85,12 +85,12 @@ internal sealed class EmbeddedClient(ExternalClientOptions options) : ExternalCl
         if (ExecAnswers.Of(request, reply, _errors) is not { } answer)
         {
             ReportFault($"{BrokeProtocol}: {call.Mistake ?? ExecMistakes.OfReply(request, reply)}");
-            return Unanswered(request, "the answer does not fit the request");
+            return Unanswered(request, "the reply does not match the request");
         }
 
         if (ExecAnswers.LacksTransactions(request, reply))
         {
-            ReportFault($"the store's program has no transactions ({answer.Reason}); use another --workload");
+            ReportFault($"the store's program does not support transactions ({answer.Reason}); use another --workload");
         }
 
         return answer;

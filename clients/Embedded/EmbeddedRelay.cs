@@ -212,7 +212,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
 
     private async ValueTask PassRequestAsync(Stream client, byte[] line)
     {
-        var number = MessageNumber.OfRequest(line) ?? throw new InvalidDataException("a line is no request");
+        var number = MessageNumber.OfRequest(line) ?? throw new InvalidDataException("received an invalid request");
         await _writing.WaitAsync(_stop.Token).ConfigureAwait(false);
         try
         {
@@ -255,7 +255,7 @@ public sealed class EmbeddedRelay : IAsyncDisposable
 
             if (rest.Length > MaxLineBytes)
             {
-                throw new InvalidDataException("a line of the program has more than 32 MiB; log to standard error");
+                throw new InvalidDataException("the program wrote a line of more than 32 MiB; log to standard error");
             }
 
             searched = rest.Length;

@@ -13,7 +13,7 @@ public sealed class StrayOutput(Func<string, string> redact)
 
     /// <summary>A warning for the run's summary, or null if there was no stray output.</summary>
     public string? Warning => _first is null ? null : FormattableString.Invariant(
-        $"WARNING: stray standard output can spoil answers, which then time out (lines: {Interlocked.Read(ref _count):N0}): {_first}");
+        $"WARNING: stray standard output can corrupt replies and cause timeouts (lines: {Interlocked.Read(ref _count):N0}): {_first}");
 
     /// <summary>
     /// Counts a stray line and returns a message for the node's log. Returns null if the line is blank or the log limit
@@ -27,7 +27,7 @@ public sealed class StrayOutput(Func<string, string> redact)
         }
 
         var shown = LastWords.Plain(redact(Encoding.UTF8.GetString(line)));
-        var complaint = $"the program wrote '{shown}', which is no answer; {ExecMistakes.OfLine(line)}";
+        var complaint = $"the program wrote '{shown}', which is not a reply; {ExecMistakes.OfLine(line)}";
         _first ??= complaint;
         return complaint;
     }

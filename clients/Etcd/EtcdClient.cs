@@ -32,13 +32,13 @@ internal sealed class EtcdClient : ExternalClient
     {
         if (options.Nodes.Count == 0)
         {
-            throw new ExternalClientException("a client of etcd needs the address of at least one member");
+            throw new ExternalClientException("the etcd client needs the address of at least one member");
         }
 
         var security = new ClientSecurity(options);
         if (security is { User: null, Password: not null })
         {
-            throw new ExternalClientException("etcd takes a password only with a user; add user to client.settings");
+            throw new ExternalClientException("an etcd password requires a user; add user to client.settings");
         }
 
         _members =

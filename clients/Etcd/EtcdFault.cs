@@ -75,8 +75,8 @@ internal readonly record struct EtcdFault(
         { Detail: var text } when text.StartsWith("etcdserver: ", StringComparison.Ordinal) => new(
             text, NothingDone: false, status.StatusCode == StatusCode.Unavailable, EtcdMemberState.Doubtful),
         { Detail: var text } when text.StartsWith(TooLarge, StringComparison.Ordinal) =>
-            Final("request larger than the server takes"),
-        { StatusCode: StatusCode.Unimplemented } => Final("the server does not know etcd's version 3 interface"),
+            Final("request too large for the server"),
+        { StatusCode: StatusCode.Unimplemented } => Final("the server does not support etcd's v3 API"),
         _ => Of(status.StatusCode == StatusCode.DeadlineExceeded ? Delivery.Late : Delivery.Broken),
     };
 

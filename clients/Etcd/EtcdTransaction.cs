@@ -39,7 +39,7 @@ internal sealed class EtcdTransaction(KvOperation operation)
     {
         if (snapshot.Responses.Count != _names.Length)
         {
-            return new ClientAnswer(Outcome.Failed, "the answer lacks some of the lists");
+            return new ClientAnswer(Outcome.Failed, "the response is missing some of the lists");
         }
 
         // An absent key has an empty value and a mod revision of 0.

@@ -66,7 +66,7 @@ internal static class Commands
         return Ok([]);
     }
 
-    private static string Unknown(string word) => $"error {word}: no link carries such bytes\n";
+    private static string Unknown(string word) => $"error {word}: no link connects this pair\n";
 
     private static string Ok(IEnumerable<string> lines) => string.Join('\n', lines.Append("ok\n"));
 
